@@ -42,6 +42,7 @@
     <module>kv-spring-boot-starter</module>
     <module>kv-cli</module>
     <module>kv-bench</module>
+    <module>kv-tests</module>
   </modules>
 
   <properties>
@@ -576,7 +577,7 @@
             <extensions>true</extensions>
             <configuration>
               <publishingServerId>central</publishingServerId>
-              <excludeArtifacts><artifact>kv-bench</artifact></excludeArtifacts>
+              <excludeArtifacts><artifact>kv-bench</artifact><artifact>kv-tests</artifact></excludeArtifacts>
             </configuration>
           </plugin>
         </plugins>

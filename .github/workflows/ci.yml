@@ -71,7 +71,7 @@ jobs:
         run: ./kv demo
       - name: Contracts, files, and the program of the README
         run: >-
-          mvn -B -ntp -pl kv-testkit -am verify -Dsurefire.failIfNoSpecifiedTests=false
+          mvn -B -ntp -pl kv-tests -am verify -Dsurefire.failIfNoSpecifiedTests=false
           -Dtest='*ContractTest,*Platform*Test,DirectoryLockTest,ReadmeTest'
       - name: Keep the test reports of a failure
         if: failure()

@@ -2,7 +2,7 @@
 (* SPDX-License-Identifier: Apache-2.0
 
    How a replica that lost its data directory comes back into its Raft group. The documentation of
-   the package io.kvorum.raft.internal.member describes the protocol. A configuration names the replicas, the
+   the package io.kvorum.raft.internal.group.member describes the protocol. A configuration names the replicas, the
    bounds, and at most one thing that is done wrong.
 
    An entry of a log is the term in which it was made. A vote counts until the candidate gives up, and

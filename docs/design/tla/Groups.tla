@@ -2,7 +2,7 @@
 (* SPDX-License-Identifier: Apache-2.0
 
    Transactions and reads over several Raft groups, and why they are strictly serializable. The
-   packages io.kvorum.raft.internal.shard and io.kvorum.fsm.interpret describe the protocol. A configuration
+   packages io.kvorum.raft.internal.cluster.shard and io.kvorum.fsm.interpret describe the protocol. A configuration
    names the groups, the transactions, and at most one thing that is done wrong.
 
    A group is one log, which loses nothing. It has one key, and a clock of its own. The value of a key

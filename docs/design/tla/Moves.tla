@@ -2,7 +2,7 @@
 (* SPDX-License-Identifier: Apache-2.0
 
    How a range of keys moves from one Raft group to another. The package io.kvorum.fsm.interpret
-   describes the steps, under "Ranges that change their group"; io.kvorum.raft.internal.shard takes them. A
+   describes the steps, under "Ranges that change their group"; io.kvorum.raft.internal.cluster.shard takes them. A
    configuration names the groups, the bounds, and at most one thing that is done wrong.
 
    A group is one log, which loses nothing, and has a clock of its own. The range has one key, and its

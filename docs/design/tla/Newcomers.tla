@@ -3,7 +3,7 @@
 
    How a replica joins a group that it may have belonged to before. Its directory is new, so it has
    forgotten in which terms it voted and which entries it acknowledged. The documentation of the package
-   io.kvorum.raft.internal.member describes the protocol; Members has the rest of the group. *)
+   io.kvorum.raft.internal.group.member describes the protocol; Members has the rest of the group. *)
 EXTENDS Members
 
 VARIABLE

@@ -36,8 +36,8 @@ public interface Codec<T> {
 
   /** A codec of two functions, such as those of a JSON library. */
   static <T> Codec<T> of(Step<T, byte[]> encode, Step<byte[], T> decode) {
-    Given.notNull(encode, "encode");
-    Given.notNull(decode, "decode");
+    Preconditions.notNull(encode, "encode");
+    Preconditions.notNull(decode, "decode");
     return new FunctionCodec<>(encode, decode);
   }
 
@@ -90,7 +90,7 @@ public interface Codec<T> {
    *     io.kvorum.api}
    */
   static <R extends Record> Codec<R> ofRecord(Class<R> type) {
-    Given.notNull(type, "type");
+    Preconditions.notNull(type, "type");
     return RecordCodec.of(type);
   }
 
@@ -100,8 +100,8 @@ public interface Codec<T> {
    */
   default <U> Codec<U> as(
       Function<? super T, ? extends U> from, Function<? super U, ? extends T> to) {
-    Given.notNull(from, "from");
-    Given.notNull(to, "to");
+    Preconditions.notNull(from, "from");
+    Preconditions.notNull(to, "to");
     return new FunctionCodec<>(
         value -> encode(to.apply(value)), bytes -> from.apply(decode(bytes)));
   }

@@ -28,7 +28,7 @@ public final class Counter {
   private final @Nullable Duration window;
 
   Counter(ReplicatedKv kv, String name, @Nullable Duration window) {
-    Given.notNull(name, "name");
+    Preconditions.notNull(name, "name");
     this.kv = kv;
     this.name = name;
     this.key = Codec.utf8().encode(name);
@@ -93,7 +93,7 @@ public final class Counter {
    * @param window a time to live, as in {@link Mutation#put(byte[], byte[], Duration)}
    */
   public Counter withWindow(Duration window) {
-    Given.notNull(window, "window");
+    Preconditions.notNull(window, "window");
     return new Counter(kv, name, window);
   }
 

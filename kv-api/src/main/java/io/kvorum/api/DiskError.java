@@ -42,7 +42,7 @@ public final class DiskError {
 
   /** Whether this error, or one of its causes, reports a full disk or quota. */
   public static boolean isFull(Throwable error) {
-    Given.notNull(error, "error");
+    Preconditions.notNull(error, "error");
     for (Throwable t = error; t != null; t = t.getCause()) {
       String message = t.getMessage();
       if (message != null && FULL.stream().anyMatch(message::contains)) {
@@ -56,7 +56,7 @@ public final class DiskError {
    * The reason for the error, with the file if the error names one; never only the name of a file.
    */
   public static String reason(Throwable error) {
-    Given.notNull(error, "error");
+    Preconditions.notNull(error, "error");
     String message = error.getMessage();
     if (message == null) {
       return error.getClass().getSimpleName();

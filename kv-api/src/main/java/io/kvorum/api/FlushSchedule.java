@@ -23,9 +23,9 @@ import java.time.Duration;
  */
 public record FlushSchedule(long maxBytes, long maxEntries, Duration maxAge) {
 
-  private static final long LOWEST_BYTES = 64L * 1024;
-  private static final Duration LOWEST_AGE = Duration.ofMillis(1);
-  private static final Duration HIGHEST_AGE = Duration.ofDays(1);
+  private static final long MIN_BYTES = 64L * 1024;
+  private static final Duration MIN_AGE = Duration.ofMillis(1);
+  private static final Duration MAX_AGE = Duration.ofDays(1);
 
   /*
    * 32 MiB are about one memtable under the default memory budget: RocksDB would flush then anyway.
@@ -36,27 +36,27 @@ public record FlushSchedule(long maxBytes, long maxEntries, Duration maxAge) {
       new FlushSchedule(32L * 1024 * 1024, 100_000, Duration.ofSeconds(30));
 
   public FlushSchedule {
-    Given.notNull(maxAge, "maxAge");
-    if (maxBytes < LOWEST_BYTES) {
+    Preconditions.notNull(maxAge, "maxAge");
+    if (maxBytes < MIN_BYTES) {
       throw new InvalidArgumentException(
           "maxBytes of a flush schedule is "
               + maxBytes
               + ", at least "
-              + LOWEST_BYTES
+              + MIN_BYTES
               + " is allowed");
     }
     if (maxEntries < 1) {
       throw new InvalidArgumentException(
           "maxEntries of a flush schedule is " + maxEntries + ", at least 1 is allowed");
     }
-    if (maxAge.compareTo(LOWEST_AGE) < 0 || maxAge.compareTo(HIGHEST_AGE) > 0) {
+    if (maxAge.compareTo(MIN_AGE) < 0 || maxAge.compareTo(MAX_AGE) > 0) {
       throw new InvalidArgumentException(
           "maxAge of a flush schedule is "
               + maxAge
               + ", allowed are "
-              + LOWEST_AGE
+              + MIN_AGE
               + " to "
-              + HIGHEST_AGE);
+              + MAX_AGE);
     }
   }
 

@@ -34,11 +34,11 @@ public record GroupMember(
     Optional<String> trouble) {
 
   public GroupMember {
-    Given.notNull(id, "id");
-    Given.notNull(address, "address");
-    Given.notNull(role, "role");
-    Given.notNull(entriesBehind, "entriesBehind");
-    Given.notNull(trouble, "trouble");
+    Preconditions.notNull(id, "id");
+    Preconditions.notNull(address, "address");
+    Preconditions.notNull(role, "role");
+    Preconditions.notNull(entriesBehind, "entriesBehind");
+    Preconditions.notNull(trouble, "trouble");
   }
 
   /** Whether a member counts for a majority. */

@@ -61,7 +61,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
 
   /** Refuses a transaction that belongs to another store than the given keys. */
   static void checkOwns(ReplicatedKv store, Transaction transaction, Supplier<String> keys) {
-    Given.notNull(transaction, "transaction");
+    Preconditions.notNull(transaction, "transaction");
     if (!store.owns(transaction)) {
       throw new InvalidArgumentException(
           "the keys \""
@@ -94,7 +94,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
 
   private <T extends @Nullable Object> Function<Transaction, T> guarded(
       Function<Transaction, T> body) {
-    Given.notNull(body, "body");
+    Preconditions.notNull(body, "body");
     return tx -> {
       checkGuards(this, tx);
       return body.apply(tx);
@@ -129,7 +129,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
 
   @Override
   public CompletableFuture<Commit> writeAsync(List<Mutation> mutations) {
-    Given.notNull(mutations, "mutations");
+    Preconditions.notNull(mutations, "mutations");
     List<Mutation> copies = mutations.stream().map(UpdateBody::copy).toList(); // for a later body
     AtomicReference<Commit> commit = new AtomicReference<>();
     return transactAsync(written(copies, commit)).thenApply(GuardedKv::known);
@@ -141,7 +141,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
 
   private static Function<Transaction, AtomicReference<Commit>> written(
       List<Mutation> mutations, AtomicReference<Commit> commit) {
-    Given.notNull(mutations, "mutations");
+    Preconditions.notNull(mutations, "mutations");
     if (mutations.isEmpty()) {
       throw new InvalidArgumentException("a write needs at least one mutation");
     }

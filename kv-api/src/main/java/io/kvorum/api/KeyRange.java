@@ -47,13 +47,13 @@ public record KeyRange(byte @Nullable [] start, byte @Nullable [] end) {
 
   /** One key alone. */
   public static KeyRange only(byte[] key) {
-    Given.notNull(key, "key");
+    Preconditions.notNull(key, "key");
     return new KeyRange(key, Arrays.copyOf(key, key.length + 1));
   }
 
   /** Every key that begins with {@code prefix}, the key {@code prefix} itself included. */
   public static KeyRange prefix(byte[] prefix) {
-    Given.notNull(prefix, "prefix");
+    Preconditions.notNull(prefix, "prefix");
     return new KeyRange(prefix, endOfPrefix(prefix));
   }
 
@@ -69,7 +69,7 @@ public record KeyRange(byte @Nullable [] start, byte @Nullable [] end) {
 
   /** Whether the key lies in the range. */
   public boolean contains(byte[] key) {
-    Given.notNull(key, "key");
+    Preconditions.notNull(key, "key");
     return (start == null || Arrays.compareUnsigned(start, key) <= 0)
         && (end == null || Arrays.compareUnsigned(key, end) < 0);
   }
@@ -82,7 +82,7 @@ public record KeyRange(byte @Nullable [] start, byte @Nullable [] end) {
 
   /** The keys that lie in both ranges. */
   public KeyRange intersection(KeyRange other) {
-    Given.notNull(other, "other");
+    Preconditions.notNull(other, "other");
     return new KeyRange(
         start == null || (other.start != null && Arrays.compareUnsigned(start, other.start) < 0)
             ? other.start

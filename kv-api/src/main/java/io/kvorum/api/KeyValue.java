@@ -24,8 +24,8 @@ public record KeyValue(byte[] key, byte[] value, long largeLength) {
   private static final byte[] NOT_HERE = {};
 
   public KeyValue {
-    Given.notNull(key, "key");
-    Given.notNull(value, "value");
+    Preconditions.notNull(key, "key");
+    Preconditions.notNull(value, "value");
     if (largeLength < -1 || (largeLength >= 0 && value.length > 0)) {
       throw new InvalidArgumentException(
           "largeLength is "

@@ -72,7 +72,7 @@ public final class KvMap<K, V> {
    *     room for another watch
    */
   public KvMirror<K, V> mirror(int limit, Duration timeout) {
-    Given.notNull(timeout, "timeout");
+    Preconditions.notNull(timeout, "timeout");
     KvMirror<K, V> mirror = new KvMirror<>(this, limit);
     try {
       mirror.await(0, timeout);
@@ -164,7 +164,7 @@ public final class KvMap<K, V> {
    * empty, nothing is written: the result has the newest timestamp and {@link LogPosition#NONE}.
    */
   public Commit putAll(Map<? extends K, ? extends V> entries) {
-    Given.notNull(entries, "entries");
+    Preconditions.notNull(entries, "entries");
     List<Mutation> mutations = new ArrayList<>(entries.size());
     entries.forEach(
         (key, value) -> mutations.add(new Mutation.Put(format.key(key), format.value(value), 0)));
@@ -213,7 +213,7 @@ public final class KvMap<K, V> {
   }
 
   private Update replacing(K key, V expected, V value) {
-    Given.notNull(expected, "expected");
+    Preconditions.notNull(expected, "expected");
     return Update.compareAndSet(format.key(key), format.value(expected), format.value(value));
   }
 
@@ -257,7 +257,7 @@ public final class KvMap<K, V> {
    * Removes the entry if it has the expected value; returns false if it has another value, or none.
    */
   public boolean remove(K key, V expected) {
-    Given.notNull(expected, "expected");
+    Preconditions.notNull(expected, "expected");
     return compare(
         Update.compareAndDelete(format.key(key), format.value(expected)),
         expected,
@@ -418,7 +418,7 @@ public final class KvMap<K, V> {
   public CompletableFuture<@Nullable V> computeAsync(
       K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
     byte[] stored = format.key(key);
-    Given.notNull(function, "function");
+    Preconditions.notNull(function, "function");
     return transactAsync(
         map -> map.change(stored, found -> function.apply(format.copyOf(key, stored), found)));
   }
@@ -428,7 +428,7 @@ public final class KvMap<K, V> {
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
     byte[] stored = format.key(key);
     byte[] encoded = format.value(value).clone();
-    Given.notNull(function, "function");
+    Preconditions.notNull(function, "function");
     return transactAsync(
         map -> {
           V copy = format.toValue(stored, encoded.clone());

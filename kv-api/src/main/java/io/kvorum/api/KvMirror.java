@@ -200,7 +200,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
    * @throws UnavailableException if it does not in time
    */
   public void await(long commitTs, Duration timeout) {
-    Given.notNull(timeout, "timeout");
+    Preconditions.notNull(timeout, "timeout");
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeout.toMillis());
     long nudgeAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(NUDGE_MILLIS);
     synchronized (this) {
@@ -267,7 +267,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   /** Adds a listener for what changes from now on. */
   public void onChange(Listener<K, V> listener) {
-    Given.notNull(listener, "listener");
+    Preconditions.notNull(listener, "listener");
     listeners.add(listener);
   }
 
@@ -277,7 +277,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
    * Values that cannot be read are left out. Throws as a read does, and then adds nothing.
    */
   public void replayAndListen(Listener<K, V> listener) {
-    Given.notNull(listener, "listener");
+    Preconditions.notNull(listener, "listener");
     synchronized (entries) {
       checkReadable();
       entries
@@ -297,7 +297,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
    * reach it. Does nothing if it is not there.
    */
   public void removeListener(Listener<K, V> listener) {
-    Given.notNull(listener, "listener");
+    Preconditions.notNull(listener, "listener");
     listeners.remove(listener);
   }
 
@@ -331,7 +331,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
    * is another one.
    */
   public void moveTo(KvMap<K, V> other) {
-    Given.notNull(other, "other");
+    Preconditions.notNull(other, "other");
     if (!other.format().range().equals(map.format().range())) {
       throw new InvalidArgumentException("the other map has another prefix");
     }

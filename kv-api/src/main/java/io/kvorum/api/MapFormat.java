@@ -23,9 +23,9 @@ final class MapFormat<K, V> {
   private final Codec<V> values;
 
   MapFormat(String prefix, Codec<K> keys, Codec<V> values) {
-    Given.notNull(prefix, "prefix");
-    Given.notNull(keys, "keys");
-    Given.notNull(values, "values");
+    Preconditions.notNull(prefix, "prefix");
+    Preconditions.notNull(keys, "keys");
+    Preconditions.notNull(values, "values");
     if (prefix.isEmpty()) {
       throw new InvalidArgumentException(
           "prefix is empty, so the map would hold every key of the store; choose one such as"
@@ -37,7 +37,7 @@ final class MapFormat<K, V> {
   }
 
   byte[] key(K key) {
-    Given.notNull(key, "key");
+    Preconditions.notNull(key, "key");
     byte[] own = keys.encode(key);
     byte[] whole = Arrays.copyOf(prefix, prefix.length + own.length);
     System.arraycopy(own, 0, whole, prefix.length, own.length);
@@ -45,7 +45,7 @@ final class MapFormat<K, V> {
   }
 
   byte[] value(V value) {
-    Given.notNull(value, "value");
+    Preconditions.notNull(value, "value");
     return values.encode(value);
   }
 
@@ -131,7 +131,7 @@ final class MapFormat<K, V> {
 
   /** Reads the entries of these keys, in their order. */
   Map<K, V> getAll(Collection<? extends K> wanted, Function<List<byte[]>, List<KeyValue>> read) {
-    Given.notNull(wanted, "keys");
+    Preconditions.notNull(wanted, "keys");
     List<byte[]> stored = new ArrayList<>(wanted.size());
     Map<ByteBuffer, K> asked = new HashMap<>(); // the caller's own keys: an array equals no copy
     for (K key : wanted) {

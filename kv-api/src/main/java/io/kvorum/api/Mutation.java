@@ -49,7 +49,7 @@ public sealed interface Mutation permits Mutation.Put, Mutation.Delete {
    * @throws InvalidArgumentException if {@code timeToLive} is outside that range
    */
   static Mutation put(byte[] key, byte[] value, Duration timeToLive) {
-    Given.notNull(timeToLive, "timeToLive");
+    Preconditions.notNull(timeToLive, "timeToLive");
     if (timeToLive.compareTo(Duration.ofMillis(1)) < 0
         || timeToLive.compareTo(Duration.ofDays(LONGEST_LIFE_YEARS * 366L)) > 0) {
       throw new InvalidArgumentException(

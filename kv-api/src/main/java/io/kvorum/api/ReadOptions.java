@@ -111,7 +111,7 @@ public sealed interface ReadOptions {
   /** See {@link ReadOptions#stale}. */
   record Stale(Duration maxAge) implements ReadOptions {
     public Stale {
-      Given.notNull(maxAge, "maxAge");
+      Preconditions.notNull(maxAge, "maxAge");
       if (maxAge.isNegative()) {
         throw new InvalidArgumentException("maxAge is " + maxAge + ", it must be 0 or more");
       }

@@ -119,7 +119,7 @@ public interface ReplicatedKv {
 
   /** Applies one update, see {@link #write(List, List)}. */
   default UpdateResult update(Update update) {
-    Given.notNull(update, "update");
+    Preconditions.notNull(update, "update");
     return write(List.of(), List.of(update));
   }
 
@@ -260,11 +260,11 @@ public interface ReplicatedKv {
    * key without a value is left out. The entry of a large value holds its length only.
    */
   default List<KeyValue> getAll(Collection<byte[]> keys, ReadOptions options) {
-    Given.notNull(keys, "keys");
+    Preconditions.notNull(keys, "keys");
     ReadOptions sameState = ReadOptions.at(readTimestamp(options));
     List<KeyValue> found = new ArrayList<>(keys.size());
     for (byte[] key : keys) {
-      Given.notNull(key, "key");
+      Preconditions.notNull(key, "key");
       try {
         byte[] value = get(key, sameState);
         if (value != null) {
@@ -288,7 +288,7 @@ public interface ReplicatedKv {
    * after the timestamp continues from that state without a gap.
    */
   default long readTimestamp(ReadOptions options) {
-    Given.notNull(options, "options");
+    Preconditions.notNull(options, "options");
     return options instanceof ReadOptions.At at
         ? at.timestamp()
         : transact(Transaction::readTimestamp);
@@ -300,14 +300,14 @@ public interface ReplicatedKv {
    * other keys.
    */
   default long readTimestamp(KeyRange range, ReadOptions options) {
-    Given.notNull(range, "range");
+    Preconditions.notNull(range, "range");
     return readTimestamp(options);
   }
 
   /** As {@link #readTimestamp(KeyRange, ReadOptions)}, without waiting. */
   default CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options) {
-    Given.notNull(range, "range");
-    Given.notNull(options, "options");
+    Preconditions.notNull(range, "range");
+    Preconditions.notNull(options, "options");
     return options instanceof ReadOptions.At at
         ? CompletableFuture.completedFuture(at.timestamp())
         : transactAsync(Transaction::readTimestamp);
@@ -475,7 +475,7 @@ public interface ReplicatedKv {
 
   /** See {@link #update}. */
   default CompletableFuture<UpdateResult> updateAsync(Update update) {
-    Given.notNull(update, "update");
+    Preconditions.notNull(update, "update");
     return writeAsync(List.of(), List.of(update));
   }
 
@@ -555,7 +555,7 @@ public interface ReplicatedKv {
    * put the name of that key.
    */
   default ReplicatedKv guardedBy(Guard guard) {
-    Given.notNull(guard, "guard");
+    Preconditions.notNull(guard, "guard");
     return new GuardedKv(this, guard);
   }
 
@@ -565,7 +565,7 @@ public interface ReplicatedKv {
    * the transaction. An implementation that cannot determine this returns true.
    */
   default boolean owns(Transaction transaction) {
-    Given.notNull(transaction, "transaction");
+    Preconditions.notNull(transaction, "transaction");
     return true;
   }
 

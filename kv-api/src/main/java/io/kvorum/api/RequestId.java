@@ -39,7 +39,7 @@ public record RequestId(long session, long sequence) implements Serializable {
    * @throws InvalidArgumentException if the text is not an id
    */
   public static RequestId parse(String text) {
-    Given.notNull(text, "text");
+    Preconditions.notNull(text, "text");
     int dash = text.indexOf('-');
     RequestId id;
     try {

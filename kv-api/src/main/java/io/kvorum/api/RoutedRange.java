@@ -19,8 +19,8 @@ import java.util.Optional;
 public record RoutedRange(KeyRange keys, String group, Optional<String> leader) {
 
   public RoutedRange {
-    Given.notNull(keys, "keys");
-    Given.notNull(group, "group");
-    Given.notNull(leader, "leader");
+    Preconditions.notNull(keys, "keys");
+    Preconditions.notNull(group, "group");
+    Preconditions.notNull(leader, "leader");
   }
 }

@@ -31,8 +31,8 @@ public final class Routes {
   /** The keys of a range, which one group holds. */
   public record Part(KeyRange range, String group) {
     public Part {
-      Given.notNull(range, "range");
-      Given.notNull(group, "group");
+      Preconditions.notNull(range, "range");
+      Preconditions.notNull(group, "group");
     }
   }
 
@@ -45,7 +45,7 @@ public final class Routes {
 
   /** One group holds all keys. */
   public static Routes all(String group) {
-    Given.notNull(group, "group");
+    Preconditions.notNull(group, "group");
     NavigableMap<byte[], String> groups = new TreeMap<>(Arrays::compareUnsigned);
     groups.put(FIRST_KEY, group);
     return new Routes(groups);
@@ -56,8 +56,8 @@ public final class Routes {
    * next existing boundary.
    */
   public Routes from(byte[] start, String group) {
-    Given.notNull(start, "start");
-    Given.notNull(group, "group");
+    Preconditions.notNull(start, "start");
+    Preconditions.notNull(group, "group");
     NavigableMap<byte[], String> changed = new TreeMap<>(groups);
     changed.put(start.clone(), group);
     return new Routes(changed);
@@ -70,7 +70,7 @@ public final class Routes {
 
   /** The group that holds a key. */
   public String groupOf(byte[] key) {
-    Given.notNull(key, "key");
+    Preconditions.notNull(key, "key");
     return groups.floorEntry(key).getValue();
   }
 
@@ -79,7 +79,7 @@ public final class Routes {
    * different groups. An empty range is one part.
    */
   public List<Part> parts(KeyRange range) {
-    Given.notNull(range, "range");
+    Preconditions.notNull(range, "range");
     byte[] start = range.start() == null ? FIRST_KEY : range.start();
     byte[] from = start;
     String group = groupOf(start);

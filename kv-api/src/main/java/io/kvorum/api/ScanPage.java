@@ -15,8 +15,8 @@ import java.util.Optional;
 public record ScanPage(List<KeyValue> entries, Optional<ScanToken> next) {
 
   public ScanPage {
-    Given.notNull(entries, "entries");
-    Given.notNull(next, "next");
+    Preconditions.notNull(entries, "entries");
+    Preconditions.notNull(next, "next");
     entries = List.copyOf(entries);
   }
 }

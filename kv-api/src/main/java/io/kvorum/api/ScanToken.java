@@ -37,7 +37,7 @@ public record ScanToken(KeyRange remaining, long timestamp, boolean reverse) {
   private static final int HEAD = 2 + Long.BYTES;
 
   public ScanToken {
-    Given.notNull(remaining, "remaining");
+    Preconditions.notNull(remaining, "remaining");
     if (timestamp < 0) {
       throw new InvalidArgumentException("a scan token's timestamp is " + timestamp);
     }
@@ -62,7 +62,7 @@ public record ScanToken(KeyRange remaining, long timestamp, boolean reverse) {
    * @throws InvalidArgumentException if the bytes are not a token
    */
   public static ScanToken fromBytes(byte[] bytes) {
-    Given.notNull(bytes, "bytes");
+    Preconditions.notNull(bytes, "bytes");
     ByteBuffer in = ByteBuffer.wrap(bytes);
     if (in.remaining() < HEAD || in.get() != VERSION) {
       throw damaged();

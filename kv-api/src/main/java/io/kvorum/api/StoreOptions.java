@@ -59,7 +59,7 @@ public record StoreOptions(
           null, DEFAULT_MAX_VALUE_BYTES, MEMORY_BUDGET_OF_MACHINE, FlushSchedule.defaults());
 
   public StoreOptions {
-    Given.notNull(flushSchedule, "flushSchedule");
+    Preconditions.notNull(flushSchedule, "flushSchedule");
     if (maxValueBytes < 1 || maxValueBytes > HIGHEST_MAX_VALUE_BYTES) {
       throw new InvalidArgumentException(
           "maxValueBytes is " + maxValueBytes + ", allowed are 1 to " + HIGHEST_MAX_VALUE_BYTES);

@@ -59,7 +59,7 @@ public interface Transaction {
    * asks each group once, not once for each key.
    */
   default List<KeyValue> getAll(Collection<byte[]> keys) {
-    Given.notNull(keys, "keys");
+    Preconditions.notNull(keys, "keys");
     List<KeyValue> found = new ArrayList<>(keys.size());
     for (byte[] key : keys) {
       try {
@@ -87,7 +87,7 @@ public interface Transaction {
    * #readTimestamp}.
    */
   default long expireAt(byte[] key) {
-    Given.notNull(key, "key");
+    Preconditions.notNull(key, "key");
     return 0;
   }
 
@@ -139,7 +139,7 @@ public interface Transaction {
    * @return false if the condition does not hold; the transaction goes on without this update
    */
   default boolean update(Update update) {
-    Given.notNull(update, "update");
+    Preconditions.notNull(update, "update");
     Mutation before = UpdateBody.current(this, update.key());
     Mutation after = update.applyTo(before);
     if (after != null && after != before) {

@@ -107,7 +107,7 @@ public final class TransactionMap<K, V> {
    * otherwise.
    */
   public boolean replace(K key, V expected, V value) {
-    Given.notNull(expected, "expected");
+    Preconditions.notNull(expected, "expected");
     byte[] stored = format.key(key);
     boolean isExpected = format.isValue(stored, transaction.get(stored), expected);
     if (isExpected) {
@@ -130,7 +130,7 @@ public final class TransactionMap<K, V> {
    * the commit.
    */
   public boolean replace(K key, V expected, V value, Duration timeToLive) {
-    Given.notNull(expected, "expected");
+    Preconditions.notNull(expected, "expected");
     byte[] stored = format.key(key);
     boolean isExpected = format.isValue(stored, transaction.get(stored), expected);
     if (isExpected) {
@@ -148,7 +148,7 @@ public final class TransactionMap<K, V> {
    * Removes the entry if it has the expected value; returns false if it has another value, or none.
    */
   public boolean remove(K key, V expected) {
-    Given.notNull(expected, "expected");
+    Preconditions.notNull(expected, "expected");
     byte[] stored = format.key(key);
     boolean isExpected = format.isValue(stored, transaction.get(stored), expected);
     if (isExpected) {
@@ -165,7 +165,7 @@ public final class TransactionMap<K, V> {
    */
   public @Nullable V compute(
       K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
-    Given.notNull(function, "function");
+    Preconditions.notNull(function, "function");
     return change(format.key(key), found -> function.apply(key, found));
   }
 
@@ -177,8 +177,8 @@ public final class TransactionMap<K, V> {
       K key,
       BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function,
       Duration timeToLive) {
-    Given.notNull(timeToLive, "timeToLive");
-    Given.notNull(function, "function");
+    Preconditions.notNull(timeToLive, "timeToLive");
+    Preconditions.notNull(function, "function");
     return change(
         format.key(key), found -> function.apply(key, found), made -> put(key, made, timeToLive));
   }
@@ -209,8 +209,8 @@ public final class TransactionMap<K, V> {
    */
   public @Nullable V merge(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
-    Given.notNull(value, "value");
-    Given.notNull(function, "function");
+    Preconditions.notNull(value, "value");
+    Preconditions.notNull(function, "function");
     return compute(key, (same, found) -> found == null ? value : function.apply(found, value));
   }
 
@@ -223,8 +223,8 @@ public final class TransactionMap<K, V> {
       V value,
       BiFunction<? super V, ? super V, ? extends @Nullable V> function,
       Duration timeToLive) {
-    Given.notNull(value, "value");
-    Given.notNull(function, "function");
+    Preconditions.notNull(value, "value");
+    Preconditions.notNull(function, "function");
     return compute(
         key, (same, found) -> found == null ? value : function.apply(found, value), timeToLive);
   }

@@ -71,9 +71,9 @@ public final class Update {
   }
 
   private static Update of(Kind kind, byte[] key, byte[] expected, byte[] value) {
-    Given.notNull(key, "key");
-    Given.notNull(expected, "expected");
-    Given.notNull(value, "value");
+    Preconditions.notNull(key, "key");
+    Preconditions.notNull(expected, "expected");
+    Preconditions.notNull(value, "value");
     if (key.length == 0 || key.length > MvccStore.MAX_KEY_BYTES) {
       throw new InvalidArgumentException(
           "key has " + key.length + " bytes; a written key has 1 to " + MvccStore.MAX_KEY_BYTES);
@@ -189,7 +189,7 @@ public final class Update {
    * @hidden
    */
   public @Nullable Mutation applyTo(Mutation current) {
-    Given.notNull(current, "current");
+    Preconditions.notNull(current, "current");
     Mutation.Put found = current instanceof Mutation.Put put ? put : null;
     return switch (kind) {
       case ADD, MIN, MAX -> found == null ? put(value(), null) : combine(found);

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> {
 
   /** The numbers cost a read for each key after the commit. A longer write reads them before. */
-  private static final int MOST_DEFERRED = 1_024;
+  private static final int MAX_DEFERRED = 1_024;
 
   private final List<Mutation> mutations = new ArrayList<>();
   private final List<Update> updates = new ArrayList<>();
@@ -44,14 +44,14 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
 
   /** Copies the arguments: the body may run after the call has returned. */
   UpdateBody(List<Mutation> mutations, List<Update> updates) {
-    Given.notNull(mutations, "mutations");
-    Given.notNull(updates, "updates");
+    Preconditions.notNull(mutations, "mutations");
+    Preconditions.notNull(updates, "updates");
     if (updates.isEmpty()) {
       throw new InvalidArgumentException("updates is empty; without one, call write(mutations)");
     }
     Set<ByteBuffer> keys = new HashSet<>();
     for (Update update : updates) {
-      Given.notNull(update, "update");
+      Preconditions.notNull(update, "update");
       keys.add(ByteBuffer.wrap(update.key()));
       this.updates.add(update);
     }
@@ -65,12 +65,12 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
 
   /** A mutation that shares no array with the given one. */
   static Mutation copy(Mutation mutation) {
-    Given.notNull(mutation, "mutation");
-    Given.notNull(mutation.key(), "key");
+    Preconditions.notNull(mutation, "mutation");
+    Preconditions.notNull(mutation.key(), "key");
     if (!(mutation instanceof Mutation.Put put)) {
       return Mutation.delete(mutation.key());
     }
-    Given.notNull(put.value(), "value");
+    Preconditions.notNull(put.value(), "value");
     return new Mutation.Put(
         put.key().clone(), put.value().clone(), put.expireAt(), put.timeToLiveMillis());
   }
@@ -140,7 +140,7 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
   /* The updates of each key that need not be read. */
   private Map<ByteBuffer, List<Update>> deferrable(Transaction tx) {
     Map<ByteBuffer, List<Update>> byKey = new LinkedHashMap<>();
-    if (tx instanceof DeferredUpdates && updates.size() <= MOST_DEFERRED) {
+    if (tx instanceof DeferredUpdates && updates.size() <= MAX_DEFERRED) {
       updates.forEach(
           update ->
               byKey
@@ -216,7 +216,7 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
 
   /** Writes a mutation through a transaction. */
   static void write(Transaction tx, Mutation mutation) {
-    Given.notNull(mutation, "mutation");
+    Preconditions.notNull(mutation, "mutation");
     if (!(mutation instanceof Mutation.Put put)) {
       tx.delete(mutation.key());
     } else if (put.timeToLiveMillis() == 0) {

@@ -31,7 +31,7 @@ public final class UpdateResult {
    * @hidden
    */
   public static UpdateResult applied(@Nullable Commit commit, List<Long> numbers) {
-    Given.notNull(numbers, "numbers");
+    Preconditions.notNull(numbers, "numbers");
     return new UpdateResult(commit, List.copyOf(numbers), -1, null);
   }
 

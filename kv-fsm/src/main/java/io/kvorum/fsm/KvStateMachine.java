@@ -82,7 +82,7 @@ public final class KvStateMachine extends BaseStateMachine {
   private static final long CHECKPOINT_TIMEOUT_MILLIS = 60_000;
 
   /** Below the three seconds after which a leader gives an append up. */
-  private static final long LONGEST_HOLD_BACK_MILLIS = 2_000;
+  private static final long MAX_HOLD_BACK_MILLIS = 2_000;
 
   /** Longer than the write of an apply batch takes, on a slow disk too. */
   private static final long STANDSTILL_MILLIS = 500;
@@ -140,7 +140,7 @@ public final class KvStateMachine extends BaseStateMachine {
         new ApplyLoop(store, new AppliedObserver(), limits, this::committed, "kvorum-apply");
     this.backlog =
         new Backlog(
-            limits.maxQueuedBytes(), this::committed, LONGEST_HOLD_BACK_MILLIS, STANDSTILL_MILLIS);
+            limits.maxQueuedBytes(), this::committed, MAX_HOLD_BACK_MILLIS, STANDSTILL_MILLIS);
     this.fsyncs = new LogFsyncs(backlog, listener::logFsynced);
     this.checkpointer = new Checkpointer(store, loop, checkpoints, schedule, tail, this::cut);
   }

@@ -3,7 +3,7 @@ package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.cluster.ClusterView;
-import io.kvorum.raft.internal.placement.Layout;
+import io.kvorum.raft.internal.cluster.placement.Layout;
 import io.kvorum.store.ArgumentChecks;
 import java.util.Collection;
 import java.util.LinkedHashMap;

@@ -6,7 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
-import io.kvorum.raft.internal.groups.NodeServices;
+import io.kvorum.raft.internal.cluster.services.NodeServices;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.List;

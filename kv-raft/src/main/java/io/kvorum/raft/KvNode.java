@@ -14,10 +14,10 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.backup.BackupKeeper;
-import io.kvorum.raft.internal.groups.NodeServices;
-import io.kvorum.raft.internal.hosting.NodeLifecycle;
-import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.backup.BackupArchiver;
+import io.kvorum.raft.internal.cluster.services.NodeServices;
+import io.kvorum.raft.internal.node.NodeLifecycle;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
@@ -334,7 +334,7 @@ public final class KvNode implements AutoCloseable {
     return lifecycle
         .node()
         .extension()
-        .keepClusterBackups(folder, every, new BackupKeeper.Retention(keep, olderThan));
+        .keepClusterBackups(folder, every, new BackupArchiver.Retention(keep, olderThan));
   }
 
   /**

@@ -9,26 +9,26 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.interpret.InterpreterLimits;
-import io.kvorum.raft.internal.clock.MovableClock;
-import io.kvorum.raft.internal.node.Bootstrap;
-import io.kvorum.raft.internal.node.DataDirectory;
-import io.kvorum.raft.internal.node.DefaultId;
-import io.kvorum.raft.internal.node.Environment;
-import io.kvorum.raft.internal.node.GroupProfile;
-import io.kvorum.raft.internal.node.Member;
-import io.kvorum.raft.internal.node.MemberNames;
-import io.kvorum.raft.internal.node.NodeSettings;
-import io.kvorum.raft.internal.node.RestoredDirectory;
-import io.kvorum.raft.internal.node.Startup;
-import io.kvorum.raft.internal.raft.GroupLevel;
-import io.kvorum.raft.internal.ratis.Production;
+import io.kvorum.raft.internal.cluster.services.RestoredDirectory;
+import io.kvorum.raft.internal.group.clock.MovableClock;
+import io.kvorum.raft.internal.group.raft.GroupLevel;
+import io.kvorum.raft.internal.group.write.LeaderRoute;
+import io.kvorum.raft.internal.net.tls.Tls;
+import io.kvorum.raft.internal.net.tls.Transport;
+import io.kvorum.raft.internal.net.tls.Wiretap;
+import io.kvorum.raft.internal.node.bootstrap.Bootstrap;
+import io.kvorum.raft.internal.node.bootstrap.DataDirectory;
+import io.kvorum.raft.internal.node.bootstrap.DefaultId;
+import io.kvorum.raft.internal.node.bootstrap.Environment;
+import io.kvorum.raft.internal.node.bootstrap.GroupProfile;
+import io.kvorum.raft.internal.node.bootstrap.Member;
+import io.kvorum.raft.internal.node.bootstrap.MemberNames;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.Startup;
+import io.kvorum.raft.internal.ratis.RatisEnvironment;
 import io.kvorum.raft.internal.ratis.RatisLogLevels;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.submit.LeaderRoute;
-import io.kvorum.raft.internal.tls.Tls;
-import io.kvorum.raft.internal.tls.Transport;
-import io.kvorum.raft.internal.tls.Wiretap;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.MemoryBudget;
@@ -52,22 +52,20 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   private static final String USUAL_WAY =
       "The usual way is to give all replicas the same seeds and replicas(3)";
   private static final String DEFAULT_CLUSTER = "kvorum";
-  private static final long HIGHEST_MEMTABLES_TWICE = 256L << 20;
-  private static final int MOST_REPLICAS = 7;
+  private static final long MAX_MEMTABLES_TWICE = 256L << 20;
+  private static final int MAX_REPLICAS = 7;
   private static final long COMPACTION_BYTES = 256L << 20;
-  private static final long LOWEST_CHECKPOINT_BYTES = 1L << 20;
-  private static final Duration LOWEST_RETENTION = Duration.ofSeconds(1);
-  private static final Duration HIGHEST_RETENTION = Duration.ofDays(36_500);
-  private static final Duration LOWEST_ELECTION = Duration.ofMillis(50);
-  private static final Duration HIGHEST_ELECTION = Duration.ofMinutes(10);
-  private static final Duration LOWEST_SESSION =
+  private static final long MIN_CHECKPOINT_BYTES = 1L << 20;
+  private static final Duration MIN_RETENTION = Duration.ofSeconds(1);
+  private static final Duration MAX_RETENTION = Duration.ofDays(36_500);
+  private static final Duration MIN_ELECTION = Duration.ofMillis(50);
+  private static final Duration MAX_ELECTION = Duration.ofMinutes(10);
+  private static final Duration MIN_SESSION =
       Duration.ofMillis(InterpreterLimits.MIN_SESSION_MILLIS);
-  private static final Duration HIGHEST_SESSION =
+  private static final Duration MAX_SESSION =
       Duration.ofMillis(InterpreterLimits.MAX_SESSION_MILLIS);
-  private static final Duration LOWEST_UPLOAD =
-      Duration.ofMillis(InterpreterLimits.MIN_UPLOAD_MILLIS);
-  private static final Duration HIGHEST_UPLOAD =
-      Duration.ofMillis(InterpreterLimits.MAX_UPLOAD_MILLIS);
+  private static final Duration MIN_UPLOAD = Duration.ofMillis(InterpreterLimits.MIN_UPLOAD_MILLIS);
+  private static final Duration MAX_UPLOAD = Duration.ofMillis(InterpreterLimits.MAX_UPLOAD_MILLIS);
 
   private @Nullable Path dataDir;
   private @Nullable Member peer;
@@ -92,7 +90,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   private Duration sessionTimeToLive = Duration.ofHours(1);
   private Duration uploadTimeToLive = Duration.ofMinutes(10);
   private Scheduler scheduler = Scheduler.SYSTEM;
-  private Environment environment = new Production();
+  private Environment environment = new RatisEnvironment();
   private @Nullable LongSupplier epochMillis;
   private SkippedTime skipped = new SkippedTime();
   private UnaryOperator<LeaderRoute> route = UnaryOperator.identity();
@@ -175,9 +173,9 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
 
   @Override
   public KvNode.Builder replicas(int count) {
-    if (count < 1 || count > MOST_REPLICAS) {
+    if (count < 1 || count > MAX_REPLICAS) {
       throw new InvalidArgumentException(
-          "replicas is " + count + ", allowed are 1 to " + MOST_REPLICAS);
+          "replicas is " + count + ", allowed are 1 to " + MAX_REPLICAS);
     }
     replicas = count;
     return this;
@@ -247,8 +245,8 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   public KvNode.Builder electionTimeout(Duration min, Duration max) {
     ArgumentChecks.notNull(min, "min");
     ArgumentChecks.notNull(max, "max");
-    if (min.compareTo(LOWEST_ELECTION) < 0
-        || max.compareTo(HIGHEST_ELECTION) > 0
+    if (min.compareTo(MIN_ELECTION) < 0
+        || max.compareTo(MAX_ELECTION) > 0
         || min.compareTo(max) >= 0) {
       throw new InvalidArgumentException(
           "electionTimeout is "
@@ -256,9 +254,9 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
               + " to "
               + max
               + ", allowed are "
-              + LOWEST_ELECTION
+              + MIN_ELECTION
               + " to "
-              + HIGHEST_ELECTION
+              + MAX_ELECTION
               + " with min below max");
     }
     electionMin = min;
@@ -277,9 +275,9 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
 
   @Override
   public KvNode.Builder checkpointBytes(long bytes) {
-    if (bytes < LOWEST_CHECKPOINT_BYTES) {
+    if (bytes < MIN_CHECKPOINT_BYTES) {
       throw new InvalidArgumentException(
-          "checkpointBytes is " + bytes + ", it must be at least " + LOWEST_CHECKPOINT_BYTES);
+          "checkpointBytes is " + bytes + ", it must be at least " + MIN_CHECKPOINT_BYTES);
     }
     checkpointBytes = bytes;
     return this;
@@ -307,21 +305,21 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
 
   @Override
   public KvNode.Builder retention(Duration time) {
-    between(time, LOWEST_RETENTION, HIGHEST_RETENTION, "retention");
+    between(time, MIN_RETENTION, MAX_RETENTION, "retention");
     retention = time;
     return this;
   }
 
   @Override
   public KvNode.Builder sessionTimeToLive(Duration timeToLive) {
-    between(timeToLive, LOWEST_SESSION, HIGHEST_SESSION, "sessionTimeToLive");
+    between(timeToLive, MIN_SESSION, MAX_SESSION, "sessionTimeToLive");
     sessionTimeToLive = timeToLive;
     return this;
   }
 
   @Override
   public KvNode.Builder uploadTimeToLive(Duration timeToLive) {
-    between(timeToLive, LOWEST_UPLOAD, HIGHEST_UPLOAD, "uploadTimeToLive");
+    between(timeToLive, MIN_UPLOAD, MAX_UPLOAD, "uploadTimeToLive");
     uploadTimeToLive = timeToLive;
     return this;
   }
@@ -542,7 +540,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   private static long defaultReserve(StoreOptions options, long maxBytes) {
     long inFlight = 3 * Math.min(maxBytes, Long.MAX_VALUE / 8);
     return inFlight
-        + Math.min(MemoryBudget.of(options), HIGHEST_MEMTABLES_TWICE)
+        + Math.min(MemoryBudget.of(options), MAX_MEMTABLES_TWICE)
         + 2L * NodeSettings.SEGMENT_BYTES
         + COMPACTION_BYTES;
   }

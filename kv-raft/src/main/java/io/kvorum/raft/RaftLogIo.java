@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
-import io.kvorum.raft.internal.ratis.Production;
+import io.kvorum.raft.internal.ratis.RatisEnvironment;
 
 /**
  * What the Raft logs of this process have synced, as Ratis counts it. For benchmarks.
@@ -20,6 +20,6 @@ public final class RaftLogIo {
 
   /** How often a log was synced, all open replicas of this process together. */
   public static long syncs() {
-    return Production.logSyncs();
+    return RatisEnvironment.logSyncs();
   }
 }

@@ -12,19 +12,19 @@ import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionState;
 import io.kvorum.raft.internal.backup.BackupBlobs;
-import io.kvorum.raft.internal.blob.BlobStore;
-import io.kvorum.raft.internal.log.StoredLog;
-import io.kvorum.raft.internal.node.DataDirectory;
-import io.kvorum.raft.internal.node.Environment;
-import io.kvorum.raft.internal.node.GroupFolder;
-import io.kvorum.raft.internal.node.HistoryFork;
-import io.kvorum.raft.internal.node.Member;
-import io.kvorum.raft.internal.node.NodeSettings;
-import io.kvorum.raft.internal.node.ReplicaIdentity;
-import io.kvorum.raft.internal.node.StoppedReplica;
-import io.kvorum.raft.internal.ratis.Production;
+import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.blob.BlobStore;
+import io.kvorum.raft.internal.group.log.StoredLog;
+import io.kvorum.raft.internal.node.bootstrap.DataDirectory;
+import io.kvorum.raft.internal.node.bootstrap.Environment;
+import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
+import io.kvorum.raft.internal.node.bootstrap.HistoryFork;
+import io.kvorum.raft.internal.node.bootstrap.Member;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
+import io.kvorum.raft.internal.node.bootstrap.StoppedReplica;
+import io.kvorum.raft.internal.ratis.RatisEnvironment;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.shard.Sharding;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
@@ -143,7 +143,7 @@ public final class Recovery implements AutoCloseable {
    * @throws StoreFailedException if it cannot be read
    */
   public static Recovery open(Path dataDir) {
-    return open(dataDir, null, Scheduler.SYSTEM, new Production());
+    return open(dataDir, null, Scheduler.SYSTEM, new RatisEnvironment());
   }
 
   /**
@@ -154,7 +154,7 @@ public final class Recovery implements AutoCloseable {
    */
   public static Recovery open(Path dataDir, String group) {
     KvGroups.checkName(group);
-    return open(dataDir, group, Scheduler.SYSTEM, new Production());
+    return open(dataDir, group, Scheduler.SYSTEM, new RatisEnvironment());
   }
 
   static Recovery open(

@@ -5,11 +5,11 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.checkpoint.CheckpointCheck;
-import io.kvorum.raft.internal.blob.BlobCheck;
-import io.kvorum.raft.internal.log.RaftLogTail;
-import io.kvorum.raft.internal.log.StoredMembers;
-import io.kvorum.raft.internal.node.NodeSettings;
-import io.kvorum.raft.internal.node.ReplicaIdentity;
+import io.kvorum.raft.internal.group.blob.BlobCheck;
+import io.kvorum.raft.internal.group.log.RaftLogTail;
+import io.kvorum.raft.internal.group.log.StoredMembers;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.check.StoreCheck;
@@ -143,7 +143,7 @@ public final class ReplicaCheck {
       }
       Path log = group.resolve("current");
       try {
-        RaftLogTail.Result unused = RaftLogTail.verify(log, NodeSettings.LONGEST_ENTRY_BYTES);
+        RaftLogTail.Result unused = RaftLogTail.verify(log, NodeSettings.MAX_ENTRY_BYTES);
         Map<String, String> unusedToo = StoredMembers.read(log);
       } catch (StoreCorruptException | InvalidArgumentException e) {
         parts.add(new Part(log, broken(e)));

@@ -2,11 +2,11 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.net.tls.AccessRule;
+import io.kvorum.raft.internal.net.tls.Right;
+import io.kvorum.raft.internal.net.tls.Tls;
+import io.kvorum.raft.internal.net.tls.Transport;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.tls.AccessRule;
-import io.kvorum.raft.internal.tls.Right;
-import io.kvorum.raft.internal.tls.Tls;
-import io.kvorum.raft.internal.tls.Transport;
 import io.kvorum.store.ArgumentChecks;
 import java.nio.file.Path;
 import java.time.Duration;

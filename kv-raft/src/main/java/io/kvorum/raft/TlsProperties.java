@@ -2,7 +2,7 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.raft.internal.tls.Right;
+import io.kvorum.raft.internal.net.tls.Right;
 import io.kvorum.store.ArgumentChecks;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

@@ -4,10 +4,10 @@ package io.kvorum.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.hosting.NodeExtension;
-import io.kvorum.raft.internal.hosting.NodeLifecycle;
-import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.replica.ReplicaStatus;
+import io.kvorum.raft.internal.node.NodeExtension;
+import io.kvorum.raft.internal.node.NodeLifecycle;
+import io.kvorum.raft.internal.node.replica.Replica;
+import io.kvorum.raft.internal.node.replica.ReplicaStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -9,7 +9,7 @@ import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.raft.internal.replica.LocalGroup;
+import io.kvorum.raft.internal.node.replica.LocalGroup;
 import java.nio.file.Path;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;

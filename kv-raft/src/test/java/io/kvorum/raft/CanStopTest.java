@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.internal.cluster.Nodes;
-import io.kvorum.raft.internal.placement.Layout;
-import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.cluster.placement.Layout;
+import io.kvorum.raft.internal.node.replica.Replica;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;

@@ -6,10 +6,10 @@ import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.raft.Absence;
-import io.kvorum.raft.internal.submit.LeaderRoute;
+import io.kvorum.raft.internal.group.raft.UnreachableVoters;
+import io.kvorum.raft.internal.group.write.LeaderRoute;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -185,7 +185,7 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
   }
 
   @Override
-  public Absence absence() {
+  public UnreachableVoters absence() {
     return inner.absence();
   }
 }

@@ -19,9 +19,9 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
-import io.kvorum.raft.internal.backup.Moment;
-import io.kvorum.raft.internal.groups.ReplicaAdmin;
-import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.backup.RestorePoint;
+import io.kvorum.raft.internal.cluster.services.ReplicaAdmin;
+import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -186,7 +186,7 @@ class GroupRecoveryTest {
       Runnable loseFilesOfB =
           () -> {
             groups.sharded().put(IN_B, bytes("later"));
-            Path ofB = Moment.of(backups, "b");
+            Path ofB = RestorePoint.of(backups, "b");
             assertThat(ofB.toFile().renameTo(folder.resolve("lost").toFile())).isTrue();
             await().atMost(PATIENCE).until(() -> Files.exists(ofB.resolve("END")));
             groups.sharded().put(IN_B, bytes("last"));
@@ -220,7 +220,7 @@ class GroupRecoveryTest {
             new Class<?>[] {GroupsArchiver.Groups.class},
             (proxy, method, arguments) -> {
               Object result = method.invoke(groups, arguments);
-              if (result instanceof Moment && isFirst.getAndSet(false)) {
+              if (result instanceof RestorePoint && isFirst.getAndSet(false)) {
                 step.run();
               }
               return result;

@@ -23,7 +23,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.node.replica.Replica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -21,7 +21,7 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;

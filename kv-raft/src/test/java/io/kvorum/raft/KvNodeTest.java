@@ -18,7 +18,7 @@ import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.FeatureLevel;
-import io.kvorum.raft.internal.log.RaftLogTail;
+import io.kvorum.raft.internal.group.log.RaftLogTail;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

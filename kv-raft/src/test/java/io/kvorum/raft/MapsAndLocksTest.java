@@ -20,7 +20,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
-import io.kvorum.raft.internal.watch.Watches;
+import io.kvorum.raft.internal.group.watch.Watches;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package io.kvorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.raft.RaftGroup;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

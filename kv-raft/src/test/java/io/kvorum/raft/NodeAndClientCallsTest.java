@@ -27,7 +27,7 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.TransactionPart;
-import io.kvorum.raft.internal.txn.OpenTransaction;
+import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -12,10 +12,10 @@ import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.raft.Absence;
-import io.kvorum.raft.internal.submit.LeaderRoute;
+import io.kvorum.raft.internal.group.raft.UnreachableVoters;
+import io.kvorum.raft.internal.group.write.LeaderRoute;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.rules.ShortTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -100,7 +100,7 @@ final class RefusedMoveTest {
     }
 
     @Override
-    public Absence absence() {
+    public UnreachableVoters absence() {
       return real.absence();
     }
   }

@@ -9,7 +9,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
-import io.kvorum.raft.internal.raft.RaftGroup;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.time.Duration;

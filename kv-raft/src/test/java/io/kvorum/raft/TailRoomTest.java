@@ -3,7 +3,7 @@ package io.kvorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.log.BoundedTail;
+import io.kvorum.raft.internal.group.log.BoundedTail;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,8 +3,8 @@ package io.kvorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.hosting.HostedReplica;
-import io.kvorum.raft.internal.hosting.Replicas;
+import io.kvorum.raft.internal.node.HostedReplica;
+import io.kvorum.raft.internal.node.Replicas;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.raft.internal.client.BarrierCalls;
-import io.kvorum.raft.internal.replica.LocalGroup;
+import io.kvorum.raft.internal.node.replica.LocalGroup;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +28,7 @@ class WriteBarrierTest {
       BarrierCalls calls = new LocalGroup(node.groups().first()).pauses();
 
       // Its owner is silent, so this pause ends by itself. The writes then get as much time.
-      calls.pause(Duration.ofMillis(BarrierCalls.LONGEST_SILENCE_MILLIS)).join();
+      calls.pause(Duration.ofMillis(BarrierCalls.MAX_SILENCE_MILLIS)).join();
       node.kv().put(bytes("k"), bytes("between"));
       assertThatThrownBy(() -> calls.pause().join()).hasMessageContaining("Timeout");
       Thread.sleep(4_000); // until the second pause has had its turn, and has ended

@@ -30,7 +30,7 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 final class KvorumEndpoint {
 
   private static final Duration PATIENCE = Duration.ofSeconds(2);
-  private static final int MOST_SHOWN = 1_000;
+  private static final int MAX_SHOWN = 1_000;
 
   private final ObjectProvider<KvNode> nodes;
   private final ObjectProvider<KvorumClient> clients;
@@ -96,7 +96,7 @@ final class KvorumEndpoint {
     List<Map<String, Object>> locks = new ArrayList<>();
     // Backwards, so that the limit leaves out waiters before holders.
     try (MvccCursor cursor = kv.openReverseCursor(LockKeys.ALL)) {
-      while (locks.size() < MOST_SHOWN && cursor.next()) {
+      while (locks.size() < MAX_SHOWN && cursor.next()) {
         SeatKey key = SeatKey.decode(cursor.key());
         Ticket ticket = Ticket.decode(cursor.key());
         Seat seat = key == null ? null : Seat.decode(cursor.value());
@@ -111,10 +111,10 @@ final class KvorumEndpoint {
     Collections.reverse(locks);
     locks.sort(Comparator.comparing(claim -> claim.get("lock") + "\0" + claim.get("state")));
     status.put("locks", locks);
-    List<String> jobs = new JobLocks(kv).running(MOST_SHOWN);
+    List<String> jobs = new JobLocks(kv).running(MAX_SHOWN);
     status.put("jobs", jobs);
-    if (locks.size() == MOST_SHOWN || jobs.size() == MOST_SHOWN) {
-      status.put("incomplete", "a list ends after " + MOST_SHOWN + " entries");
+    if (locks.size() == MAX_SHOWN || jobs.size() == MAX_SHOWN) {
+      status.put("incomplete", "a list ends after " + MAX_SHOWN + " entries");
     }
   }
 

@@ -36,8 +36,8 @@ import org.springframework.util.ClassUtils;
 public final class KvorumLockRegistry
     implements ExpirableLockRegistry, RenewableLockRegistry, AutoCloseable {
 
-  private static final Duration LONGEST_WAIT = Duration.ofDays(366);
-  private static final int MOST_REMEMBERED = 10_000;
+  private static final Duration MAX_WAIT = Duration.ofDays(366);
+  private static final int MAX_REMEMBERED = 10_000;
 
   /** Stands for "no time to live". */
   private static final long UNTIMED = 0;
@@ -281,7 +281,7 @@ public final class KvorumLockRegistry
         hasEnded = true;
         synchronized (ended) {
           ended.put(new Owner(lock.name(), thread.getId()), entries);
-          if (ended.size() > MOST_REMEMBERED) {
+          if (ended.size() > MAX_REMEMBERED) {
             ended.remove(ended.keySet().iterator().next());
           }
         }
@@ -309,8 +309,8 @@ public final class KvorumLockRegistry
       if (reentry == Reentry.LOST) {
         throw lost(name);
       } else if (reentry == Reentry.NOT_HELD
-          && !claim(holds.enter(name), timeToLive, () -> awaited(LONGEST_WAIT))) {
-        throw new LockBusyException(name, LONGEST_WAIT);
+          && !claim(holds.enter(name), timeToLive, () -> awaited(MAX_WAIT))) {
+        throw new LockBusyException(name, MAX_WAIT);
       }
     }
 
@@ -326,7 +326,7 @@ public final class KvorumLockRegistry
     public void lockInterruptibly() throws InterruptedException {
       boolean wasOwned = own(name) != null;
       if (!tryLockFor(Long.MAX_VALUE, UNTIMED)) {
-        throw wasOwned ? lost(name) : new LockBusyException(name, LONGEST_WAIT);
+        throw wasOwned ? lost(name) : new LockBusyException(name, MAX_WAIT);
       }
     }
 
@@ -343,7 +343,7 @@ public final class KvorumLockRegistry
       if (reentry != Reentry.NOT_HELD) {
         return reentry == Reentry.ENTERED;
       }
-      long wait = Math.min(Math.max(waitNanos, 0), LONGEST_WAIT.toNanos());
+      long wait = Math.min(Math.max(waitNanos, 0), MAX_WAIT.toNanos());
       long end = System.nanoTime() + wait;
       try {
         return claim(

@@ -70,7 +70,7 @@ public final class KvorumSessionRepository
   private static final Logger LOG = LoggerFactory.getLogger(KvorumSessionRepository.class);
 
   /** An id comes from a request, so it may be too long for a key. */
-  private static final int LONGEST_ID = MvccStore.MAX_KEY_BYTES / 4;
+  private static final int MAX_ID = MvccStore.MAX_KEY_BYTES / 4;
 
   private static final long CLEAN_UP_SECONDS = 2;
   private static final KeyRange KEYS = KeyRange.prefix(Codec.utf8().encode("kvorum.session/"));
@@ -235,7 +235,7 @@ public final class KvorumSessionRepository
 
   @Override
   public @Nullable Session findById(@Nullable String id) {
-    if (id == null || id.length() > LONGEST_ID) {
+    if (id == null || id.length() > MAX_ID) {
       return null;
     }
     return RequestOutage.guard(
@@ -248,7 +248,7 @@ public final class KvorumSessionRepository
 
   @Override
   public void deleteById(@Nullable String id) {
-    if (id != null && id.length() <= LONGEST_ID) {
+    if (id != null && id.length() <= MAX_ID) {
       boolean unused = transact(tx -> delete(tx, id, Kind.DELETED));
     }
   }

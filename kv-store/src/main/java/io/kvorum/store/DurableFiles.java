@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** Files and directories that must be there after a power loss, or must be gone. */
 public final class DurableFiles {
 
-  private static final int LONGEST_WRITE_BYTES = 256 * 1024;
+  private static final int MAX_WRITE_BYTES = 256 * 1024;
 
   private DurableFiles() {}
 
@@ -106,7 +106,7 @@ public final class DurableFiles {
       // The JDK keeps a buffer outside the heap for each thread, as long as the longest write.
       int end = content.limit();
       while (content.position() < end) {
-        content.limit(Math.min(end, content.position() + LONGEST_WRITE_BYTES));
+        content.limit(Math.min(end, content.position() + MAX_WRITE_BYTES));
         int unused = channel.write(content);
       }
       channel.force(true);

@@ -9,8 +9,8 @@ import java.lang.management.ManagementFactory;
 /**
  * The memory that a store or a replica may use outside of the user's own objects. By default the
  * budget is an eighth of the machine's memory, or of the container's if that has a limit, but at
- * least {@link #LOWEST_DERIVED} and at most {@link #HIGHEST_DERIVED}. Each store of a process takes
- * its own budget.
+ * least {@link #MIN_DERIVED} and at most {@link #MAX_DERIVED}. Each store of a process takes its
+ * own budget.
  */
 public final class MemoryBudget {
 
@@ -18,12 +18,12 @@ public final class MemoryBudget {
   private static final int SHARE_OF_MACHINE = 8;
 
   /** The memory that a replica of a group of five needs at the default limits. */
-  static final long LOWEST_DERIVED = 320 * MIB;
+  static final long MIN_DERIVED = 320 * MIB;
 
   /**
    * A cache that is larger pays off only for users who know their data, and these set the budget.
    */
-  static final long HIGHEST_DERIVED = 1024 * MIB;
+  static final long MAX_DERIVED = 1024 * MIB;
 
   private MemoryBudget() {}
 
@@ -34,7 +34,7 @@ public final class MemoryBudget {
   }
 
   static long derived(long machineBytes) {
-    return Math.max(LOWEST_DERIVED, Math.min(machineBytes / SHARE_OF_MACHINE, HIGHEST_DERIVED));
+    return Math.max(MIN_DERIVED, Math.min(machineBytes / SHARE_OF_MACHINE, MAX_DERIVED));
   }
 
   /**

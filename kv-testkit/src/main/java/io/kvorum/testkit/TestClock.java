@@ -11,7 +11,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.internal.protocol.WrongShardException;
+import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

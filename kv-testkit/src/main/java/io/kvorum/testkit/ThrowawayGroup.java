@@ -4,7 +4,7 @@ package io.kvorum.testkit;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.internal.clock.MovableClock;
+import io.kvorum.raft.internal.group.clock.MovableClock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -24,7 +24,7 @@ public record LeaseBatch(
     boolean ends) {
 
   /** The most steps of a batch. */
-  public static final int MOST_STEPS = 256;
+  public static final int MAX_STEPS = 256;
 
   public LeaseBatch {
     steps = List.copyOf(steps);

@@ -37,7 +37,7 @@ final class AnnouncedKey extends Entry {
   /**
    * @param newest the lease's most recently started entry for each key
    */
-  AnnouncedKey(Keeper keeper, MapEntryBytes bytes, Map<ByteBuffer, AnnouncedKey> newest) {
+  AnnouncedKey(LeaseRenewer keeper, MapEntryBytes bytes, Map<ByteBuffer, AnnouncedKey> newest) {
     super(keeper);
     this.bytes = bytes;
     this.newest = newest;
@@ -133,7 +133,7 @@ final class AnnouncedKey extends Entry {
    *
    * @param entries of one group
    */
-  static void check(Keeper keeper, List<Entry> entries) {
+  static void check(LeaseRenewer keeper, List<Entry> entries) {
     List<AnnouncedKey> due = new ArrayList<>();
     for (Entry entry : entries) {
       if (entry instanceof AnnouncedKey one
@@ -149,7 +149,7 @@ final class AnnouncedKey extends Entry {
       some.forEach(one -> one.isChecking = true);
       List<byte[]> keys = some.stream().map(one -> one.bytes.key()).toList();
       CompletableFuture<?> unused =
-          Keeper.caught(() -> keeper.kv.transactAsync(tx -> tx.getAll(keys)))
+          LeaseRenewer.caught(() -> keeper.kv.transactAsync(tx -> tx.getAll(keys)))
               .whenComplete((found, error) -> keeper.run(() -> checked(some, found)));
     }
   }

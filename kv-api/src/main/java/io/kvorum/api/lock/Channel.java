@@ -3,7 +3,7 @@ package io.kvorum.api.lock;
 
 /**
  * Carries the steps of a lease's entries to the store, and reports the outcome of each step to the
- * {@link Keeper}, once. Only the lease's thread uses a channel.
+ * {@link LeaseRenewer}, once. Only the lease's thread uses a channel.
  */
 sealed interface Channel permits LogChannel, TransactionChannel {
 

@@ -59,7 +59,7 @@ final class Claim extends Entry {
   /**
    * @param answers completes the result
    */
-  Claim(Keeper keeper, Wish wish, Executor answers) {
+  Claim(LeaseRenewer keeper, Wish wish, Executor answers) {
     super(keeper);
     this.wish = wish;
     this.answers = answers;
@@ -204,9 +204,9 @@ final class Claim extends Entry {
     }
     boolean isFirstLook = since == 0;
     if (!keeper.mayPass(why) || (isFirstLook && why instanceof DiskFullException)) {
-      giveUp(why instanceof OutcomeUnknownException ? Keeper.nothingDone(why) : why);
+      giveUp(why instanceof OutcomeUnknownException ? LeaseRenewer.nothingDone(why) : why);
     } else if (isWaitOver() && (!isFirstLook || keeper.isTimedOut(begun))) {
-      giveUp(Keeper.nothingDone(why));
+      giveUp(LeaseRenewer.nothingDone(why));
     }
   }
 

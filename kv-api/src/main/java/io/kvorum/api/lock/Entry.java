@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 abstract sealed class Entry permits Claim, AnnouncedKey {
 
-  final Keeper keeper;
+  final LeaseRenewer keeper;
   final UUID id;
 
   /** Completes once the entry is removed from the store, or the removal has timed out. */
@@ -47,7 +47,7 @@ abstract sealed class Entry permits Claim, AnnouncedKey {
   /** When the entry's last step was sent. */
   long sent;
 
-  Entry(Keeper keeper) {
+  Entry(LeaseRenewer keeper) {
     this.keeper = keeper;
     this.id = keeper.nextId();
   }

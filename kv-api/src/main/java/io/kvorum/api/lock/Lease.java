@@ -63,20 +63,20 @@ public final class Lease implements AutoCloseable {
   /** The most permits of a semaphore. */
   public static final int MOST_PERMITS = LockKeys.MOST_PERMITS;
 
-  private static final Duration LONGEST_WAIT = Duration.ofDays(366);
+  private static final Duration MAX_WAIT = Duration.ofDays(366);
 
   /** Runs the listeners and dependent actions of users, which may wait. */
   static final Executor CALLBACKS = Executors.newCachedThreadPool(daemons("kvorum-lease-callback"));
 
   private final ReplicatedKv kv;
-  private final Keeper keeper;
+  private final LeaseRenewer keeper;
 
   /** Of the keeper's thread. */
   private final Map<ByteBuffer, AnnouncedKey> announced = new HashMap<>();
 
   private Lease(ReplicatedKv kv, Duration timeToLive) {
     this.kv = kv;
-    this.keeper = new Keeper(kv, timeToLive);
+    this.keeper = new LeaseRenewer(kv, timeToLive);
   }
 
   /**
@@ -186,7 +186,7 @@ public final class Lease implements AutoCloseable {
       entry.written.join();
       return entry;
     } catch (CompletionException e) {
-      throw Keeper.cause(e);
+      throw LeaseRenewer.cause(e);
     }
   }
 
@@ -226,7 +226,7 @@ public final class Lease implements AutoCloseable {
       }
       throw new UnavailableException("interrupted while waiting for a lock", e);
     } catch (ExecutionException e) {
-      throw Keeper.cause(e.getCause());
+      throw LeaseRenewer.cause(e.getCause());
     }
   }
 
@@ -244,9 +244,9 @@ public final class Lease implements AutoCloseable {
 
   private static Duration checked(Duration wait) {
     given(wait, "wait");
-    if (wait.isNegative() || wait.compareTo(LONGEST_WAIT) > 0) {
+    if (wait.isNegative() || wait.compareTo(MAX_WAIT) > 0) {
       throw new InvalidArgumentException(
-          "wait is " + wait + ", allowed are 0 to " + LONGEST_WAIT.toDays() + " days");
+          "wait is " + wait + ", allowed are 0 to " + MAX_WAIT.toDays() + " days");
     }
     return wait;
   }

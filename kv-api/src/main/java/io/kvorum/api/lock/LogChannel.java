@@ -34,7 +34,7 @@ final class LogChannel implements Channel {
   private static final Duration SHORTEST = Duration.ofSeconds(2);
   private static final Duration LONGEST = Duration.ofSeconds(30);
 
-  private final Keeper keeper;
+  private final LeaseRenewer keeper;
   private final LeaseLog log;
   private final String group;
   private final Duration timeout;
@@ -51,7 +51,7 @@ final class LogChannel implements Channel {
   /** The disk is low: the next batch renews and releases only, so that it is accepted. */
   private boolean addsNothing;
 
-  LogChannel(Keeper keeper, LeaseLog log, String group) {
+  LogChannel(LeaseRenewer keeper, LeaseLog log, String group) {
     this.keeper = keeper;
     this.log = log;
     this.group = group;
@@ -85,7 +85,7 @@ final class LogChannel implements Channel {
     if (acknowledged != 0 && keeper.entriesOf(this).isEmpty()) {
       LeaseBatch end = batch(List.of(), true);
       beginAnew();
-      CompletableFuture<?> unused = Keeper.caught(() -> log.submit(group, end, timeout));
+      CompletableFuture<?> unused = LeaseRenewer.caught(() -> log.submit(group, end, timeout));
     }
   }
 
@@ -121,7 +121,7 @@ final class LogChannel implements Channel {
     addsNothing = false;
     entries.addAll(ending);
     CompletableFuture<?> unused =
-        Keeper.caught(() -> log.submit(group, batch, timeout))
+        LeaseRenewer.caught(() -> log.submit(group, batch, timeout))
             .whenComplete(
                 (reply, error) -> keeper.run(() -> ended(batch, entries, sent, reply, error)));
   }
@@ -142,7 +142,7 @@ final class LogChannel implements Channel {
       }
       LeaseStep step = entry.isLeaving ? entry.leave() : entry.stay();
       bytes += bytesOf(step);
-      if (steps.size() == LeaseBatch.MOST_STEPS || (bytes > BATCH_BYTES && !steps.isEmpty())) {
+      if (steps.size() == LeaseBatch.MAX_STEPS || (bytes > BATCH_BYTES && !steps.isEmpty())) {
         queue.addFirst(entry);
         return;
       } else if (addsNothing && step.adds()) {
@@ -174,7 +174,7 @@ final class LogChannel implements Channel {
       @Nullable LeaseReply reply,
       @Nullable Throwable error) {
     if (reply == null) {
-      failed(batch, entries, Keeper.cause(error));
+      failed(batch, entries, LeaseRenewer.cause(error));
     } else {
       switch (reply.status()) {
         case APPLIED -> applied(batch, entries, sent, reply);

@@ -41,10 +41,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransactionChannel implements Channel {
 
-  private static final int MOST_ALONE = 64;
+  private static final int MAX_ALONE = 64;
   private static final int SHARED_BYTES = 1 << 20;
 
-  private final Keeper keeper;
+  private final LeaseRenewer keeper;
   private final ReplicatedKv kv;
   private final @Nullable LeaseLog log;
   private final LockTable table;
@@ -57,7 +57,7 @@ final class TransactionChannel implements Channel {
   /** Renewals that fail together. A guard may read in another group, which may be lost alone. */
   private record Lane(String group, boolean isGuarded) {}
 
-  TransactionChannel(Keeper keeper, ReplicatedKv kv, @Nullable LeaseLog log) {
+  TransactionChannel(LeaseRenewer keeper, ReplicatedKv kv, @Nullable LeaseLog log) {
     this.keeper = keeper;
     this.kv = kv;
     this.log = log;
@@ -91,7 +91,7 @@ final class TransactionChannel implements Channel {
 
   private void send() {
     renewals.forEach(this::renew);
-    while (alone < MOST_ALONE && !others.isEmpty()) {
+    while (alone < MAX_ALONE && !others.isEmpty()) {
       Entry entry = others.remove();
       if (keeper.has(entry)) {
         alone++;
@@ -105,7 +105,7 @@ final class TransactionChannel implements Channel {
     long bytes = 0;
     while (!renewing.contains(lane)
         && !due.isEmpty()
-        && shared.size() < LeaseBatch.MOST_STEPS
+        && shared.size() < LeaseBatch.MAX_STEPS
         && bytes < SHARED_BYTES) {
       Entry entry = due.remove();
       (isRenewal(entry) ? shared : others).add(entry); // one that was removed is leaving
@@ -130,7 +130,7 @@ final class TransactionChannel implements Channel {
     AtomicLong commitTs = new AtomicLong();
     AtomicReference<List<StepResult>> lastRun = new AtomicReference<>(List.of());
     CompletableFuture<?> unused =
-        Keeper.caught(() -> timeOfQueue(store, steps.get(0)))
+        LeaseRenewer.caught(() -> timeOfQueue(store, steps.get(0)))
             .thenCompose(
                 queueTs ->
                     store.transactAsync(
@@ -145,7 +145,7 @@ final class TransactionChannel implements Channel {
                           lastRun.set(results);
                           return results;
                         }))
-            .exceptionallyCompose(error -> fenced(store, Keeper.cause(error)))
+            .exceptionallyCompose(error -> fenced(store, LeaseRenewer.cause(error)))
             .whenComplete(
                 (results, error) ->
                     keeper.run(
@@ -155,7 +155,7 @@ final class TransactionChannel implements Channel {
                             failed(
                                 entries,
                                 Objects.requireNonNull(lastRun.get()),
-                                Keeper.cause(error));
+                                LeaseRenewer.cause(error));
                           } else {
                             answered(entries, steps, results, begun.get(), commitTs.get());
                           }
@@ -167,7 +167,7 @@ final class TransactionChannel implements Channel {
   private static <T> CompletableFuture<T> fenced(ReplicatedKv store, RuntimeException why) {
     CompletableFuture<?> settled =
         why instanceof OutcomeUnknownException unknown && unknown.requestId().isPresent()
-            ? Keeper.caught(() -> store.outcomeOfAsync(unknown.requestId().get()))
+            ? LeaseRenewer.caught(() -> store.outcomeOfAsync(unknown.requestId().get()))
             : CompletableFuture.completedFuture(null);
     return settled.handle(
         (outcome, error) -> {

@@ -23,7 +23,7 @@ final class Validity {
   }
 
   /**
-   * @param sent {@link Keeper#now} before the renewal
+   * @param sent {@link LeaseRenewer#now} before the renewal
    */
   Validity renewed(long sent, Duration timeToLive, long renewalTs) {
     until = sent + timeToLive.toNanos() / 4 * 3;

@@ -5,7 +5,7 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.internal.SkippedTime;
-import io.kvorum.raft.internal.clock.MovableClock;
+import io.kvorum.raft.internal.group.clock.MovableClock;
 import io.kvorum.testkit.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -18,12 +18,12 @@ record SoakResult(int days, long rounds, long failed, Map<String, List<Double>> 
   static final int SAMPLES = 25;
 
   private static final int FIFTH = SAMPLES / 5;
-  private static final double MOST_GROWTH = 1.25;
+  private static final double MAX_GROWTH = 1.25;
 
   /** The figures that grow by more than a quarter from the second fifth to the last. */
   List<String> growing() {
     return series.keySet().stream()
-        .filter(name -> mean(name, 4) > MOST_GROWTH * mean(name, 1))
+        .filter(name -> mean(name, 4) > MAX_GROWTH * mean(name, 1))
         .toList();
   }
 

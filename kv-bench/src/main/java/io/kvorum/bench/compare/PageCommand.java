@@ -35,8 +35,8 @@ import picocli.CommandLine.ParameterException;
 public final class PageCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int GIT_SECONDS = 60;
-  private static final int MOST_ROUNDS = 100;
-  private static final int MOST_SECONDS = 3_600;
+  private static final int MAX_ROUNDS = 100;
+  private static final int MAX_SECONDS = 3_600;
 
   @Mixin private EarlierRelease earlier = new EarlierRelease();
 
@@ -96,9 +96,9 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
           spec().commandLine(), "--saved measures nothing, so it takes no --parts");
     }
     // Checked here, because a part begins by discarding its saved results.
-    check("--rounds", rounds, 1, MOST_ROUNDS);
-    check("--seconds", seconds, 1, MOST_SECONDS);
-    check("--warmup-limit", warmupLimit, 1, MOST_SECONDS);
+    check("--rounds", rounds, 1, MAX_ROUNDS);
+    check("--seconds", seconds, 1, MAX_SECONDS);
+    check("--warmup-limit", warmupLimit, 1, MAX_SECONDS);
     earlier.check(spec());
     String tree = System.getProperty(PeerClassPath.ROOT_PROPERTY);
     if (tree == null) {

@@ -34,9 +34,9 @@ import picocli.CommandLine.Option;
 public final class ContentionCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int REPLICAS = 3;
-  private static final int MOST_CALLERS = 1_024;
-  private static final int MOST_ROUNDS = 100;
-  private static final int MOST_SECONDS = 3_600;
+  private static final int MAX_CALLERS = 1_024;
+  private static final int MAX_ROUNDS = 100;
+  private static final int MAX_SECONDS = 3_600;
 
   @Mixin private RunFolders folders = new RunFolders();
 
@@ -91,13 +91,13 @@ public final class ContentionCommand extends BenchCommand implements Callable<In
 
   @Override
   public Integer call() {
-    check("--callers", callers, REPLICAS, MOST_CALLERS);
-    check("--rounds", rounds, 1, MOST_ROUNDS);
-    check("--seconds", seconds, 1, MOST_SECONDS);
-    check("--warmup", warmup, 0, MOST_SECONDS);
+    check("--callers", callers, REPLICAS, MAX_CALLERS);
+    check("--rounds", rounds, 1, MAX_ROUNDS);
+    check("--seconds", seconds, 1, MAX_SECONDS);
+    check("--warmup", warmup, 0, MAX_SECONDS);
     check("--waiters", waiters, 1, Lease.MOST_ENTRIES);
     check("--locks", locks, 1, Lease.MOST_ENTRIES);
-    check("--lease-seconds", leaseSeconds, 0, MOST_SECONDS);
+    check("--lease-seconds", leaseSeconds, 0, MAX_SECONDS);
     RunFolders.Places places = folders.prepare();
     try {
       Map<String, Object> report = new LinkedHashMap<>();

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 final class Requests {
 
   private static final int HUNDRED = 100;
-  private static final int LONGEST_SHORT_SCAN = 100;
+  private static final int MAX_SHORT_SCAN = 100;
 
   private final Workload workload;
   private final KeySpace keys;
@@ -79,7 +79,7 @@ final class Requests {
   }
 
   private Request shortScan() {
-    return new Request.Scan(popular(), random.nextInt(1, LONGEST_SHORT_SCAN + 1), 1);
+    return new Request.Scan(popular(), random.nextInt(1, MAX_SHORT_SCAN + 1), 1);
   }
 
   private boolean isBelow(int percent) {

@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 /** Counts the results of one thread in one round. Not thread-safe. */
 final class Tally {
 
-  private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final long MAX_NANOS = TimeUnit.MINUTES.toNanos(10);
   static final int DIGITS = 3;
 
-  private final Histogram sinceDue = new Histogram(1, LONGEST_NANOS, DIGITS);
-  private final Histogram sinceSent = new Histogram(1, LONGEST_NANOS, DIGITS);
+  private final Histogram sinceDue = new Histogram(1, MAX_NANOS, DIGITS);
+  private final Histogram sinceSent = new Histogram(1, MAX_NANOS, DIGITS);
   private long operations;
   private long late;
   private long overtimeNanos;
@@ -73,6 +73,6 @@ final class Tally {
   }
 
   private static void record(Histogram histogram, long nanos) {
-    histogram.recordValue(Math.max(1, Math.min(nanos, LONGEST_NANOS)));
+    histogram.recordValue(Math.max(1, Math.min(nanos, MAX_NANOS)));
   }
 }

@@ -37,12 +37,12 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
 
   private static final List<String> PARTS = List.of("transactions", "reads", "puts", "idle");
   private static final int FEW_GROUPS = 4;
-  private static final int MOST_GROUPS = 100;
-  private static final int MOST_CALLERS = 1_000;
-  private static final int MOST_ROUNDS = 100;
-  private static final int MOST_MILLIS = 60_000;
-  private static final int MOST_PUTS = 100_000;
-  private static final int MOST_SECONDS = 3_600;
+  private static final int MAX_GROUPS = 100;
+  private static final int MAX_CALLERS = 1_000;
+  private static final int MAX_ROUNDS = 100;
+  private static final int MAX_MILLIS = 60_000;
+  private static final int MAX_PUTS = 100_000;
+  private static final int MAX_SECONDS = 3_600;
 
   @Mixin private RunFolders folders = new RunFolders();
 
@@ -115,14 +115,14 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
 
   @Override
   public Integer call() {
-    check("--callers", callers, 1, MOST_CALLERS);
-    check("--groups", groups, FEW_GROUPS, MOST_GROUPS);
-    check("--puts", puts, 1, MOST_PUTS);
-    check("--rounds", rounds, 1, MOST_ROUNDS);
-    check("--round-millis", roundMillis, 1, MOST_MILLIS);
-    check("--warmup-millis", warmupMillis, 0, MOST_MILLIS);
-    check("--idle-groups", idleGroups, 2, MOST_GROUPS);
-    check("--idle-seconds", idleSeconds, 1, MOST_SECONDS);
+    check("--callers", callers, 1, MAX_CALLERS);
+    check("--groups", groups, FEW_GROUPS, MAX_GROUPS);
+    check("--puts", puts, 1, MAX_PUTS);
+    check("--rounds", rounds, 1, MAX_ROUNDS);
+    check("--round-millis", roundMillis, 1, MAX_MILLIS);
+    check("--warmup-millis", warmupMillis, 0, MAX_MILLIS);
+    check("--idle-groups", idleGroups, 2, MAX_GROUPS);
+    check("--idle-seconds", idleSeconds, 1, MAX_SECONDS);
     earlier.check(spec());
     if (!PARTS.containsAll(parts)) {
       throw new ParameterException(

@@ -51,7 +51,7 @@ public final class LargeCommand extends BenchCommand implements Callable<Integer
 
   private static final int REPLICAS = 3;
   private static final int MIB = 1024 * 1024;
-  private static final int MOST_MEBIBYTES = 1 << 20;
+  private static final int MAX_MEBIBYTES = 1 << 20;
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   @Mixin private LoadOptions options = new LoadOptions();
@@ -77,8 +77,8 @@ public final class LargeCommand extends BenchCommand implements Callable<Integer
     options.check();
     options.check(values >= 1 && values <= 64, "--values is " + values + ", allowed are 1 to 64");
     options.check(
-        mebibytes >= 1 && mebibytes <= MOST_MEBIBYTES,
-        "--mib is " + mebibytes + ", allowed are 1 to " + MOST_MEBIBYTES);
+        mebibytes >= 1 && mebibytes <= MAX_MEBIBYTES,
+        "--mib is " + mebibytes + ", allowed are 1 to " + MAX_MEBIBYTES);
     Path folder = options.newFolder("large");
     try {
       try (KvorumTarget target = KvorumTarget.start(folder, REPLICAS, SyncMode.SYNC)) {

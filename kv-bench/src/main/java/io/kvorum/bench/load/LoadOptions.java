@@ -22,8 +22,8 @@ public final class LoadOptions {
 
   private static final int MAX_IN_FLIGHT = 4_096;
   private static final int MAX_PER_SECOND = 10_000_000;
-  private static final int FEWEST_KEYS = 1_000;
-  private static final int MOST_KEYS = 10_000_000;
+  private static final int MIN_KEYS = 1_000;
+  private static final int MAX_KEYS = 10_000_000;
   private static final int MAX_ROUNDS = 100;
   private static final double MAX_SECONDS = 3_600;
   private static final int MAX_THREADS = 64;
@@ -111,7 +111,7 @@ public final class LoadOptions {
 
   /** Refuses values that are not allowed. */
   public void check() {
-    range("--keys", keys, FEWEST_KEYS, MOST_KEYS);
+    range("--keys", keys, MIN_KEYS, MAX_KEYS);
     range("--rounds", rounds, 1, MAX_ROUNDS);
     range("--threads", threads, 1, MAX_THREADS);
     inFlight.forEach(each -> range("--in-flight", each, 1, MAX_IN_FLIGHT));

@@ -29,8 +29,8 @@ import picocli.CommandLine.Option;
 public final class MirrorCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int MOST_ENTRIES = 10_000_000;
-  private static final int MOST_SECONDS = 3_600;
-  private static final int MOST_REPLICAS = 5;
+  private static final int MAX_SECONDS = 3_600;
+  private static final int MAX_REPLICAS = 5;
 
   @Mixin private RunFolders folders = new RunFolders();
 
@@ -58,8 +58,8 @@ public final class MirrorCommand extends BenchCommand implements Callable<Intege
   @Override
   public Integer call() {
     check("--entries", entries, 1, MOST_ENTRIES);
-    check("--seconds", seconds, 1, MOST_SECONDS);
-    check("--replicas", replicas, 1, MOST_REPLICAS);
+    check("--seconds", seconds, 1, MAX_SECONDS);
+    check("--replicas", replicas, 1, MAX_REPLICAS);
     RunFolders.Places places = folders.prepare();
     try {
       Machine machine = Machine.here(FsyncProbe.medianMicros(places.stores()));

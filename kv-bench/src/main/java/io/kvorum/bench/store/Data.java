@@ -33,7 +33,7 @@ public enum Data {
   static final String KEYS_PROPERTY = "kvorum.bench.store.keys";
 
   private static final int GROUP = 1_000;
-  private static final int FEWEST_KEYS = 2_000; // a scan of 1,000 starts in the first half
+  private static final int MIN_KEYS = 2_000; // a scan of 1,000 starts in the first half
 
   private final int part;
   final int versions;
@@ -45,7 +45,7 @@ public enum Data {
 
   /** How many keys this data set has. */
   int keys() {
-    return Math.max(FEWEST_KEYS, Integer.getInteger(KEYS_PROPERTY, 1_000_000) / part);
+    return Math.max(MIN_KEYS, Integer.getInteger(KEYS_PROPERTY, 1_000_000) / part);
   }
 
   /**

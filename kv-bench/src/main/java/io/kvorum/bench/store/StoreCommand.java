@@ -29,8 +29,8 @@ import picocli.CommandLine.Option;
     })
 public final class StoreCommand extends BenchCommand implements Callable<Integer> {
 
-  private static final int FEWEST_KEYS = 2_000;
-  private static final int MOST_KEYS = 10_000_000;
+  private static final int MIN_KEYS = 2_000;
+  private static final int MAX_KEYS = 10_000_000;
 
   @Mixin private RunFolders folders = new RunFolders();
 
@@ -48,8 +48,8 @@ public final class StoreCommand extends BenchCommand implements Callable<Integer
   @Override
   public Integer call() {
     run.check(
-        keys >= FEWEST_KEYS && keys <= MOST_KEYS,
-        "--keys is " + keys + ", allowed are " + FEWEST_KEYS + " to " + MOST_KEYS);
+        keys >= MIN_KEYS && keys <= MAX_KEYS,
+        "--keys is " + keys + ", allowed are " + MIN_KEYS + " to " + MAX_KEYS);
     run.check();
     RunFolders.Places places = folders.prepare();
     try {

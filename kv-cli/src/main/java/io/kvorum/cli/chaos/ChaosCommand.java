@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
     })
 public final class ChaosCommand implements Callable<Integer> {
 
-  private static final int MOST_MINUTES = 100_000;
+  private static final int MAX_MINUTES = 100_000;
   private static final int SEEDS = 1_000_000;
   private static final double MILLIS = 60_000;
 
@@ -121,9 +121,9 @@ public final class ChaosCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (!(minutes > 0 && minutes <= MOST_MINUTES)) { // NaN too
+    if (!(minutes > 0 && minutes <= MAX_MINUTES)) { // NaN too
       throw new InvalidInputException(
-          "--minutes is " + minutes + ", allowed is more than 0 and up to " + MOST_MINUTES);
+          "--minutes is " + minutes + ", allowed is more than 0 and up to " + MAX_MINUTES);
     }
     if (calls < 1 || calls > ChaosOptions.MOST_CALLS_PER_SECOND) {
       throw new InvalidInputException(

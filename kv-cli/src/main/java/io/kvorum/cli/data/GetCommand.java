@@ -39,7 +39,7 @@ public final class GetCommand implements Callable<Integer> {
   /** A multiple of three, so that the Base64 of a piece has no padding. */
   private static final int PIECE_BYTES = 3 << 16;
 
-  private static final int LONGEST_CHARACTER = 4;
+  private static final int MAX_CHARACTER = 4;
 
   @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
   @Mixin private Forms forms = new Forms();
@@ -114,7 +114,7 @@ public final class GetCommand implements Callable<Integer> {
 
   private static void printPieces(InputStream large, ByteForm form, Terminal terminal)
       throws IOException {
-    PushbackInputStream in = new PushbackInputStream(large, LONGEST_CHARACTER);
+    PushbackInputStream in = new PushbackInputStream(large, MAX_CHARACTER);
     for (byte[] piece = in.readNBytes(PIECE_BYTES);
         piece.length > 0 && terminal.isTaken();
         piece = in.readNBytes(PIECE_BYTES)) {
@@ -122,7 +122,7 @@ public final class GetCommand implements Callable<Integer> {
       if (form == ByteForm.TEXT && end == PIECE_BYTES) {
         do { // the last character may go on in the next piece
           end--;
-        } while (end > PIECE_BYTES - LONGEST_CHARACTER && (piece[end] & 0xC0) == 0x80);
+        } while (end > PIECE_BYTES - MAX_CHARACTER && (piece[end] & 0xC0) == 0x80);
         in.unread(piece, end, piece.length - end);
       }
       terminal.out().print(Forms.shown(form, Arrays.copyOf(piece, end)));

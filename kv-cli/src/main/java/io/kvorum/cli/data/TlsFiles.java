@@ -3,7 +3,7 @@ package io.kvorum.cli.data;
 
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.raft.TlsOptions;
-import io.kvorum.raft.internal.tls.Dialling;
+import io.kvorum.raft.internal.net.tls.Dialling;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

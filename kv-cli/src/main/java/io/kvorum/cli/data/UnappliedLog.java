@@ -4,11 +4,11 @@ package io.kvorum.cli.data;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
-import io.kvorum.raft.internal.log.RaftLogTail;
-import io.kvorum.raft.internal.log.StoredLog;
-import io.kvorum.raft.internal.node.DataDirectory;
-import io.kvorum.raft.internal.node.NodeSettings;
-import io.kvorum.raft.internal.node.ReplicaIdentity;
+import io.kvorum.raft.internal.group.log.RaftLogTail;
+import io.kvorum.raft.internal.group.log.StoredLog;
+import io.kvorum.raft.internal.node.bootstrap.DataDirectory;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ final class UnappliedLog {
       return Optional.empty();
     }
     Path log = DataDirectory.log(dir, owner.cluster());
-    RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.LONGEST_ENTRY_BYTES);
+    RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.MAX_ENTRY_BYTES);
     return StoredLog.last(log);
   }
 }

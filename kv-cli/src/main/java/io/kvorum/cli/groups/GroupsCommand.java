@@ -9,7 +9,7 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.member.MemberOptions;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.backup.CommitTimes;
-import io.kvorum.raft.internal.tool.AdminClient;
+import io.kvorum.raft.internal.cluster.admin.AdminClient;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;

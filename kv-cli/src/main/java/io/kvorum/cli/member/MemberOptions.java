@@ -3,8 +3,8 @@ package io.kvorum.cli.member;
 
 import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.TlsFiles;
+import io.kvorum.raft.internal.cluster.admin.AdminClient;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.tool.AdminClient;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Mixin;

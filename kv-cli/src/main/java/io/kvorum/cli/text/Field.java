@@ -13,7 +13,7 @@ public record Field(boolean isKey, ByteForm form) {
 
   private static final String KEY = "key";
   private static final String VALUE = "value";
-  private static final int LONGEST_NAME = 100;
+  private static final int MAX_NAME = 100;
   private static final Pattern GAP = Pattern.compile("[ ()-]+");
 
   private static final Map<String, Field> BY_NAME =
@@ -37,7 +37,7 @@ public record Field(boolean isKey, ByteForm form) {
   /* Returns an empty text early for most of the many cells and fields that are not such a name. */
   private static String plain(String name) {
     String bare = name.strip();
-    if (bare.isEmpty() || bare.length() > LONGEST_NAME || "kKvVeE".indexOf(bare.charAt(0)) < 0) {
+    if (bare.isEmpty() || bare.length() > MAX_NAME || "kKvVeE".indexOf(bare.charAt(0)) < 0) {
       return "";
     }
     String joined = GAP.matcher(bare.toLowerCase(Locale.ROOT)).replaceAll("_");

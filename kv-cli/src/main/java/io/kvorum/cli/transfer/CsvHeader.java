@@ -33,7 +33,7 @@ record CsvHeader(
     int expiry) {
 
   /** How far down it is looked for. */
-  static final int MOST_LINES = 50;
+  static final int MAX_LINES = 50;
 
   /** The notice for a line above it. */
   static final String TITLE = "skipped, because the header comes later";
@@ -111,7 +111,7 @@ record CsvHeader(
     if (filled == start.length) {
       text = text.substring(0, Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1);
     }
-    return text.lines().limit(MOST_LINES).toList();
+    return text.lines().limit(MAX_LINES).toList();
   }
 
   private static boolean endsWithinCell(String text) {

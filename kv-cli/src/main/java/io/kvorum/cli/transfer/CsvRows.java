@@ -16,7 +16,7 @@ final class CsvRows implements CsvFile.Rows {
 
   /* Commons CSV, which writes our files, cannot bound a cell, nor tell what it has trimmed. */
 
-  private static final int MOST_CELLS = 100_000;
+  private static final int MAX_CELLS = 100_000;
   private static final int END = -1;
   private static final char QUOTE = '"';
 
@@ -76,8 +76,8 @@ final class CsvRows implements CsvFile.Rows {
     List<Cell> cells = new ArrayList<>();
     cells.add(cell());
     while (peek() == separator) {
-      if (cells.size() == MOST_CELLS) {
-        throw row.refused("the row has more than " + MOST_CELLS + " cells");
+      if (cells.size() == MAX_CELLS) {
+        throw row.refused("the row has more than " + MAX_CELLS + " cells");
       }
       skip();
       cells.add(cell());

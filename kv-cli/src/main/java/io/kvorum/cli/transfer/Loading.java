@@ -24,7 +24,7 @@ final class Loading implements EntryVisitor {
 
   private static final int BATCH_ENTRIES = 1_000;
   private static final int BATCH_BYTES = 1 << 20;
-  private static final int MOST_UNDER_WAY = 4;
+  private static final int MAX_UNDER_WAY = 4;
 
   /** A replica takes a timestamp some 800 years ahead for nanoseconds, and refuses it. */
   private static final long FAR_MILLIS = Duration.ofDays(500 * 365).toMillis();
@@ -61,7 +61,7 @@ final class Loading implements EntryVisitor {
   }
 
   private void send() {
-    if (underWay.size() == MOST_UNDER_WAY) {
+    if (underWay.size() == MAX_UNDER_WAY) {
       awaitFirst();
     }
     long now = keys.millis(); // after the wait: a replica refuses an expiry that is long over

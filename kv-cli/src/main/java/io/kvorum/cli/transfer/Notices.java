@@ -15,9 +15,9 @@ import java.util.Set;
  */
 final class Notices {
 
-  private static final int MOST_LINES = 5;
-  private static final int MOST_NAMES = 50;
-  private static final int LONGEST_NAME = 100;
+  private static final int MAX_LINES = 5;
+  private static final int MAX_NAMES = 50;
+  private static final int MAX_NAME = 100;
 
   /** Where one kind was met. */
   private static final class Lines {
@@ -41,7 +41,7 @@ final class Notices {
    */
   void add(Place place, String what) {
     Lines lines = kinds.computeIfAbsent(what, kind -> new Lines());
-    if (lines.last != place.line() && lines.count++ < MOST_LINES) {
+    if (lines.last != place.line() && lines.count++ < MAX_LINES) {
       lines.first.add(String.valueOf(place.line()));
     }
     lines.last = place.line();
@@ -49,8 +49,8 @@ final class Notices {
 
   /** A field or column of this name has no meaning here. */
   void drop(String name) {
-    String shown = name.length() > LONGEST_NAME ? name.substring(0, LONGEST_NAME) + "..." : name;
-    if (dropped.size() < MOST_NAMES) {
+    String shown = name.length() > MAX_NAME ? name.substring(0, MAX_NAME) + "..." : name;
+    if (dropped.size() < MAX_NAMES) {
       dropped.add(shown);
     } else if (!dropped.contains(shown)) {
       dropped.add("and more");

@@ -106,14 +106,14 @@ final class SheetRows implements Closeable {
         continue;
       }
       int column = xml.attribute("r").isEmpty() ? last + 1 : column(address(xml.attribute("r")));
-      if (column <= last || column >= XlsxFile.MOST_COLUMNS) {
+      if (column <= last || column >= XlsxFile.MAX_COLUMNS) {
         throw xml.damaged("has cells out of order in row " + number);
       }
       last = column;
       Cell cell = cell(column);
       characters += cell.text().length();
-      if (characters > XmlPart.MOST_CHARS) {
-        throw xml.damaged("has more than " + XmlPart.MOST_CHARS + " characters in row " + number);
+      if (characters > XmlPart.MAX_CHARS) {
+        throw xml.damaged("has more than " + XmlPart.MAX_CHARS + " characters in row " + number);
       }
       if (!cell.text().isEmpty() || cell.kind() == Kind.FORMULA) {
         cells.add(cell);

@@ -33,7 +33,7 @@ final class XlsxArchive implements Closeable {
   private static final long SMALL_BYTES = 16 << 20;
 
   /** By how many times its length an archive may unpack to more. An export stays below 230. */
-  private static final int MOST_GROWTH = 300;
+  private static final int MAX_GROWTH = 300;
 
   /** A worksheet, and the name of its part. */
   record Sheet(String name, String part) {}
@@ -54,7 +54,7 @@ final class XlsxArchive implements Closeable {
   private XlsxArchive(String file, ZipFile zip, long length) throws IOException {
     this.file = file;
     this.zip = zip;
-    this.roomBytes = SMALL_BYTES + MOST_GROWTH * length;
+    this.roomBytes = SMALL_BYTES + MAX_GROWTH * length;
     this.strings = new SharedStrings();
   }
 

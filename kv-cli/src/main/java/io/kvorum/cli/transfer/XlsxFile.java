@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class XlsxFile implements CsvFile.Rows {
 
-  static final int MOST_COLUMNS = 16_384;
+  static final int MAX_COLUMNS = 16_384;
 
   private static final String ZIP = "504b0304";
 
@@ -95,7 +95,7 @@ final class XlsxFile implements CsvFile.Rows {
   /* Null if the sheet has none. */
   private static @Nullable CsvHeader header(SheetRows rows, Reading reading, List<Place> titles)
       throws IOException {
-    while (titles.size() < CsvHeader.MOST_LINES) {
+    while (titles.size() < CsvHeader.MAX_LINES) {
       SheetRows.Row row = rows.next();
       if (row == null) {
         break;

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class XlsxOutput implements EntryOutput {
 
-  private static final int MOST_CELL_CHARS = 32_767;
+  private static final int MAX_CELL_CHARS = 32_767;
   private static final int FLUSH_CHARS = 1 << 16;
   private static final int COLUMN_WIDTH = 40;
   private static final String TEXT_FORMAT = "@";
@@ -85,7 +85,7 @@ final class XlsxOutput implements EntryOutput {
 
   private static String cell(Field field, KeyValue entry) {
     String text = CsvFile.Output.text(field, entry, control -> false);
-    if (text.length() > MOST_CELL_CHARS) {
+    if (text.length() > MAX_CELL_CHARS) {
       throw new InvalidInputException(
           "the "
               + field.name()
@@ -94,7 +94,7 @@ final class XlsxOutput implements EntryOutput {
               + " has "
               + text.length()
               + " characters, and a cell holds "
-              + MOST_CELL_CHARS
+              + MAX_CELL_CHARS
               + "; export JSON lines");
     }
     return text;

@@ -26,12 +26,12 @@ import javax.xml.stream.XMLStreamReader;
 final class XmlPart implements Closeable {
 
   /** Of the text of one cell, and of all cells of a row. */
-  static final int MOST_CHARS = 1 << 21;
+  static final int MAX_CHARS = 1 << 21;
 
   /** The parser holds a tag or a comment as a whole, and hands text over in pieces. */
-  private static final int MOST_BYTES_A_STEP = 1 << 20;
+  private static final int MAX_BYTES_A_STEP = 1 << 20;
 
-  private static final int MOST_DEPTH = 100;
+  private static final int MAX_DEPTH = 100;
 
   private final String file;
   private final ZipEntry entry;
@@ -137,8 +137,8 @@ final class XmlPart implements Closeable {
   }
 
   private void append(StringBuilder text, String more) {
-    if (text.append(more).length() > MOST_CHARS) {
-      throw damaged("has a text of more than " + MOST_CHARS + " characters");
+    if (text.append(more).length() > MAX_CHARS) {
+      throw damaged("has a text of more than " + MAX_CHARS + " characters");
     }
   }
 
@@ -154,7 +154,7 @@ final class XmlPart implements Closeable {
       throw damaged("has a document type");
     } else if (event == XMLStreamConstants.END_ELEMENT) {
       depth--;
-    } else if (event == XMLStreamConstants.START_ELEMENT && ++depth > MOST_DEPTH) {
+    } else if (event == XMLStreamConstants.START_ELEMENT && ++depth > MAX_DEPTH) {
       throw damaged("is nested too deeply");
     }
     return event;
@@ -211,8 +211,8 @@ final class XmlPart implements Closeable {
       if (count > entry.getSize() || (read < 0 && checksum.getValue() != entry.getCrc())) {
         throw damaged("does not match its length or checksum");
       }
-      if (ofStep > MOST_BYTES_A_STEP) {
-        throw damaged("has a tag of more than " + MOST_BYTES_A_STEP + " bytes");
+      if (ofStep > MAX_BYTES_A_STEP) {
+        throw damaged("has a tag of more than " + MAX_BYTES_A_STEP + " bytes");
       }
       return read;
     }

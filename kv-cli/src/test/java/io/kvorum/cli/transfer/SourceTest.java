@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SourceTest {
 
   private static final Charset WINDOWS = Charset.forName("windows-1252");
-  private static final int MOST_BYTES = 1_000;
+  private static final int MAX_BYTES = 1_000;
 
   @TempDir Path folder;
   private List<String> said = List.of();
@@ -202,9 +202,9 @@ class SourceTest {
 
   @Test
   void limitsAreCheckedWithTheLine() throws IOException {
-    String most = "x".repeat(MOST_BYTES);
+    String most = "x".repeat(MAX_BYTES);
     assertThat(read("key,value\na," + most)).hasSize(1);
-    assertThat(read("key,value_hex\na," + "78".repeat(MOST_BYTES))).containsExactly("a=" + most);
+    assertThat(read("key,value_hex\na," + "78".repeat(MAX_BYTES))).containsExactly("a=" + most);
     refused(
         "key,value\na,1\nb,x" + most, "line 3: the value has 1001 bytes; a value may have 1000");
     refused("\n{\"key\":\"a\",\"value\":\"x" + most + "\"}", "line 2: the value has 1001 bytes");
@@ -249,7 +249,7 @@ class SourceTest {
     try (Source source = Source.open(Files.write(folder.resolve("file"), content), charset, null)) {
       source.read(
           "reading",
-          MOST_BYTES,
+          MAX_BYTES,
           notices,
           (put, place) -> {
             seen.add(put.key(), place);

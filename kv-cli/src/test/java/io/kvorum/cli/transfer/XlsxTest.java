@@ -237,7 +237,7 @@ class XlsxTest {
 
   @Test
   void whatWouldFillMemoryOrDiskIsRefused() throws IOException {
-    String half = "x".repeat(XmlPart.MOST_CHARS / 2 + 1);
+    String half = "x".repeat(XmlPart.MAX_CHARS / 2 + 1);
     refused(workbook(row(half + half)), "has a text of more than");
     refused(workbook(row(half, half)), "characters in row 1");
     refused(workbook("<!--" + half + half + "-->"), "has a tag of more than");

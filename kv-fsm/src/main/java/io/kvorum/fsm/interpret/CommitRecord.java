@@ -19,7 +19,7 @@ final class CommitRecord {
   private static final int PUT_EXPIRING = 2;
   private static final int PREFIX_DELETED = 3;
   private static final int KIND_BITS = 2;
-  private static final int MOST_NUMBER_BYTES = 10;
+  private static final int MAX_NUMBER_BYTES = 10;
 
   private CommitRecord() {}
 
@@ -78,7 +78,7 @@ final class CommitRecord {
     /** Ends the record; nothing can be added any more. */
     byte[] encode() {
       ByteBuffer body = commits.flip();
-      commits = ByteBuffer.allocate(MOST_NUMBER_BYTES + body.remaining());
+      commits = ByteBuffer.allocate(MAX_NUMBER_BYTES + body.remaining());
       number(highest - lowest);
       commits.put(body);
       byte[] record = new byte[commits.position()];
@@ -98,7 +98,7 @@ final class CommitRecord {
 
     /** Seven bits a byte, the lowest first. */
     private void number(long value) {
-      room(MOST_NUMBER_BYTES);
+      room(MAX_NUMBER_BYTES);
       long rest = value;
       while (rest >= 0x80) {
         commits.put((byte) (rest | 0x80));

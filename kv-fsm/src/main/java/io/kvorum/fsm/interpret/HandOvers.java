@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class HandOvers {
 
   /** Most bytes of the holdings: as much as a state record may hold, with room to change them. */
-  private static final int MOST_BYTES = 1 << 20;
+  private static final int MAX_BYTES = 1 << 20;
 
   private final RaftBatch batch;
   private final Totals totals;
@@ -208,7 +208,7 @@ final class HandOvers {
 
   private void put(Holdings changed) {
     byte[] record = changed.encode();
-    InterpreterLimits.between(record.length, 0, MOST_BYTES, "the length of the holdings");
+    InterpreterLimits.between(record.length, 0, MAX_BYTES, "the length of the holdings");
     batch.putRecord(RecordKeys.holdings(), record);
     totals.holdingsTs(Math.max(totals.holdingsTs() + 1, batch.lastCommitTs() + 1));
     holdings = changed;

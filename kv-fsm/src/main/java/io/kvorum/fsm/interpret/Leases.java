@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** Opens, renews and ends leases, and carries out their steps. The package specifies how. */
 final class Leases {
 
-  private static final int MOST_OWNER_BYTES = 1_024;
+  private static final int MAX_OWNER_BYTES = 1_024;
 
   /** Clocks that agree differ by up to this much. */
   private static final long SHORT_LEAP_MILLIS = 1_000;
@@ -113,9 +113,9 @@ final class Leases {
     InterpreterLimits.between(
         request.timeToLiveMillis(), 1, InterpreterLimits.MAX_LEASE_MILLIS, "timeToLiveMillis");
     InterpreterLimits.between(
-        request.owner().getBytes(UTF_8).length, 0, MOST_OWNER_BYTES, "the length of the owner");
+        request.owner().getBytes(UTF_8).length, 0, MAX_OWNER_BYTES, "the length of the owner");
     InterpreterLimits.between(
-        request.steps().size(), 0, LeaseBatch.MOST_STEPS, "the number of steps");
+        request.steps().size(), 0, LeaseBatch.MAX_STEPS, "the number of steps");
   }
 
   private LeaseRecord open(LeaseCommit commit, LeaseBatch request, long term) {

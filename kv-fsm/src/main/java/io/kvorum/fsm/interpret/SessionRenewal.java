@@ -27,10 +27,10 @@ import java.util.TreeMap;
 public final class SessionRenewal {
 
   /** A shorter time without an entry is never an outage. */
-  public static final long SHORTEST_OUTAGE_MILLIS = 5_000;
+  public static final long MIN_OUTAGE_MILLIS = 5_000;
 
   /** Keeps the command far below the smallest limit of an entry. */
-  static final int MOST_REQUESTS = 20_000;
+  static final int MAX_REQUESTS = 20_000;
 
   /** A step ends this long before the session would. */
   private static final long MARGIN_MILLIS = 100;
@@ -39,7 +39,7 @@ public final class SessionRenewal {
 
     /* An owner renews after less than half of the time to live, so it survives a shorter gap. */
     long outageMillis() {
-      return Math.max(SHORTEST_OUTAGE_MILLIS, state.timeToLiveMillis() / 4);
+      return Math.max(MIN_OUTAGE_MILLIS, state.timeToLiveMillis() / 4);
     }
   }
 
@@ -66,7 +66,7 @@ public final class SessionRenewal {
     long gap = epochMillis - from;
     List<Request> requests = new ArrayList<>();
     SortedMap<Long, List<Request>> steps = new TreeMap<>();
-    long room = MOST_REQUESTS;
+    long room = MAX_REQUESTS;
     for (Session session : sessions(store)) {
       long stride = session.state().timeToLiveMillis() - MARGIN_MILLIS;
       long renewals = gap / stride + 2;

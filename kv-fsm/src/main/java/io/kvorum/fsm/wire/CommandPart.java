@@ -30,7 +30,7 @@ public final class CommandPart {
   public static final int NUMBER_BYTES = 64;
 
   /* The fewest bytes that a number takes when it names its session. */
-  private static final int SHORTEST_NUMBER = 2 + 1 + Long.BYTES + 2;
+  private static final int MIN_NUMBER = 2 + 1 + Long.BYTES + 2;
 
   /* The length of the buffer through which protobuf reads bytes that are in pieces. */
   private static final int COPIED_BYTES = 4096;
@@ -173,7 +173,7 @@ public final class CommandPart {
         skipped == 0 && acknowledgedMore == 0 ? NEXT : step(skipped, acknowledgedMore);
     ByteString head = head(false, content.size() + step.size());
     // After a huge step back, the step takes more bytes than the session and the sequence.
-    if (step.size() > SHORTEST_NUMBER
+    if (step.size() > MIN_NUMBER
         && head.size() + content.size() + step.size() >= command().size()) {
       pieces.add(command());
     } else {

@@ -93,7 +93,7 @@ final class SessionRenewalTest {
     assertThat(SessionRenewal.of(store, 1, BEGIN + 36_500 * 24 * HOUR)).isEmpty();
 
     Command renewal = SessionRenewal.of(store, 1, BEGIN + 75 * 24 * HOUR).orElseThrow();
-    assertThat(renewal.requests().size()).isLessThanOrEqualTo(SessionRenewal.MOST_REQUESTS);
+    assertThat(renewal.requests().size()).isLessThanOrEqualTo(SessionRenewal.MAX_REQUESTS);
     assertThat(Commands.of(renewal.requests()).size()).isLessThan(1 << 19);
     apply(renewal);
     assertThat(sessions).filteredOn(this::isOpen).isEqualTo(sessions.subList(1, 11));

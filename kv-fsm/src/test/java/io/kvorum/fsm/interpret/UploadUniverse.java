@@ -18,7 +18,7 @@ import java.util.Random;
 /** Makes requests for values in parts, mostly such that fit what was sent before. */
 final class UploadUniverse {
 
-  private static final long LONGEST_MILLIS = 100_000;
+  private static final long MAX_MILLIS = 100_000;
 
   private final Random random;
   private final List<Version> versions = new ArrayList<>();
@@ -153,7 +153,7 @@ final class UploadUniverse {
   }
 
   private long millis() {
-    return random.nextInt(20) == 0 ? 0 : 1_000 + random.nextInt((int) LONGEST_MILLIS);
+    return random.nextInt(20) == 0 ? 0 : 1_000 + random.nextInt((int) MAX_MILLIS);
   }
 
   private Sent recent() {

@@ -2,7 +2,7 @@
 package io.kvorum.raft.backup;
 
 import io.kvorum.api.Commit;
-import io.kvorum.raft.internal.backup.BackupNote;
+import io.kvorum.raft.internal.backup.BackupManifest;
 import io.kvorum.raft.internal.backup.CommitTimes;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -28,6 +28,6 @@ public record Backup(Path path, Commit last) {
    * @throws io.kvorum.api.StoreCorruptException if the backup is damaged or gone
    */
   public List<byte[]> lostKeys() {
-    return BackupNote.read(path).lostKeys();
+    return BackupManifest.read(path).lostKeys();
   }
 }

@@ -20,7 +20,7 @@ public final class VersionBytes {
   private static final int HISTORY = 16;
   private static final int HEADER = 1 + Long.BYTES;
   private static final int REFERENCE = 2 * Long.BYTES;
-  private static final int LONGEST_LINK = 255;
+  private static final int MAX_LINK = 255;
 
   private VersionBytes() {}
 
@@ -69,7 +69,7 @@ public final class VersionBytes {
     if (linkBytes.length == 0 && !hasHistory) {
       return version;
     }
-    if (linkBytes.length > LONGEST_LINK) {
+    if (linkBytes.length > MAX_LINK) {
       throw new IllegalArgumentException("a link of " + linkBytes.length + " bytes");
     }
     int header = headerLength(version);

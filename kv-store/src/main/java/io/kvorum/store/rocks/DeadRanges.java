@@ -36,12 +36,12 @@ import org.jspecify.annotations.Nullable;
 final class DeadRanges {
 
   /** A shorter walk over dead keys is not worth a range. */
-  static final int FEWEST_KEYS = 64;
+  static final int MIN_KEYS = 64;
 
-  static final int MOST_RANGES = 256;
+  static final int MAX_RANGES = 256;
 
   /** Of the two bounds of a range together: with longer ones it is not worth its memory. */
-  private static final int LONGEST_BOUNDS = 4_096;
+  private static final int MAX_BOUNDS = 4_096;
 
   /** Stands for the end of all keys, since a range needs one. The few above it stay unknown. */
   private static final byte[] HIGH_KEY = {-1, -1, -1, -1, -1, -1, -1, -1};
@@ -99,7 +99,7 @@ final class DeadRanges {
         if (end != null && Arrays.compareUnsigned(range.from(), end) >= 0) {
           break;
         }
-        if (range.since() <= ts && range.share() >= FEWEST_KEYS) {
+        if (range.since() <= ts && range.share() >= MIN_KEYS) {
           found = range;
           if (!reverse) {
             break;
@@ -174,10 +174,10 @@ final class DeadRanges {
     inOrder.sort(Comparator.comparing(DeadRanges::start, Arrays::compareUnsigned));
     inOrder.add(KeyRange.from(end));
     byte[] from = prefix;
-    for (KeyRange gap : inOrder.subList(0, Math.min(inOrder.size(), MOST_RANGES))) {
+    for (KeyRange gap : inOrder.subList(0, Math.min(inOrder.size(), MAX_RANGES))) {
       byte[] to = Arrays.compareUnsigned(start(gap), end) < 0 ? start(gap) : end;
       if (Arrays.compareUnsigned(from, to) < 0) {
-        add(new Range(from, to, commitTs, FEWEST_KEYS));
+        add(new Range(from, to, commitTs, MIN_KEYS));
       }
       byte[] after = gap.end();
       if (after == null) {
@@ -217,7 +217,7 @@ final class DeadRanges {
    * met. By the holder of the write mutex.
    */
   void learn(RecordReader records, long lastCommitTs) {
-    if (firstDeleted != null && deleted >= FEWEST_KEYS) {
+    if (firstDeleted != null && deleted >= MIN_KEYS) {
       learnRun(records, firstDeleted, deleted, lastCommitTs);
     }
     firstDeleted = null;
@@ -302,8 +302,8 @@ final class DeadRanges {
   }
 
   private void publish(List<Range> ranges) {
-    ranges.removeIf(range -> range.from().length + range.to().length > LONGEST_BOUNDS);
-    while (ranges.size() > MOST_RANGES) {
+    ranges.removeIf(range -> range.from().length + range.to().length > MAX_BOUNDS);
+    while (ranges.size() > MAX_RANGES) {
       int shortest = 0;
       for (int i = 1; i < ranges.size(); i++) {
         shortest = ranges.get(i).keys() < ranges.get(shortest).keys() ? i : shortest;
@@ -412,7 +412,7 @@ final class DeadRanges {
 
     /** To be called when the walk ends, wherever that is. */
     void end() {
-      if (last != null && keys >= FEWEST_KEYS) {
+      if (last != null && keys >= MIN_KEYS) {
         add(new Range(from, after(last), since, keys));
       }
       if (last != null) {

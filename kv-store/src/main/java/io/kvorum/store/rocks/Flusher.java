@@ -24,7 +24,7 @@ final class Flusher implements AutoCloseable {
    * nothing here needs to know, since the durable position is read from the table files.
    */
 
-  private static final long LONGEST_FLUSH_SECONDS = 120;
+  private static final long MAX_FLUSH_SECONDS = 120;
 
   private final String name;
   private final FlushSchedule schedule;
@@ -62,14 +62,13 @@ final class Flusher implements AutoCloseable {
       return;
     }
     boolean interrupted = false;
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LONGEST_FLUSH_SECONDS);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(MAX_FLUSH_SECONDS);
     while (flushing && isFull() && !closed) {
       long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
       if (left <= 0) {
         throw failStop.fail(
             new StoreFailedException(
-                "a flush has not ended within " + LONGEST_FLUSH_SECONDS + " s: the disk hangs",
-                null));
+                "a flush has not ended within " + MAX_FLUSH_SECONDS + " s: the disk hangs", null));
       }
       try {
         wait(left);
@@ -173,7 +172,7 @@ final class Flusher implements AutoCloseable {
       return;
     }
     boolean interrupted = false;
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LONGEST_FLUSH_SECONDS);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(MAX_FLUSH_SECONDS);
     while (last.isAlive() && System.nanoTime() - deadline < 0) {
       try {
         last.join(TimeUnit.SECONDS.toMillis(1));
@@ -188,7 +187,7 @@ final class Flusher implements AutoCloseable {
       throw failStop.fail(
           new StoreFailedException(
               "a flush has not ended within "
-                  + LONGEST_FLUSH_SECONDS
+                  + MAX_FLUSH_SECONDS
                   + " s; the store stays open until the process ends",
               null));
     }

@@ -9,7 +9,7 @@ import java.util.Set;
 /** The keys that were added last, within a fixed memory. Used by one thread at a time. */
 final class LastKeys {
 
-  static final long MOST_BYTES = 2 << 20;
+  static final long MAX_BYTES = 2 << 20;
 
   private static final int OVERHEAD = 100;
 
@@ -26,7 +26,7 @@ final class LastKeys {
       return false;
     }
     bytes += OVERHEAD + key.length;
-    for (Iterator<ByteBuffer> oldest = keys.iterator(); bytes > MOST_BYTES; oldest.remove()) {
+    for (Iterator<ByteBuffer> oldest = keys.iterator(); bytes > MAX_BYTES; oldest.remove()) {
       bytes -= OVERHEAD + oldest.next().capacity();
     }
     return true;

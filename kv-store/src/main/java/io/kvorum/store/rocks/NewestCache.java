@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class NewestCache {
 
   /** Longer entries are not held: they would displace many entries for the sake of one look-up. */
-  static final int LONGEST_ENTRY = 4096;
+  static final int MAX_ENTRY = 4096;
 
   private static final int HEADER = 3 * Short.BYTES;
   private static final int SPARE = 16;
@@ -69,7 +69,7 @@ final class NewestCache {
   /** Creates a cache as if this many bytes had been written before. */
   NewestCache(long bytes, long written) {
     long ringBytes = bytes * RING_BYTES_A_SLOT / (RING_BYTES_A_SLOT + Long.BYTES);
-    this.capacity = ringBytes < LONGEST_ENTRY ? 0 : (int) Math.min(ringBytes, 1 << 30);
+    this.capacity = ringBytes < MAX_ENTRY ? 0 : (int) Math.min(ringBytes, 1 << 30);
     this.groups = Integer.highestOneBit(Math.max(1, capacity / RING_BYTES_A_SLOT / WAYS));
     this.end = written;
   }
@@ -118,7 +118,7 @@ final class NewestCache {
 
   /** Now the database holds this as the newest version of the key; null: none. */
   void put(HashedKey key, byte @Nullable [] version) {
-    if (version == null || OVERHEAD + key.bytes().length + version.length > LONGEST_ENTRY) {
+    if (version == null || OVERHEAD + key.bytes().length + version.length > MAX_ENTRY) {
       forget(key);
     } else if (ring.length > 0) {
       int slot = find(key);

@@ -41,7 +41,7 @@ final class PrefixDeletes {
   static final int KEYS_PER_STEP = 128;
 
   /** Each read and write looks at all that stand. A further delete is finished by its commit. */
-  static final int MOST_STANDING = 256;
+  static final int MAX_STANDING = 256;
 
   private static final long BYTES_PER_STEP = 1024 * 1024;
 
@@ -144,7 +144,7 @@ final class PrefixDeletes {
     int left = all.size() - written.prefixDeletes().size();
     for (Stored added : all.subList(left, all.size())) {
       boolean more = step(added, keys);
-      while (more && left >= MOST_STANDING) {
+      while (more && left >= MAX_STANDING) {
         more = step(added, KEYS_PER_STEP);
       }
       if (more) {

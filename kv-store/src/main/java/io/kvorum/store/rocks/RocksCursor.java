@@ -81,7 +81,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
       }
       more = newest.next();
     }
-    if (firstDead != null && lastDead != null && stepped >= DeadRanges.FEWEST_KEYS) {
+    if (firstDead != null && lastDead != null && stepped >= DeadRanges.MIN_KEYS) {
       view.meetsDead(reverse ? KeyRange.of(lastDead, firstDead) : KeyRange.of(firstDead, lastDead));
     }
     if (!more) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * mutex.
  */
 final class TombstoneWriter {
-  private static final long LONGEST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long MAX_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long CLOSE_MILLIS = 30_000;
 
   /**
@@ -71,7 +71,7 @@ final class TombstoneWriter {
   private void run() {
     try {
       for (long began = System.nanoTime(); step(); began = System.nanoTime()) {
-        LockSupport.parkNanos(Math.min(System.nanoTime() - began, LONGEST_REST_NANOS));
+        LockSupport.parkNanos(Math.min(System.nanoTime() - began, MAX_REST_NANOS));
       }
     } catch (RuntimeException | Error e) {
       if (!live.leases().isClosed()) { // else the next open goes on

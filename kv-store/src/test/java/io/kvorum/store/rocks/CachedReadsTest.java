@@ -128,7 +128,7 @@ class CachedReadsTest {
     assertThat(record(1)).isNull();
     assertThat(record(2)).isEqualTo(bytes(20));
 
-    byte[] tooLongToBeHeld = new byte[NewestCache.LONGEST_ENTRY];
+    byte[] tooLongToBeHeld = new byte[NewestCache.MAX_ENTRY];
     commit(batch -> batch.putRecord(bytes(2), tooLongToBeHeld));
     assertThat(record(2)).isEqualTo(tooLongToBeHeld);
 

@@ -224,11 +224,11 @@ class DeadRangesTest {
     for (int i = 0; i < KEYS; i += 2) {
       dead.writes(key(i));
       assertThat(dead.known().at(key(i), KEYS)).isNull();
-      assertThat(dead.known().size()).isLessThanOrEqualTo(DeadRanges.MOST_RANGES);
+      assertThat(dead.known().size()).isLessThanOrEqualTo(DeadRanges.MAX_RANGES);
     }
     assertThat(dead.known().at(key(KEYS - 1), KEYS)).isNotNull();
     dead.writes(new byte[10_000]); // behind none of them
-    assertThat(dead.known().size()).isEqualTo(DeadRanges.MOST_RANGES);
+    assertThat(dead.known().size()).isEqualTo(DeadRanges.MAX_RANGES);
   }
 
   private static byte[] tombstone(int ts) {

@@ -24,7 +24,7 @@ class LastKeysTest {
   @ParameterizedTest
   @ValueSource(ints = {8, 1_000, 65_536})
   void theOldestGoWhenTheirBytesAreTooMany(int length) {
-    int fit = (int) (LastKeys.MOST_BYTES / length);
+    int fit = (int) (LastKeys.MAX_BYTES / length);
     for (int i = 0; i <= fit; i++) {
       assertThat(keys.add(key(length, i))).isTrue();
     }

@@ -110,7 +110,7 @@ final class NewestCacheTest {
   @Test
   void anEntryThatIsTooLongIsNotHeldNorWhatWasBeforeIt() {
     NewestCache cache = cache(SMALL);
-    byte[] longest = new byte[NewestCache.LONGEST_ENTRY - NewestCache.OVERHEAD - bytes(1).length];
+    byte[] longest = new byte[NewestCache.MAX_ENTRY - NewestCache.OVERHEAD - bytes(1).length];
     cache.put(key(1), longest);
     assertThat(cache.get(key(1))).isEqualTo(longest);
     cache.put(key(1), new byte[longest.length + 1]);
@@ -118,7 +118,7 @@ final class NewestCacheTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {0, 1, NewestCache.LONGEST_ENTRY})
+  @ValueSource(longs = {0, 1, NewestCache.MAX_ENTRY})
   void withoutMemoryNothingIsHeld(long bytes) {
     NewestCache cache = cache(bytes);
     cache.put(key(1), bytes(2));

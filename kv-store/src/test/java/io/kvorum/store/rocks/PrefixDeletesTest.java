@@ -212,10 +212,10 @@ class PrefixDeletesTest {
   void onlySoManyDeletesStand() {
     try (RocksMvccStore store = StepwiseStores.open(dir, OPTIONS, 1)) {
       fill(store, 1);
-      for (int ts = 2; ts < PrefixDeletes.MOST_STANDING + 5; ts++) {
+      for (int ts = 2; ts < PrefixDeletes.MAX_STANDING + 5; ts++) {
         store.deletePrefixAtRaft(new LogPosition(1, ts), bytes("k00"), null, ts);
       }
-      assertThat(standing(store)).isEqualTo(PrefixDeletes.MOST_STANDING);
+      assertThat(standing(store)).isEqualTo(PrefixDeletes.MAX_STANDING);
       assertThat(store.latestCommitTs(key(9))).hasValue(2);
     }
   }

@@ -39,7 +39,7 @@ final class Certificates {
   static TlsOptions options(Path folder, String host) {
     return TlsOptions.pem(
             folder.resolve(host + ".pem"), folder.resolve(host + ".key"), folder.resolve(TRUSTED))
-        .allowJoin(Hosts.names(Chaos.MOST_HOSTS).toArray(String[]::new));
+        .allowJoin(Hosts.names(Chaos.MAX_HOSTS).toArray(String[]::new));
   }
 
   /** Makes an authority, which all hosts trust in addition to the former authority. */

@@ -46,7 +46,7 @@ public final class Chaos {
   private static final int HOSTS = 7;
 
   /** With placement: six nodes can be replaced by hosts with new names. */
-  static final int MOST_HOSTS = 12;
+  static final int MAX_HOSTS = 12;
 
   static final int REPLICAS = 3;
   private static final long CALM_MILLIS = 500;
@@ -142,7 +142,7 @@ public final class Chaos {
             && SlowDiskHosts.unavailable().isEmpty();
     try (RelayedHosts hosts =
             setup.isPlaced()
-                ? RelayedHosts.createService(folder, MOST_HOSTS)
+                ? RelayedHosts.createService(folder, MAX_HOSTS)
                 : RelayedHosts.create(folder, HOSTS);
         SlowDiskHosts disks = delaysFsync ? SlowDiskHosts.create(folder, hosts) : null;
         ProcessCluster cluster =

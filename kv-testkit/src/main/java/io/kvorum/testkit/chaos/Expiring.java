@@ -18,7 +18,7 @@ import java.util.Random;
  */
 final class Expiring implements Client {
 
-  private static final long SHORTEST_MILLIS = 2_000;
+  private static final long MIN_MILLIS = 2_000;
   private static final int MORE_MILLIS = 6_000;
 
   /* How far the group's time may be from the clock, and how late it may be after a fail-over. */
@@ -54,7 +54,7 @@ final class Expiring implements Client {
       return false;
     }
     byte[] key = (prefix + count++).getBytes(UTF_8);
-    long end = System.currentTimeMillis() + SHORTEST_MILLIS + random.nextInt(MORE_MILLIS);
+    long end = System.currentTimeMillis() + MIN_MILLIS + random.nextInt(MORE_MILLIS);
     var unused = replicas.kv().write(List.of(Mutation.put(key, key, end << 16)));
     written.add(new Value(key, end));
     return true;

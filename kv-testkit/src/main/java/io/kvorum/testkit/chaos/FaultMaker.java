@@ -27,7 +27,7 @@ final class FaultMaker {
   private static final long ACKNOWLEDGED_MILLIS = 1_000;
   private static final long ELECTED_MILLIS = 3_000;
 
-  private static final long MOST_DELAY_MILLIS = 100;
+  private static final long MAX_DELAY_MILLIS = 100;
   private static final String NO_ROOM = "reserve=" + (1L << 60);
 
   private final ProcessCluster cluster;
@@ -111,7 +111,7 @@ final class FaultMaker {
         healAfter(step, victim);
       }
       case SLOW -> {
-        hosts.slow(victim, 1 + step.millis() % MOST_DELAY_MILLIS);
+        hosts.slow(victim, 1 + step.millis() % MAX_DELAY_MILLIS);
         sleep(step);
         hosts.heal();
       }

@@ -12,7 +12,7 @@ final class FaultPlan implements Iterator<Step> {
 
   private static final int FEWEST = 3;
   private static final int MOST = 5;
-  private static final long SHORTEST_MILLIS = 200;
+  private static final long MIN_MILLIS = 200;
   private static final int MORE_MILLIS = 2_500;
 
   private final Random random;
@@ -50,7 +50,7 @@ final class FaultPlan implements Iterator<Step> {
     }
     members += fault == Fault.ADD ? 1 : fault == Fault.REMOVE ? -1 : 0;
     int victim = random.nextInt(2 * MOST) - MOST; // half of the time the leader
-    long millis = SHORTEST_MILLIS + random.nextInt(MORE_MILLIS);
+    long millis = MIN_MILLIS + random.nextInt(MORE_MILLIS);
     boolean isHarder = random.nextBoolean();
     return new Step(fault, victim, millis, isHarder && fault.changesMembers(), isHarder);
   }

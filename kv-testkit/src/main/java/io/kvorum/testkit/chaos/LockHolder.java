@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class LockHolder {
 
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(30);
-  private static final long LONGEST_GAP_NANOS = TIME_TO_LIVE.toNanos() / 6;
+  private static final long MAX_GAP_NANOS = TIME_TO_LIVE.toNanos() / 6;
 
   /* Covers all renewal attempts: from a third of the time to live to three quarters of it. */
   private static final long HEALTHY_NANOS = TIME_TO_LIVE.toNanos() / 2;
@@ -69,7 +69,7 @@ final class LockHolder {
 
   private void noteAnswer() {
     long now = nanos.getAsLong();
-    if (now - lastWrite > LONGEST_GAP_NANOS) {
+    if (now - lastWrite > MAX_GAP_NANOS) {
       healthySince = now;
     }
     lastWrite = now;

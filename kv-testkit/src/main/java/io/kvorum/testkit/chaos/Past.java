@@ -19,15 +19,15 @@ import java.util.TreeMap;
 /** The values of the newest rounds' keys at each timestamp, according to the checked histories. */
 final class Past {
 
-  private static final int MOST_ROUNDS = 50;
-  private static final int MOST_KEYS = 100;
+  private static final int MAX_ROUNDS = 50;
+  private static final int MAX_KEYS = 100;
 
   /* A watch that passed the check reports each commit of its round but the first. */
   private final Deque<WatchRun> rounds = new ArrayDeque<>();
 
   void add(History history) {
     rounds.add(history.watches().get(0));
-    if (rounds.size() > MOST_ROUNDS) {
+    if (rounds.size() > MAX_ROUNDS) {
       rounds.remove();
     }
   }
@@ -51,7 +51,7 @@ final class Past {
       String prefix = Objects.requireNonNull(round.start());
       Map<String, String> found = new TreeMap<>();
       for (KeyValue entry :
-          kv.scan(RandomClient.range(prefix), MOST_KEYS, ReadOptions.linearizable())) {
+          kv.scan(RandomClient.range(prefix), MAX_KEYS, ReadOptions.linearizable())) {
         found.put(new String(entry.key(), UTF_8), new String(entry.value(), UTF_8));
       }
       Map<String, String> expected = state(round, timestamp);

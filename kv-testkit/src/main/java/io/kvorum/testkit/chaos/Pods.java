@@ -24,7 +24,7 @@ final class Pods {
   static final Duration GRACE = Duration.ofMinutes(3);
 
   /** The names of all hosts, in the order of their numbers. */
-  static final List<String> ALL = Hosts.names(Chaos.MOST_HOSTS);
+  static final List<String> ALL = Hosts.names(Chaos.MAX_HOSTS);
 
   static final Comparator<String> BY_NUMBER = Comparator.comparingInt(ALL::indexOf);
 

@@ -16,7 +16,7 @@ final class RovingWatch implements Client {
   private static final Duration STEP = Duration.ofMillis(200);
   private static final Duration LAST_STEP = Duration.ofSeconds(2);
   private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(3);
-  private static final int MOST_EVENTS = 20;
+  private static final int MAX_EVENTS = 20;
 
   private final ProcessCluster cluster;
   private final Replicas replicas;
@@ -66,7 +66,7 @@ final class RovingWatch implements Client {
   }
 
   private void step(Duration patience) {
-    int limit = 1 + random.nextInt(MOST_EVENTS);
+    int limit = 1 + random.nextInt(MAX_EVENTS);
     for (CommitEvent event : cluster.watch(replicas.any(), range, seen, limit, patience)) {
       recorded.delivered(event);
       seen = event.commitTs();

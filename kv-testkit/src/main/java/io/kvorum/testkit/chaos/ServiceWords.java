@@ -37,7 +37,7 @@ final class ServiceWords {
   /** The prefix of the mirrored map. */
   static final String MIRRORED = "mirrored/";
 
-  private static final int MOST_MIRRORED = 100_000;
+  private static final int MAX_MIRRORED = 100_000;
 
   /* So short that pauses and elections cost the lock, and the guard has to refuse writes. */
   private static final Duration BRIEF = Duration.ofSeconds(2);
@@ -89,7 +89,7 @@ final class ServiceWords {
 
   private synchronized KvMirror<String, String> mirror(ReplicatedKv kv, Duration timeout) {
     if (mirror == null) {
-      mirror = kv.map(MIRRORED, Codec.utf8(), Codec.utf8()).mirror(MOST_MIRRORED, timeout);
+      mirror = kv.map(MIRRORED, Codec.utf8(), Codec.utf8()).mirror(MAX_MIRRORED, timeout);
     }
     return mirror;
   }

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 final class Uploads implements Client {
 
   private static final int KEPT = 3;
-  private static final int MOST_BYTES = 8 << 20; // half of the values bypass the log
+  private static final int MAX_BYTES = 8 << 20; // half of the values bypass the log
 
   /* Replicas read all their data at each start, and large values are most of that data. */
   private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(15);
@@ -56,7 +56,7 @@ final class Uploads implements Client {
       var unused = replicas.kv().write(List.of(Mutation.delete(oldest)));
       return true;
     }
-    Upload upload = new Upload(prefix + count++, 1 + random.nextInt(MOST_BYTES));
+    Upload upload = new Upload(prefix + count++, 1 + random.nextInt(MAX_BYTES));
     try {
       String unused = replicas.ask("PUT-LARGE", upload.words());
     } catch (UnavailableException | OutcomeUnknownException e) {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** The promises about values that are written and read as streams. */
 final class LargePromises {
 
-  private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final int KIB = 1024;
   private static final int MIB = 1024 * KIB;
 
@@ -197,7 +197,7 @@ final class LargePromises {
     Commit goes = kv.putStream(bytes(prefix + "goes"), value.stream(), soon);
     that(goes.timestamp() > lives.timestamp(), "one that expires is a commit");
     for (ReplicatedKv reader : replicas) {
-      long end = System.nanoTime() + LONGEST_NANOS;
+      long end = System.nanoTime() + MAX_NANOS;
       while (isThere(reader, prefix + "goes")) {
         that(System.nanoTime() - end < 0, "it does not expire");
       }

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 /** The promises about writes whose outcome is unknown. */
 final class OutcomePromises {
 
-  private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private static final int IN_DOUBT = 5;
 
@@ -37,7 +37,7 @@ final class OutcomePromises {
   }
 
   private static void told(List<ReplicatedKv> replicas, String prefix) {
-    long end = System.nanoTime() + LONGEST_NANOS;
+    long end = System.nanoTime() + MAX_NANOS;
     int found = 0;
     for (int i = 0; found < IN_DOUBT; i++) {
       that(System.nanoTime() - end < 0, "writes of a millisecond all end in time");

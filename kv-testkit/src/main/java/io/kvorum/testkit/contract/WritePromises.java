@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 /** The promises about writes. */
 final class WritePromises {
 
-  private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long MILLISECOND = 1L << 16;
 
   private WritePromises() {}
@@ -136,7 +136,7 @@ final class WritePromises {
                 Mutation.put(bytes(prefix + "soon"), bytes("v"), soon)));
     if (written.timestamp() < soon) {
       // Expiry is judged at the newest commit: the value stays until a commit reaches its expiry.
-      long end = System.nanoTime() + LONGEST_NANOS;
+      long end = System.nanoTime() + MAX_NANOS;
       while (kv.put(bytes(prefix + "clock"), bytes("1")).timestamp() < soon) {
         that(System.nanoTime() - end < 0, "the time of the log stands still");
       }

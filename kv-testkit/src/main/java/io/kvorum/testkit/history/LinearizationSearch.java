@@ -31,7 +31,7 @@ final class LinearizationSearch {
    * Exponential in the number of concurrent calls, as the problem is.
    */
 
-  private static final int MOST_STATES = 2_000_000;
+  private static final int MAX_STATES = 2_000_000;
 
   /** A call or a return in the list of those not yet ordered. */
   private static final class Event {
@@ -115,9 +115,9 @@ final class LinearizationSearch {
         Operation call = calls.get(event.call);
         Map<String, String> next = apply(call, store);
         if (next != null && seen.add(new State(with(ordered, event.call), next))) {
-          if (seen.size() > MOST_STATES) {
+          if (seen.size() > MAX_STATES) {
             return new Verdict.Undecided(
-                "the search for an order passed " + MOST_STATES + " states");
+                "the search for an order passed " + MAX_STATES + " states");
           }
           path.push(new Step(event, store));
           store = next;

@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
  */
 public final class ReplicaConversation {
 
-  private static final int MOST_AT_ONCE = 64;
+  private static final int MAX_AT_ONCE = 64;
 
   private final KvNode node;
   private final Function<KvNode, ReplicatedKv> store;
@@ -103,7 +103,7 @@ public final class ReplicaConversation {
   private void converse() throws IOException {
     ExecutorService threads =
         Executors.newFixedThreadPool(
-            MOST_AT_ONCE,
+            MAX_AT_ONCE,
             task -> {
               Thread thread = new Thread(task, "answer");
               thread.setDaemon(true);

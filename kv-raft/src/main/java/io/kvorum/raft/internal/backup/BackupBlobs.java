@@ -9,7 +9,7 @@ import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.Commands;
-import io.kvorum.raft.internal.blob.KeyList;
+import io.kvorum.raft.internal.group.blob.KeyList;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.rocks.StoredRecords;
 import java.io.IOException;
@@ -153,7 +153,7 @@ public final class BackupBlobs {
   /** The directories with blobs of a backup, or of a folder of backups of one group or of all. */
   public static List<Path> in(Path folder) throws IOException {
     List<Path> found = new ArrayList<>(List.of(directory(folder)));
-    for (Path group : Moment.areIn(folder) ? Moments.folders(folder) : List.<Path>of()) {
+    for (Path group : RestorePoint.areIn(folder) ? Moments.folders(folder) : List.<Path>of()) {
       found.addAll(in(group));
     }
     for (Path backup : CheckpointExport.copies(folder)) {

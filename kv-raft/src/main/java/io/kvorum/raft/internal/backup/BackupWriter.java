@@ -53,11 +53,11 @@ final class BackupWriter implements CheckpointExport.Note {
     BackupStorage storage = BackupStorage.of(folder);
     storage.create(folder);
     try (BackupStorage.Lock lock = storage.lock(folder)) {
-      BackupNote note =
-          BackupNote.read(
+      BackupManifest note =
+          BackupManifest.read(
               storage instanceof ObjectStorage bucket
                   ? upload(bucket)
-                  : CheckpointExport.copy(checkpoint, folder, BackupNote.FILE, this, cancel));
+                  : CheckpointExport.copy(checkpoint, folder, BackupManifest.FILE, this, cancel));
       if (!note.lostKeys().isEmpty()) {
         LOG.warn("the backup {} {}", note.path(), BackupBlobs.lacking(note.lostKeys()));
       }
@@ -71,11 +71,12 @@ final class BackupWriter implements CheckpointExport.Note {
     if (own.isPresent()) {
       return upload(bucket, own.get());
     }
-    Path scratch = BackupNote.scratch();
+    Path scratch = BackupManifest.scratch();
     try {
       return upload(
           bucket,
-          CheckpointExport.copy(checkpoint, scratch, BackupNote.FILE, any -> new byte[0], cancel));
+          CheckpointExport.copy(
+              checkpoint, scratch, BackupManifest.FILE, any -> new byte[0], cancel));
     } finally {
       DurableFiles.deleteTree(scratch);
     }
@@ -84,7 +85,7 @@ final class BackupWriter implements CheckpointExport.Note {
   /* A bucket cannot rename, so the backup is written under its own name while it is retired. */
   private Path upload(ObjectStorage bucket, Path local) throws IOException {
     Path backup = folder.resolve(String.valueOf(local.getFileName()));
-    try (StoredRecords records = StoredRecords.openDatabase(local.resolve(BackupNote.STORE))) {
+    try (StoredRecords records = StoredRecords.openDatabase(local.resolve(BackupManifest.STORE))) {
       HistoryName history = inspect(records);
       bucket.deleteUnfinished(folder);
       if (CheckpointExport.copies(folder).contains(backup)) {
@@ -102,16 +103,16 @@ final class BackupWriter implements CheckpointExport.Note {
         }
         Path same = tables.get(file.sha256());
         Path target = backup.resolve(file.path());
-        if (!file.path().equals(BackupNote.FILE)
+        if (!file.path().equals(BackupManifest.FILE)
             && (same == null || !bucket.share(same, target, file.bytes(), file.sha256()))) {
           bucket.upload(local.resolve(file.path()), target, file.sha256(), cancel);
         }
       }
       byte[] note = addBlobs(records, history, backup);
-      bucket.replace(backup.resolve(BackupNote.FILE), note);
+      bucket.replace(backup.resolve(BackupManifest.FILE), note);
       bucket.replace(
           CheckpointExport.manifest(backup),
-          CheckpointExport.manifestWith(local, BackupNote.FILE, note));
+          CheckpointExport.manifestWith(local, BackupManifest.FILE, note));
       bucket.publish(backup);
       return backup;
     }
@@ -132,7 +133,7 @@ final class BackupWriter implements CheckpointExport.Note {
     byte[] applied = records.get(StoreKeys.applied());
     LogPosition position =
         applied == null ? LogPosition.NONE : StoreRecords.decodePosition(applied);
-    Lineage lineage = BackupNote.lineage(records);
+    Lineage lineage = BackupManifest.lineage(records);
     FolderOwner.checkHistory(new RestorePlan(folder), lineage, new Commit(timestamp, position));
     return HistoryName.of(lineage);
   }
@@ -154,7 +155,7 @@ final class BackupWriter implements CheckpointExport.Note {
             ? List.of()
             : BlobReads.keys(
                 (range, visitor) -> records.forEachState(range, visitor::accept), lost);
-    return BackupNote.encode(timestamp, history, wanted.size() - lost.size(), lost, keys);
+    return BackupManifest.encode(timestamp, history, wanted.size() - lost.size(), lost, keys);
   }
 
   /* A file may have been damaged before its checkpoint hashed it. */
@@ -175,9 +176,9 @@ final class BackupWriter implements CheckpointExport.Note {
     return sound(existing).filter(note -> note.lostBlobs().size() <= lost.size()).isPresent();
   }
 
-  private Optional<BackupNote> sound(Path existing) throws IOException {
+  private Optional<BackupManifest> sound(Path existing) throws IOException {
     try {
-      BackupNote note = BackupNote.read(existing);
+      BackupManifest note = BackupManifest.read(existing);
       if (note.timestamp() != timestamp) {
         throw new IOException(existing + " is a backup of another group, and is not overwritten");
       }

@@ -30,10 +30,10 @@ final class FolderCheck {
 
   BackupReport run(Path dir) throws IOException {
     List<Span> spans;
-    if (Moment.areIn(dir)) {
+    if (RestorePoint.areIn(dir)) {
       spans = new ArrayList<>(Moments.hasEarlierBackups(dir) ? group(dir) : List.of());
       spans.addAll(allGroups(dir));
-    } else if (BackupNote.isBackup(dir)) {
+    } else if (BackupManifest.isBackup(dir)) {
       spans = single(dir);
     } else {
       spans = group(dir);
@@ -43,7 +43,7 @@ final class FolderCheck {
 
   private List<Span> single(Path dir) {
     try {
-      BackupNote backup = BackupNote.read(dir);
+      BackupManifest backup = BackupManifest.read(dir);
       check(backup);
       return List.of(new Span(backup.timestamp(), backup.timestamp()));
     } catch (StoreCorruptException e) {
@@ -52,7 +52,7 @@ final class FolderCheck {
     }
   }
 
-  private void check(BackupNote backup) {
+  private void check(BackupManifest backup) {
     results.put(backup.path(), Folders.check(backup.path()));
     if (!backup.lostKeys().isEmpty()) {
       warnings.add(backup.path() + " " + BackupBlobs.lacking(backup.lostKeys()));
@@ -61,7 +61,7 @@ final class FolderCheck {
 
   private List<Span> group(Path folder) throws IOException {
     RestorePlan plan = new RestorePlan(folder);
-    List<BackupNote> backups =
+    List<BackupManifest> backups =
         plan.backups().stream().filter(backup -> plan.passes(backup, this::check)).toList();
     plan.damaged().forEach(this::problem);
     if (backups.isEmpty() && plan.damaged().isEmpty()) {
@@ -70,8 +70,8 @@ final class FolderCheck {
     List<Span> spans = new ArrayList<>();
     boolean isJoined = false;
     for (int i = 0; i < backups.size(); i++) {
-      BackupNote base = backups.get(i);
-      BackupNote next = i + 1 < backups.size() ? backups.get(i + 1) : null;
+      BackupManifest base = backups.get(i);
+      BackupManifest next = i + 1 < backups.size() ? backups.get(i + 1) : null;
       Commit end = commits(plan, base, next);
       long last = next == null ? end.timestamp() : Math.min(end.timestamp(), next.timestamp());
       add(spans, base.timestamp(), Math.max(base.timestamp(), last), isJoined);
@@ -82,7 +82,7 @@ final class FolderCheck {
 
   /* Checks the commits from one backup to the next. A gap before that is no damage, unless its
    * commits were archived. */
-  private Commit commits(RestorePlan plan, BackupNote base, @Nullable BackupNote next)
+  private Commit commits(RestorePlan plan, BackupManifest base, @Nullable BackupManifest next)
       throws IOException {
     RestorePlan.Walk walk =
         plan.walk(
@@ -123,7 +123,7 @@ final class FolderCheck {
     List<Span> spans = new ArrayList<>();
     long joinsUpTo = -1;
     for (int i = 0; i < moments.all().size(); i++) {
-      Moment moment = moments.all().get(i);
+      RestorePoint moment = moments.all().get(i);
       boolean restores = true;
       for (Map.Entry<Path, Long> group : moment.timestamps(folder).entrySet()) {
         List<Span> own = groups.get(group.getKey());

@@ -28,9 +28,9 @@ final class FolderOwner {
    */
   static void checkKind(Path folder, boolean ofAll) {
     checkNoDataDirectory(folder);
-    if (!ofAll && Moment.areIn(folder)) {
+    if (!ofAll && RestorePoint.areIn(folder)) {
       throw refusal(folder, "holds backups of all groups of a store");
-    } else if (ofAll && !Moment.areIn(folder) && Folders.holdsBackups(folder)) {
+    } else if (ofAll && !RestorePoint.areIn(folder) && Folders.holdsBackups(folder)) {
       throw refusal(folder, "holds backups of one group");
     }
   }
@@ -112,7 +112,8 @@ final class FolderOwner {
         root.map(first -> first.isFork() ? first.parentTs() : first.beginTs())
             .orElse(state.timestamp());
     LogPosition position = root.map(Lineage.History::begin).orElse(state.position());
-    Optional<BackupNote> base = plan.base(ts, any -> {}).filter(note -> note.history().isNone());
+    Optional<BackupManifest> base =
+        plan.base(ts, any -> {}).filter(note -> note.history().isNone());
     if (base.isEmpty()) {
       return isAllUnnamed && plan.backups().isEmpty();
     }

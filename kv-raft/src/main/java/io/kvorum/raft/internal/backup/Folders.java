@@ -34,8 +34,8 @@ public final class Folders {
     ArgumentChecks.notNull(dir, "dir");
     try {
       return Files.isDirectory(dir)
-          && (BackupNote.isBackup(dir)
-              || Moment.areIn(dir)
+          && (BackupManifest.isBackup(dir)
+              || RestorePoint.areIn(dir)
               || !CheckpointExport.copies(dir).isEmpty()
               || (Files.isDirectory(LogFile.directory(dir)) && !LogFile.in(dir).isEmpty()));
     } catch (IOException e) {
@@ -48,7 +48,7 @@ public final class Folders {
     try {
       List<Backup> backups = new ArrayList<>();
       List<Path> groups = new ArrayList<>(List.of(folder));
-      groups.addAll(Moment.areIn(folder) ? Moments.folders(folder) : List.of());
+      groups.addAll(RestorePoint.areIn(folder) ? Moments.folders(folder) : List.of());
       for (Path group : groups) {
         new RestorePlan(group).backups().forEach(note -> backups.add(note.backup()));
       }
@@ -71,13 +71,13 @@ public final class Folders {
 
   public static StoreCheck.Report check(Path backup) {
     ArgumentChecks.notNull(backup, "backup");
-    return BackupNote.read(backup).check();
+    return BackupManifest.read(backup).check();
   }
 
   public static List<Path> prune(Path folder, int keep, Duration olderThan, Ticker ticker) {
     ArgumentChecks.notNull(folder, "folder");
     checkLimits(keep, olderThan);
-    if (!holdsBackups(folder) || BackupNote.isBackup(folder)) {
+    if (!holdsBackups(folder) || BackupManifest.isBackup(folder)) {
       throw new InvalidArgumentException(folder + " is no folder of backups");
     }
     long since =
@@ -85,7 +85,7 @@ public final class Folders {
             ? MvccStore.LATEST
             : LogTime.ofMillis(ticker.epochMillis() - TimeUnit.MILLISECONDS.convert(olderThan));
     try {
-      return Moment.areIn(folder)
+      return RestorePoint.areIn(folder)
           ? Pruning.ofAllGroups(folder, keep, since, ticker)
           : Pruning.ofGroup(folder, keep, since, ticker);
     } catch (IOException e) {

@@ -63,7 +63,7 @@ public final class GroupsArchiver extends GroupsBackup {
      *
      * @throws KvException if there is none now
      */
-    Moment moment(Deadline deadline);
+    RestorePoint moment(Deadline deadline);
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
@@ -236,9 +236,9 @@ public final class GroupsArchiver extends GroupsBackup {
       }
       sources = next;
       // The first group comes first: it finds out whether the folder is that of another store.
-      keepGroup("", Moment.ofFirst(folder));
+      keepGroup("", RestorePoint.ofFirst(folder));
       await("", LogPosition.NONE, this::isClosing);
-      next.keySet().forEach(name -> keepGroup(name, Moment.of(folder, name)));
+      next.keySet().forEach(name -> keepGroup(name, RestorePoint.of(folder, name)));
       next.keySet().forEach(name -> await(name, LogPosition.NONE, this::isClosing));
       Optional<Instant> noted =
           noteMoment(() -> scheduler.deadline(groups.timeout()), this::isClosing);
@@ -272,7 +272,7 @@ public final class GroupsArchiver extends GroupsBackup {
       throws IOException {
     for (int tries = 0; tries < MOMENT_TRIES; tries++) {
       Instant now = scheduler.now();
-      Moment moment = groups.moment(deadline.get());
+      RestorePoint moment = groups.moment(deadline.get());
       if (!kept.containsKey("") || !kept.keySet().containsAll(moment.groups())) {
         return Optional.empty();
       } else if (awaitKept("", moment.firstTs(), deadline.get(), cancel)
@@ -292,7 +292,7 @@ public final class GroupsArchiver extends GroupsBackup {
     return Objects.requireNonNull(kept.get(name)).reachesBackTo(ts);
   }
 
-  private void note(Moment moment) throws IOException {
+  private void note(RestorePoint moment) throws IOException {
     findOmitted(moment);
     progress.step();
     try {
@@ -302,7 +302,7 @@ public final class GroupsArchiver extends GroupsBackup {
     }
   }
 
-  private void findOmitted(Moment moment) {
+  private void findOmitted(RestorePoint moment) {
     SortedSet<String> found = new TreeSet<>(groups.hosted());
     found.removeAll(moment.groups());
     if (!omitted.containsAll(found)) {

@@ -64,7 +64,7 @@ public final class LogArchiver extends ContinuousBackup {
   // Confined to the archiver's thread.
   private BackupStorage.@Nullable Lock lock;
   private long polledNanos;
-  private @Nullable KeptLog log;
+  private @Nullable ArchiveWriter log;
   private LogSource.@Nullable Hold held;
 
   LogArchiver(
@@ -177,7 +177,7 @@ public final class LogArchiver extends ContinuousBackup {
 
   private void follow() throws IOException {
     check.run();
-    KeptLog current = open();
+    ArchiveWriter current = open();
     Instant now = scheduler.now();
     boolean isCurrent = source.isReady();
     Commit applied = source.applied();
@@ -214,7 +214,7 @@ public final class LogArchiver extends ContinuousBackup {
     }
   }
 
-  private boolean isKept(LogReplay.Entry entry, KeptLog current) throws IOException {
+  private boolean isKept(LogReplay.Entry entry, ArchiveWriter current) throws IOException {
     return current.add(entry, this::blob, stepping(() -> isAbandoned));
   }
 
@@ -233,7 +233,7 @@ public final class LogArchiver extends ContinuousBackup {
     };
   }
 
-  private void checkInPlace(KeptLog current) throws IOException {
+  private void checkInPlace(ArchiveWriter current) throws IOException {
     if (!current.isInPlace()) {
       reached = LogPosition.NONE;
       throw new IOException("its files were deleted, cut or replaced");
@@ -241,9 +241,9 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   /* When backups come or files go, the folder is judged again: the folder may have a new owner. */
-  private KeptLog open() throws IOException {
+  private ArchiveWriter open() throws IOException {
     progress.step();
-    KeptLog current = log;
+    ArchiveWriter current = log;
     if (lock != null) {
       lock.check();
     }
@@ -278,15 +278,15 @@ public final class LogArchiver extends ContinuousBackup {
 
   /* Resumes at the end of the log files if the log continues there; otherwise takes a full backup.
    * */
-  private KeptLog begin() throws IOException {
+  private ArchiveWriter begin() throws IOException {
     RestorePlan plan = new RestorePlan(folder);
     FolderOwner.checkHistory(plan, source.lineage(), source.applied());
-    Optional<KeptLog.Tip> tip = KeptLog.tip(plan, stepping(() -> isAbandoned));
+    Optional<ArchiveWriter.Tip> tip = ArchiveWriter.tip(plan, stepping(() -> isAbandoned));
     if (tip.isPresent() && goesOnAt(tip.get())) {
-      BackupNote newest = plan.backups().get(plan.backups().size() - 1);
+      BackupManifest newest = plan.backups().get(plan.backups().size() - 1);
       regular.found(ageOf(newest.path(), scheduler));
       sinceTs = newest.timestamp();
-      KeptLog resumed = KeptLog.resume(plan, tip.get(), scheduler);
+      ArchiveWriter resumed = ArchiveWriter.resume(plan, tip.get(), scheduler);
       log = resumed;
       return resumed;
     }
@@ -302,7 +302,7 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   /* Positions alone do not prove one log: a group without an id, or a copied one, has the same. */
-  private boolean goesOnAt(KeptLog.Tip tip) throws IOException {
+  private boolean goesOnAt(ArchiveWriter.Tip tip) throws IOException {
     if (tip.lastCommand().isPresent()) {
       LogReplay.Entry kept = tip.lastCommand().get();
       if (source.holds(kept.position()) && !kept.equals(source.entry(kept.position().index()))) {
@@ -318,7 +318,7 @@ public final class LogArchiver extends ContinuousBackup {
     return TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis));
   }
 
-  private KeptLog beginAnew() throws IOException {
+  private ArchiveWriter beginAnew() throws IOException {
     closeLog();
     regular.breakOff();
     progress.pause();
@@ -326,9 +326,9 @@ public final class LogArchiver extends ContinuousBackup {
     progress.step();
     Backup backup = Backups.write(checkpoint, folder, stepping(this::isBrokenOff), scheduler);
     regular.found(0);
-    BackupNote base = BackupNote.read(backup.path());
+    BackupManifest base = BackupManifest.read(backup.path());
     sinceTs = base.timestamp();
-    KeptLog begun = KeptLog.begin(folder, base, scheduler);
+    ArchiveWriter begun = ArchiveWriter.begin(folder, base, scheduler);
     log = begun;
     return begun;
   }
@@ -340,7 +340,7 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   private void closeLog() throws IOException {
-    try (KeptLog open = log) {
+    try (ArchiveWriter open = log) {
       log = null;
     }
   }
@@ -357,7 +357,7 @@ public final class LogArchiver extends ContinuousBackup {
 
   private void letGo() {
     try (BackupStorage.Lock folderLock = lock;
-        KeptLog writer = log;
+        ArchiveWriter writer = log;
         LogSource.Hold checkpoint = held) {
       // Closed in turn.
     } catch (IOException | RuntimeException e) {

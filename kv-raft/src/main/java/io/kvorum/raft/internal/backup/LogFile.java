@@ -40,7 +40,7 @@ record LogFile(Path path, LogPosition begin) {
   private static final int CRC_BYTES = Integer.BYTES;
   private static final int HEAD_BYTES = 8 + 2 * Long.BYTES + CRC_BYTES;
   private static final int START_BYTES = Integer.BYTES + 2 * Long.BYTES;
-  private static final int MOST_COMMAND_BYTES = 1 << 30;
+  private static final int MAX_COMMAND_BYTES = 1 << 30;
 
   /** Where the log files of a folder of backups are. */
   static Path directory(Path folder) {
@@ -113,7 +113,7 @@ record LogFile(Path path, LogPosition begin) {
       long index = numbers.getLong();
       if ((version > 1 && numbers.getInt() != crc(ByteBuffer.wrap(start, 0, START_BYTES)))
           || length < -1
-          || length > MOST_COMMAND_BYTES
+          || length > MAX_COMMAND_BYTES
           || term < last.term()
           || index != last.index() + 1) {
         return new End(version, last, at, true);

@@ -39,7 +39,7 @@ final class Moments {
       Pattern.compile("(\\S+ (\\d{1,18}) (\\d{1,18}) (\\S+) )(\\S+)");
 
   private final Path folder;
-  private final List<Moment> all = new ArrayList<>();
+  private final List<RestorePoint> all = new ArrayList<>();
 
   /** Each damage, by the number of sound moments before it. */
   private final SortedMap<Integer, String> damage = new TreeMap<>();
@@ -77,7 +77,7 @@ final class Moments {
       Matcher line = LINE.matcher(lines.get(i));
       if (line.matches() && line.group(5).equals(NoteFile.checksum(line.group(1)))) {
         all.add(
-            new Moment(
+            new RestorePoint(
                 Long.parseLong(line.group(2)),
                 Long.parseLong(line.group(3)),
                 new TreeSet<>(
@@ -106,7 +106,8 @@ final class Moments {
   /** The folders of backups of the groups, as far as they are there. */
   static List<Path> folders(Path folder) throws IOException {
     return Stream.concat(
-            Stream.of(Moment.ofFirst(folder)), DurableFiles.list(folder.resolve("groups")).stream())
+            Stream.of(RestorePoint.ofFirst(folder)),
+            DurableFiles.list(folder.resolve("groups")).stream())
         .filter(Files::isDirectory)
         .toList();
   }
@@ -117,7 +118,7 @@ final class Moments {
   }
 
   /** The sound ones, the oldest first. */
-  List<Moment> all() {
+  List<RestorePoint> all() {
     return all;
   }
 
@@ -130,8 +131,8 @@ final class Moments {
     return omitted;
   }
 
-  /** See {@link Moment#newest}. */
-  Moment newest(long upTo) {
+  /** See {@link RestorePoint#newest}. */
+  RestorePoint newest(long upTo) {
     int count = all.size();
     while (count > 0 && all.get(count - 1).ts() > upTo) {
       count--;
@@ -155,7 +156,7 @@ final class Moments {
   }
 
   /** Adds a moment, durably on return. */
-  static void add(Path folder, Moment moment, SortedSet<String> omitted, Ticker ticker)
+  static void add(Path folder, RestorePoint moment, SortedSet<String> omitted, Ticker ticker)
       throws IOException {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
       refuseLaterFormat(folder);
@@ -199,7 +200,7 @@ final class Moments {
   }
 
   /** Keeps only some of the moments, durably on return. */
-  static void retain(Path folder, Predicate<Moment> stays, Ticker ticker) throws IOException {
+  static void retain(Path folder, Predicate<RestorePoint> stays, Ticker ticker) throws IOException {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
       String lines =
           new Moments(folder)
@@ -208,7 +209,7 @@ final class Moments {
     }
   }
 
-  private static String line(Moment moment) {
+  private static String line(RestorePoint moment) {
     String content =
         CommitTimes.time(moment.ts())
             + " "

@@ -31,9 +31,9 @@ final class Pruning {
   static List<Path> ofAllGroups(Path folder, int keep, long since, Ticker ticker)
       throws IOException {
     Moments moments = new Moments(folder);
-    Moment unused = moments.newest(MvccStore.LATEST); // refuses a folder whose end is lost
+    RestorePoint unused = moments.newest(MvccStore.LATEST); // refuses a folder whose end is lost
     Map<Path, Long> needed = new HashMap<>();
-    for (Moment moment : moments.all()) {
+    for (RestorePoint moment : moments.all()) {
       if (moment.ts() <= since) {
         needed.clear();
       }
@@ -45,11 +45,11 @@ final class Pruning {
       deleted.addAll(ofGroup(group, keep, needed.getOrDefault(group, since), ticker));
       new RestorePlan(group)
           .backups().stream()
-              .mapToLong(BackupNote::timestamp)
+              .mapToLong(BackupManifest::timestamp)
               .min()
               .ifPresent(ts -> oldest.put(group, Math.min(ts, needed.getOrDefault(group, ts))));
     }
-    RestorePlan first = new RestorePlan(Moment.ofFirst(folder));
+    RestorePlan first = new RestorePlan(RestorePoint.ofFirst(folder));
     if (Moments.hasEarlierBackups(folder)
         && moments.all().get(0).ts() <= since
         && first.backups().size() >= keep
@@ -65,9 +65,11 @@ final class Pruning {
     return deleted;
   }
 
-  private static boolean areSound(Path folder, Moment moment) throws IOException {
+  private static boolean areSound(Path folder, RestorePoint moment) throws IOException {
     for (Map.Entry<Path, Long> group : moment.timestamps(folder).entrySet()) {
-      if (new RestorePlan(group.getKey()).base(group.getValue(), BackupNote::verify).isEmpty()) {
+      if (new RestorePlan(group.getKey())
+          .base(group.getValue(), BackupManifest::verify)
+          .isEmpty()) {
         return false;
       }
     }
@@ -97,30 +99,31 @@ final class Pruning {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
       BackupStorage.of(folder).deleteUnfinished(folder);
       RestorePlan plan = new RestorePlan(folder);
-      List<BackupNote> backups = plan.backups();
+      List<BackupManifest> backups = plan.backups();
       int first =
           Math.min(
               backups.size() - keep, plan.base(since, any -> {}).map(backups::indexOf).orElse(-1));
       if (first == 0 && !hasOlderFiles(plan, backups.get(0))) {
         return List.of(); // spares reading a whole backup
       }
-      while (first >= 0 && !plan.passes(backups.get(first), BackupNote::verify)) {
+      while (first >= 0 && !plan.passes(backups.get(first), BackupManifest::verify)) {
         first--;
       }
       return first < 0 ? List.of() : deleteBefore(plan, backups.subList(first, backups.size()));
     }
   }
 
-  private static boolean hasOlderFiles(RestorePlan plan, BackupNote oldest) {
+  private static boolean hasOlderFiles(RestorePlan plan, BackupManifest oldest) {
     return !plan.damaged().isEmpty()
         || plan.files().stream()
             .filter(file -> Positions.ORDER.compare(file.begin(), oldest.position()) < 0)
             .anyMatch(file -> !plan.fileAfter(oldest.position()).equals(Optional.of(file)));
   }
 
-  private static List<Path> deleteBefore(RestorePlan plan, List<BackupNote> kept)
+  private static List<Path> deleteBefore(RestorePlan plan, List<BackupManifest> kept)
       throws IOException {
-    LogPosition oldest = kept.stream().map(BackupNote::position).min(Positions.ORDER).orElseThrow();
+    LogPosition oldest =
+        kept.stream().map(BackupManifest::position).min(Positions.ORDER).orElseThrow();
     BackupStorage storage = BackupStorage.of(plan.folder());
     List<Path> deleted = new ArrayList<>();
     for (Path backup : CheckpointExport.copies(plan.folder())) {

@@ -15,7 +15,7 @@ import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Blob;
-import io.kvorum.raft.internal.blob.LocalBlobs;
+import io.kvorum.raft.internal.group.blob.LocalBlobs;
 import io.kvorum.store.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -55,7 +55,7 @@ public final class Restore {
    */
   public static Commit fill(
       CheckpointableStore store, LocalBlobs blobs, Path source, long upTo, Path scratch) {
-    boolean isFolder = Files.isDirectory(source) && !BackupNote.isBackup(source);
+    boolean isFolder = Files.isDirectory(source) && !BackupManifest.isBackup(source);
     if (!isFolder && upTo != MvccStore.LATEST) {
       throw new InvalidArgumentException(
           source + " is a single backup, of one moment; name the folder to choose another moment");
@@ -63,7 +63,7 @@ public final class Restore {
     if (isFolder) {
       fromFolder(store, blobs, source, upTo, false, scratch);
     } else if (Files.isDirectory(source)) {
-      BackupNote backup = BackupNote.read(source);
+      BackupManifest backup = BackupManifest.read(source);
       try (Scratch copy = new Scratch(scratch)) {
         backup.copyStore(scratch);
         store.installCheckpoint(scratch);
@@ -97,15 +97,15 @@ public final class Restore {
    */
   public static Path ofGroup(Path source, String group, Lineage first) throws IOException {
     Path own = source;
-    if (Moment.areIn(source)) {
+    if (RestorePoint.areIn(source)) {
       UUID root = HistoryName.of(first).root();
-      if (new RestorePlan(Moment.ofFirst(source))
+      if (new RestorePlan(RestorePoint.ofFirst(source))
           .backups().stream()
-              .map(BackupNote::history)
+              .map(BackupManifest::history)
               .anyMatch(history -> !history.isNone() && !history.root().equals(root))) {
         throw new InvalidArgumentException(source + " holds the backups of another store");
       }
-      own = Moment.of(source, group);
+      own = RestorePoint.of(source, group);
     }
     if (!Files.exists(own)) {
       throw new InvalidArgumentException("there is no backup of group " + group + " in " + source);
@@ -136,7 +136,7 @@ public final class Restore {
       Path scratch) {
     try {
       RestorePlan plan = new RestorePlan(folder);
-      BackupNote base;
+      BackupManifest base;
       try (Scratch copy = new Scratch(scratch)) {
         base = plan.base(upTo, backup -> backup.copyStore(scratch)).orElseThrow(() -> noBase(plan));
         store.installCheckpoint(scratch);
@@ -195,7 +195,7 @@ public final class Restore {
   }
 
   private static void fillBlobs(
-      CheckpointableStore store, LocalBlobs blobs, Path source, BackupNote base) {
+      CheckpointableStore store, LocalBlobs blobs, Path source, BackupManifest base) {
     Set<Blob> wanted = new LinkedHashSet<>();
     long unused = BlobReads.visit(store, wanted::add);
     Set<Blob> lost = new HashSet<>();

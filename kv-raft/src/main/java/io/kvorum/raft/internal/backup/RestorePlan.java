@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class RestorePlan {
 
   private final Path folder;
-  private final List<BackupNote> backups = new ArrayList<>();
+  private final List<BackupManifest> backups = new ArrayList<>();
   private final SortedMap<Path, String> damaged = new TreeMap<>();
   private final List<LogRun> runs = new ArrayList<>();
   private final List<LogFile> files;
@@ -51,15 +51,15 @@ final class RestorePlan {
     }
     for (Path path : CheckpointExport.copies(folder)) {
       try {
-        backups.add(BackupNote.read(path));
+        backups.add(BackupManifest.read(path));
       } catch (StoreCorruptException e) {
         damaged.put(path, String.valueOf(e.getMessage()));
       }
     }
     backups.sort(
-        Comparator.comparingLong((BackupNote backup) -> backup.history().beginTs())
-            .thenComparingLong(BackupNote::timestamp)
-            .thenComparing(BackupNote::position, Positions.ORDER));
+        Comparator.comparingLong((BackupManifest backup) -> backup.history().beginTs())
+            .thenComparingLong(BackupManifest::timestamp)
+            .thenComparing(BackupManifest::position, Positions.ORDER));
     files = LogFile.in(folder);
   }
 
@@ -68,7 +68,7 @@ final class RestorePlan {
   }
 
   /** The backups that are not known to be damaged, the oldest first. */
-  List<BackupNote> backups() {
+  List<BackupManifest> backups() {
     return List.copyOf(backups);
   }
 
@@ -86,7 +86,7 @@ final class RestorePlan {
   }
 
   /** Checks a backup. If that throws StoreCorruptException, the plan goes on without it. */
-  boolean passes(BackupNote backup, Consumer<BackupNote> check) {
+  boolean passes(BackupManifest backup, Consumer<BackupManifest> check) {
     try {
       check.accept(backup);
       return true;
@@ -98,9 +98,9 @@ final class RestorePlan {
   }
 
   /** The backup from which a moment is restored, among those that pass a check. */
-  Optional<BackupNote> base(long ts, Consumer<BackupNote> check) {
+  Optional<BackupManifest> base(long ts, Consumer<BackupManifest> check) {
     for (int i = backups.size() - 1; i >= 0; i--) {
-      BackupNote backup = backups.get(i);
+      BackupManifest backup = backups.get(i);
       if (backup.timestamp() <= ts && passes(backup, check)) {
         return Optional.of(backup);
       }
@@ -120,7 +120,7 @@ final class RestorePlan {
   }
 
   /** Visits the archived entries after a backup, until they end or the visitor refuses one. */
-  Walk walk(BackupNote base, LogFile.Visitor visitor) throws IOException {
+  Walk walk(BackupManifest base, LogFile.Visitor visitor) throws IOException {
     Walk walk = new Walk(base, visitor);
     walk.run();
     return walk;
@@ -129,7 +129,7 @@ final class RestorePlan {
   /** The way from a backup through the log files. */
   final class Walk {
 
-    private final BackupNote base;
+    private final BackupManifest base;
     private final LogFile.Visitor visitor;
     private LogPosition position;
     private long timestamp;
@@ -138,7 +138,7 @@ final class RestorePlan {
     private @Nullable String damage;
     private boolean isEndUnknown;
 
-    private Walk(BackupNote base, LogFile.Visitor visitor) {
+    private Walk(BackupManifest base, LogFile.Visitor visitor) {
       this.base = base;
       this.visitor = visitor;
       this.position = base.position();
@@ -268,7 +268,7 @@ final class RestorePlan {
           .forEach(path -> CheckpointExport.position(path).ifPresent(at -> known.put(at, path)));
       return backups.stream()
           .skip(backups.indexOf(base) + 1L)
-          .map(BackupNote::path)
+          .map(BackupManifest::path)
           .findFirst()
           .or(() -> Optional.ofNullable(known.higherEntry(position)).map(Map.Entry::getValue));
     }

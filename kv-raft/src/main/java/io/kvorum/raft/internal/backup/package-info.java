@@ -75,11 +75,12 @@
  * </pre>
  *
  * {@code crc} is the CRC32C of the line up to itself, in hexadecimal. The last line may end early:
- * there its writer was stopped. Each moment is a cut, see {@code io.kvorum.raft.internal.shard}:
- * every transaction that was decided before the cut is committed in all groups, and no group
- * commits at or below it later. So a transaction that is still prepared there was never decided,
- * and a restore aborts it. A keeper whose store gets routes goes on in the same folder; the earlier
- * backups stay at its top, and restore the times up to their {@code END}.
+ * there its writer was stopped. Each moment is a cut, see {@code
+ * io.kvorum.raft.internal.cluster.shard}: every transaction that was decided before the cut is
+ * committed in all groups, and no group commits at or below it later. So a transaction that is
+ * still prepared there was never decided, and a restore aborts it. A keeper whose store gets routes
+ * goes on in the same folder; the earlier backups stay at its top, and restore the times up to
+ * their {@code END}.
  *
  * <p>A backup as a stream is a snapshot stream, see {@code io.kvorum.store.snapshot}. If the store
  * refers to bytes of large values, they come first:

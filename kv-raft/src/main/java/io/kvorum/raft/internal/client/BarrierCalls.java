@@ -2,10 +2,10 @@
 package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.replica.WriteBarrier;
-import io.kvorum.raft.internal.rpc.Peers;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.rpc.Peers;
+import io.kvorum.raft.internal.node.replica.WriteBarrier;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 public final class BarrierCalls {
 
   /** The longest that a leader pauses its writes for a silent owner of the barrier. */
-  public static final long LONGEST_SILENCE_MILLIS = 4_000;
+  public static final long MAX_SILENCE_MILLIS = 4_000;
 
   /** Longer than the leader may take to answer. */
   private static final long ANSWER_MILLIS = 3_000;
@@ -55,7 +55,7 @@ public final class BarrierCalls {
   /** Pauses the writes for a caller that may stay silent for the given time. */
   public CompletableFuture<Pause> pause(Duration silence) {
     String leader = leaders.get();
-    long millis = Math.min(silence.toMillis(), LONGEST_SILENCE_MILLIS);
+    long millis = Math.min(silence.toMillis(), MAX_SILENCE_MILLIS);
     // An equally long pause may come first, and then as much time for the writes.
     return ask(leader, new PeerRequest.Pause(millis), ANSWER_MILLIS + 2 * millis)
         .thenApply(paused -> new Pause(leader, paused));

@@ -11,10 +11,10 @@ import java.util.List;
  */
 public final class Batch {
 
-  private static final int MOST_MUTATIONS = 1_000;
+  private static final int MAX_MUTATIONS = 1_000;
 
   /** With one more mutation, however long, a batch is still below the request limit of a group. */
-  private static final long MOST_BYTES = 512 * 1024;
+  private static final long MAX_BYTES = 512 * 1024;
 
   private final List<Mutation> mutations = new ArrayList<>();
   private long bytes;
@@ -31,7 +31,7 @@ public final class Batch {
 
   /** Whether the batch must be sent before more is added. */
   public boolean isFull() {
-    return mutations.size() >= MOST_MUTATIONS || bytes >= MOST_BYTES;
+    return mutations.size() >= MAX_MUTATIONS || bytes >= MAX_BYTES;
   }
 
   /** Returns the gathered mutations, and empties the batch. */

@@ -7,10 +7,10 @@ import io.kvorum.api.Transaction;
 import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.client.txn.OpenTransaction;
+import io.kvorum.raft.internal.client.txn.TransactionView;
+import io.kvorum.raft.internal.group.write.KeyWaitQueue;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.submit.Turns;
-import io.kvorum.raft.internal.txn.OpenTransaction;
-import io.kvorum.raft.internal.txn.TransactionView;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -36,11 +36,11 @@ import org.jspecify.annotations.Nullable;
  * that its last run has touched, and none if that run has read nothing.
  */
 
-/** The turns of one call of transact, see {@link Turns}. Used by one thread at a time. */
+/** The turns of one call of transact, see {@link KeyWaitQueue}. Used by one thread at a time. */
 final class CallTurns<S, V extends TransactionView> {
 
   /** Each transaction of a turn carries the pending writes, so they must be few. */
-  private static final int MOST_PENDING_BYTES = 16 * 1024;
+  private static final int MAX_PENDING_BYTES = 16 * 1024;
 
   private final TransactionBackend<S, V> backend;
   private final Deadline deadline;
@@ -49,7 +49,7 @@ final class CallTurns<S, V extends TransactionView> {
   /* Null while the current run has not waited for a turn. */
   private volatile @Nullable Queued queued;
   private volatile boolean isGivenUp;
-  private Turns.@Nullable Pending pending;
+  private KeyWaitQueue.@Nullable Pending pending;
   private final IdentityHashMap<OpenTransaction, List<Mutation>> inherited =
       new IdentityHashMap<>();
 
@@ -57,7 +57,7 @@ final class CallTurns<S, V extends TransactionView> {
   private boolean isTooSlow;
 
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Queued(GroupWrites group, byte[] key, Turns.Place place) {}
+  private record Queued(GroupWrites group, byte[] key, KeyWaitQueue.Place place) {}
 
   CallTurns(TransactionBackend<S, V> backend, Deadline deadline) {
     this.backend = backend;
@@ -67,7 +67,7 @@ final class CallTurns<S, V extends TransactionView> {
 
   /** A body that takes longer than a turn would hold up other callers, and gain nothing. */
   void bodyTook(long nanos) {
-    isTooSlow = nanos >= Turns.LONGEST_NANOS;
+    isTooSlow = nanos >= KeyWaitQueue.MAX_NANOS;
   }
 
   /** The key on which a run should wait for a turn instead of committing; null: none. */
@@ -76,7 +76,7 @@ final class CallTurns<S, V extends TransactionView> {
       return null;
     }
     for (Map.Entry<GroupWrites, OpenTransaction> part : backend.parts(run).entrySet()) {
-      Turns turns = part.getKey().turns();
+      KeyWaitQueue turns = part.getKey().turns();
       if (!turns.isQuiet()) {
         for (Mutation write : part.getValue().request().mutations()) {
           if (turns.isContended(write.key())) {
@@ -134,7 +134,8 @@ final class CallTurns<S, V extends TransactionView> {
         !wasOnPending
             && parts.size() > 1
             && requests.stream().allMatch(TransactionRequest::readsNothing);
-    Turns.Place place = group.turns().join(key, since, takesPending, deadline.remainingNanos() / 2);
+    KeyWaitQueue.Place place =
+        group.turns().join(key, since, takesPending, deadline.remainingNanos() / 2);
     queued = new Queued(group, key, place);
     if (before != null) {
       before.place().leave(); // only now, so that this call is the next one
@@ -151,8 +152,8 @@ final class CallTurns<S, V extends TransactionView> {
             });
   }
 
-  private Turns.Pending within(Set<GroupWrites> groups, Turns.Pending all) {
-    return new Turns.Pending(
+  private KeyWaitQueue.Pending within(Set<GroupWrites> groups, KeyWaitQueue.Pending all) {
+    return new KeyWaitQueue.Pending(
         all.readTs(),
         all.writes().stream()
             .filter(write -> groups.contains(backend.groupOf(write.key())))
@@ -229,12 +230,12 @@ final class CallTurns<S, V extends TransactionView> {
     if (now == null) {
       return;
     }
-    Turns.Pending next = pendingUnlessClosed(run, now.group());
+    KeyWaitQueue.Pending next = pendingUnlessClosed(run, now.group());
     CompletableFuture<Void> unused =
         sent.thenAccept(isSent -> now.place().leave(outcome, isSent ? next : null));
   }
 
-  private Turns.@Nullable Pending pendingUnlessClosed(V run, GroupWrites group) {
+  private KeyWaitQueue.@Nullable Pending pendingUnlessClosed(V run, GroupWrites group) {
     try {
       return pendingAfter(backend.parts(run), group);
     } catch (KvException | IllegalStateException closed) { // the submission tells how it has ended
@@ -243,7 +244,7 @@ final class CallTurns<S, V extends TransactionView> {
   }
 
   /* Null if the next caller must wait for the outcome. */
-  private static Turns.@Nullable Pending pendingAfter(
+  private static KeyWaitQueue.@Nullable Pending pendingAfter(
       Map<GroupWrites, OpenTransaction> parts, GroupWrites group) {
     OpenTransaction inTurn = parts.get(group);
     if (inTurn == null || !knowAssumedWrites(parts.keySet())) {
@@ -260,7 +261,7 @@ final class CallTurns<S, V extends TransactionView> {
       }
       writes.addAll(all.mutations());
     }
-    return new Turns.Pending(inTurn.request().startTs(), writes);
+    return new KeyWaitQueue.Pending(inTurn.request().startTs(), writes);
   }
 
   private static boolean knowAssumedWrites(Set<GroupWrites> groups) {
@@ -286,6 +287,6 @@ final class CallTurns<S, V extends TransactionView> {
     for (Mutation write : request.mutations()) {
       bytes += write.key().length + (write instanceof Mutation.Put put ? put.value().length : 0L);
     }
-    return bytes <= MOST_PENDING_BYTES && request.mutations().size() <= AssumedWrites.MOST;
+    return bytes <= MAX_PENDING_BYTES && request.mutations().size() <= AssumedWrites.MOST;
   }
 }

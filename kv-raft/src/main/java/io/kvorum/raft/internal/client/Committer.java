@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.client;
 
 import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.txn.OpenTransaction;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 

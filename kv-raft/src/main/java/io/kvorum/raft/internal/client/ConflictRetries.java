@@ -5,7 +5,7 @@ import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
-import io.kvorum.raft.internal.health.Counts;
+import io.kvorum.raft.internal.group.health.Counts;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;

@@ -3,9 +3,9 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.raft.internal.client.txn.OpenTransaction;
+import io.kvorum.raft.internal.client.txn.TransactionView;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.txn.OpenTransaction;
-import io.kvorum.raft.internal.txn.TransactionView;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;

@@ -8,7 +8,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Waiting;

@@ -17,16 +17,16 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.blob.BlobReplicator;
-import io.kvorum.raft.internal.raft.GroupLevel;
+import io.kvorum.raft.internal.client.txn.OpenTransaction;
+import io.kvorum.raft.internal.group.blob.BlobReplicator;
+import io.kvorum.raft.internal.group.raft.GroupLevel;
+import io.kvorum.raft.internal.group.write.KeyWaitQueue;
+import io.kvorum.raft.internal.group.write.PendingWrite;
+import io.kvorum.raft.internal.group.write.Submitter;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
-import io.kvorum.raft.internal.submit.PendingWrite;
-import io.kvorum.raft.internal.submit.Submitter;
-import io.kvorum.raft.internal.submit.Turns;
-import io.kvorum.raft.internal.txn.OpenTransaction;
 import io.kvorum.store.ArgumentChecks;
 import java.io.InputStream;
 import java.time.Duration;
@@ -276,7 +276,7 @@ public final class GroupWrites {
   }
 
   /** The turns of this node's transactions in the group. */
-  Turns turns() {
+  KeyWaitQueue turns() {
     return submitter.turns();
   }
 

@@ -5,7 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.health.Counts;
+import io.kvorum.raft.internal.group.health.Counts;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;

@@ -8,7 +8,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
 import io.kvorum.raft.internal.client.GroupWrites.Submitted;
-import io.kvorum.raft.internal.health.Counts;
+import io.kvorum.raft.internal.group.health.Counts;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;

@@ -7,7 +7,7 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.blob.BlobStore;
+import io.kvorum.raft.internal.group.blob.BlobStore;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;

@@ -7,7 +7,7 @@ import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.fsm.interpret.UploadChecksum;
 import io.kvorum.fsm.wire.UploadState;
-import io.kvorum.raft.internal.blob.BlobReaders;
+import io.kvorum.raft.internal.group.blob.BlobReaders;
 import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
+import io.kvorum.raft.internal.client.txn.OpenTransaction;
+import io.kvorum.raft.internal.client.txn.TransactionView;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.txn.OpenTransaction;
-import io.kvorum.raft.internal.txn.TransactionView;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 

@@ -3,12 +3,12 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.protocol.WrongShardException;
+import io.kvorum.raft.internal.client.txn.RunningBody;
+import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallerThread;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.UserCode;
-import io.kvorum.raft.internal.txn.RunningBody;
 import io.kvorum.store.ArgumentChecks;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.StoreOptions;
-import io.kvorum.raft.internal.submit.WriteBudget;
+import io.kvorum.raft.internal.group.write.WriteBudget;
 import java.time.Duration;
 
 /**

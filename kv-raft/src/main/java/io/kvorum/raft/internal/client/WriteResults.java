@@ -11,7 +11,7 @@ import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.fsm.wire.Outcome;
-import io.kvorum.raft.internal.protocol.WrongShardException;
+import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import java.time.Duration;
 
 /**

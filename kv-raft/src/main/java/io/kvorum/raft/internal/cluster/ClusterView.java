@@ -2,15 +2,15 @@
 package io.kvorum.raft.internal.cluster;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.raft.internal.node.GroupFolder;
-import io.kvorum.raft.internal.node.Member;
-import io.kvorum.raft.internal.placement.Layout;
-import io.kvorum.raft.internal.placement.PlacementCatalog;
-import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
-import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
-import io.kvorum.raft.internal.protocol.NodeProto.ReplicaStatusProto;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.Response;
+import io.kvorum.raft.internal.cluster.placement.Layout;
+import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
+import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
+import io.kvorum.raft.internal.node.bootstrap.Member;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster;
 
-import io.kvorum.raft.internal.placement.Layout;
-import io.kvorum.raft.internal.protocol.NodeProto.ReplicaStatusProto;
+import io.kvorum.raft.internal.cluster.placement.Layout;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -23,11 +23,11 @@ final class FailureHistory {
   private static final long SHORT_DELAY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The time between two views counts up to this. A node may have worked during a longer gap. */
-  private static final long LONGEST_GAP_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long MAX_GAP_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final int COPY_DELAYS = 3;
-  private static final long SHORTEST_COPY_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final int MOST_DOUBLINGS = 10;
+  private static final long MIN_COPY_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final int MAX_DOUBLINGS = 10;
 
   /** For so long a failed copy counts against its node, and a forgotten node is remembered. */
   private static final long MEMORY_NANOS = TimeUnit.HOURS.toNanos(1);
@@ -72,12 +72,12 @@ final class FailureHistory {
     delay = view.catalog().repairDelay().toNanos();
     long elapsed = now - viewedAt;
     viewedAt = now;
-    if (nodes.isEmpty() || elapsed > Math.max(delay, SHORTEST_COPY_NANOS)) {
+    if (nodes.isEmpty() || elapsed > Math.max(delay, MIN_COPY_NANOS)) {
       nodes.clear(); // another node has led for long, and anything may have happened
       groups.clear();
       elapsed = 0;
     }
-    elapsed = Math.min(elapsed, LONGEST_GAP_NANOS);
+    elapsed = Math.min(elapsed, MAX_GAP_NANOS);
     for (String node : view.nodes().keySet()) {
       tally(nodes, node).count(!view.hasAnswered(node), now, elapsed, delay);
     }
@@ -151,9 +151,9 @@ final class FailureHistory {
           }
         });
     // The deadline doubles, so that a group of any size is copied in the end.
-    long share = history.copyNanos >> Math.min(history.lateCopies, MOST_DOUBLINGS);
+    long share = history.copyNanos >> Math.min(history.lateCopies, MAX_DOUBLINGS);
     boolean isLate =
-        !history.incoming.isEmpty() && share >= Math.max(COPY_DELAYS * delay, SHORTEST_COPY_NANOS);
+        !history.incoming.isEmpty() && share >= Math.max(COPY_DELAYS * delay, MIN_COPY_NANOS);
     return new Layout.Faults(Set.of(), failed, isLate, Map.copyOf(history.failedCopies));
   }
 

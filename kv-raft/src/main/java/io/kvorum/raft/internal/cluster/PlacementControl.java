@@ -5,15 +5,15 @@ import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
-import io.kvorum.raft.internal.node.GroupFolder;
-import io.kvorum.raft.internal.node.Member;
-import io.kvorum.raft.internal.node.NodeContext;
-import io.kvorum.raft.internal.placement.PlacementCatalog;
-import io.kvorum.raft.internal.placement.PlacementPlan;
-import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
-import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
+import io.kvorum.raft.internal.cluster.placement.PlacementPlan;
+import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
+import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
+import io.kvorum.raft.internal.node.bootstrap.Member;
+import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.shard.Sharding;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -28,8 +28,8 @@ import java.util.function.UnaryOperator;
 public final class PlacementControl {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-  private static final Duration SHORTEST_DELAY = Duration.ofSeconds(1);
-  private static final Duration LONGEST_DELAY = Duration.ofDays(365);
+  private static final Duration MIN_DELAY = Duration.ofSeconds(1);
+  private static final Duration MAX_DELAY = Duration.ofDays(365);
 
   private final NodeContext context;
   private final Replica first;
@@ -131,14 +131,9 @@ public final class PlacementControl {
   }
 
   public void setRepairDelay(Duration delay) {
-    if (delay.compareTo(SHORTEST_DELAY) < 0 || delay.compareTo(LONGEST_DELAY) > 0) {
+    if (delay.compareTo(MIN_DELAY) < 0 || delay.compareTo(MAX_DELAY) > 0) {
       throw new InvalidArgumentException(
-          "the repair delay is "
-              + delay
-              + ", allowed are "
-              + SHORTEST_DELAY
-              + " to "
-              + LONGEST_DELAY);
+          "the repair delay is " + delay + ", allowed are " + MIN_DELAY + " to " + MAX_DELAY);
     }
     change(next -> next.setRepairMillis(delay.toMillis()));
   }

@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-
 /**
- * The resources of the process, which all groups of a node share: the directory and its lock, the
- * port and the connections to other replicas, threads, memory, the reserve of the disk, and the
- * private store. A group, see {@code io.kvorum.raft.internal.replica}, uses this package, which
- * does not know the group.
- *
- * <p>Internal: may change in any release.
+ * A running node and the replicas that it hosts. This package starts, lists and ends replicas. It
+ * decides nothing about them: sharding, placement and backups are built on it from outside.
  */
 @NullMarked
 package io.kvorum.raft.internal.node;

@@ -37,7 +37,7 @@ final class AppendStream {
    */
   private static final long PATIENCE_MILLIS = 3_000;
   private static final int SLOWEST_BYTES_PER_MILLI = 64;
-  private static final int MOST_DOUBLINGS = 5;
+  private static final int MAX_DOUBLINGS = 5;
 
   private final String name;
   private final Supplier<ManagedChannel> connection;
@@ -94,7 +94,7 @@ final class AppendStream {
     if (call == null) {
       return false;
     } else if (call.isOverdue(now)) {
-      timeouts = Math.min(timeouts + 1, MOST_DOUBLINGS);
+      timeouts = Math.min(timeouts + 1, MAX_DOUBLINGS);
     } else if (!call.hasEnded && !call.channel.isShutdown()) {
       return false;
     }

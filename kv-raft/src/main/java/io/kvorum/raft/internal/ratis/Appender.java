@@ -2,10 +2,10 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.fsm.KvStateMachine;
+import io.kvorum.raft.internal.net.tls.RateLimitedLog;
 import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.raft.internal.tls.RateLimitedLog;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -39,8 +39,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends a leader's log and heartbeats to one follower. It has no thread. Each event asks for a pass
- * ({@link Passes}): a new entry, an answer, a commit, a tick of {@link Heartbeats}. So the thread
- * that appends an entry sends it. A pass that may read a file goes to a thread of the node's pool.
+ * ({@link DrainLoop}): a new entry, an answer, a commit, a tick of {@link Heartbeats}. So the
+ * thread that appends an entry sends it. A pass that may read a file goes to a thread of the node's
+ * pool.
  *
  * <p>Invariants:
  *
@@ -76,7 +77,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
   private final RaftLog log;
   private final UUID group;
   private final long maxAppendBytes;
-  private final Passes passes;
+  private final DrainLoop passes;
   private final AppendRequests requests;
   private final CatchUp catchUp;
   private final RateLimitedLog warnings = new RateLimitedLog(LOG);
@@ -125,7 +126,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     this.maxAppendBytes =
         RaftServerConfigKeys.Log.Appender.bufferByteLimit(server.getRaftServer().getProperties())
             .getSize();
-    this.passes = new Passes(this::pass, shared.threads());
+    this.passes = new DrainLoop(this::pass, shared.threads());
     this.requests = new AppendRequests(office, follower, services());
     this.catchUp =
         new CatchUp(this, (KvStateMachine) server.getStateMachine(), shared.connections());

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.node.GroupCalls;
-import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.raft.internal.net.tls.PeerIdentity;
+import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;

@@ -22,10 +22,10 @@ final class CommitNotice {
   static final long LINGER_MILLIS = 5;
 
   /** The waiting time on a slow disk, where the next write of a stream is as slow to come. */
-  static final long LONGEST_LINGER_MILLIS = 50;
+  static final long MAX_LINGER_MILLIS = 50;
 
   /** How many notices in a row go without waiting at most. */
-  static final int MOST_AT_ONCE = 64;
+  static final int MAX_AT_ONCE = 64;
 
   /** In the place of a waiting time: the follower has been told. */
   static final long NEVER = Long.MAX_VALUE;
@@ -59,13 +59,13 @@ final class CommitNotice {
     }
     lingers = false;
     atOnce = misses;
-    misses = Math.min(MOST_AT_ONCE, misses + WEIGHT_OF_MISS);
+    misses = Math.min(MAX_AT_ONCE, misses + WEIGHT_OF_MISS);
     return 0;
   }
 
   private static long lingerNanos(long commitNanos) {
     return Math.min(
-        TimeUnit.MILLISECONDS.toNanos(LONGEST_LINGER_MILLIS),
+        TimeUnit.MILLISECONDS.toNanos(MAX_LINGER_MILLIS),
         Math.max(TimeUnit.MILLISECONDS.toNanos(LINGER_MILLIS), 2 * commitNanos));
   }
 

@@ -65,7 +65,7 @@ public final class Followers {
   }
 
   /**
-   * @param commit see {@link Shortcuts#commit}
+   * @param commit see {@link FastPaths#commit}
    */
   Followers(Predicate<UUID> commit) {
     this.commit = commit;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.member.Gates;
-import io.kvorum.raft.internal.member.VoteGate;
-import io.kvorum.raft.internal.raft.RaftVoter.Vote;
+import io.kvorum.raft.internal.group.member.Gates;
+import io.kvorum.raft.internal.group.member.VoteGate;
+import io.kvorum.raft.internal.group.raft.RaftVoter.Vote;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Collection;

@@ -30,9 +30,9 @@ final class LogBuffers {
   /** Ratis writes an entry with its length and a checksum. */
   private static final int FRAME_BYTES = 16;
 
-  private static final int MOST_SPARE = 2;
+  private static final int MAX_SPARE = 2;
 
-  private final Queue<ByteBuffer> spare = new ArrayBlockingQueue<>(MOST_SPARE);
+  private final Queue<ByteBuffer> spare = new ArrayBlockingQueue<>(MAX_SPARE);
 
   /** Has a log take part, within a second. All logs must have buffers of one size. */
   void share(RaftLog log) {

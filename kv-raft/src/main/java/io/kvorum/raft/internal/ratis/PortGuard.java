@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.member.Gates;
-import io.kvorum.raft.internal.member.VoteGate;
-import io.kvorum.raft.internal.raft.RaftVoter;
-import io.kvorum.raft.internal.tls.NewConnection;
-import io.kvorum.raft.internal.tls.PeerIdentity;
-import io.kvorum.raft.internal.tls.RateLimitedLog;
-import io.kvorum.raft.internal.tls.Right;
+import io.kvorum.raft.internal.group.member.Gates;
+import io.kvorum.raft.internal.group.member.VoteGate;
+import io.kvorum.raft.internal.group.raft.RaftVoter;
+import io.kvorum.raft.internal.net.tls.NewConnection;
+import io.kvorum.raft.internal.net.tls.PeerIdentity;
+import io.kvorum.raft.internal.net.tls.RateLimitedLog;
+import io.kvorum.raft.internal.net.tls.Right;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Set;
@@ -133,7 +133,7 @@ final class PortGuard implements ServerInterceptor {
     };
   }
 
-  /* After an error on a stream the leader would go on behind what it has sent, see AppendsInTurn. */
+  /* After an error on a stream the leader would go on behind what it has sent, see AppendSequencer. */
   private static Status refusal(Object message, Caller caller) {
     if (message instanceof AppendEntriesRequestProto
         || message instanceof InstallSnapshotRequestProto) {

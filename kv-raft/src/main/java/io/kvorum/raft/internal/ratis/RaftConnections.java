@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.rpc.GrpcNetwork;
-import io.kvorum.raft.internal.rpc.Keepalive;
-import io.kvorum.raft.internal.tls.Dialling;
+import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
+import io.kvorum.raft.internal.net.rpc.Keepalive;
+import io.kvorum.raft.internal.net.tls.Dialling;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ final class RaftConnections {
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftConnections.class);
-  private static final int LONGEST_ANSWER_BYTES = 1 << 20;
+  private static final int MAX_ANSWER_BYTES = 1 << 20;
 
   private final String self;
   private final Dialling dialling;
@@ -98,7 +98,7 @@ final class RaftConnections {
   /** The shared connection to a replica. Its user moves to the next one once it is shut down. */
   synchronized ManagedChannel to(String replica, Use use) {
     return channels.computeIfAbsent(
-        new Line(replica, use, 0), line -> dial(replica, LONGEST_ANSWER_BYTES));
+        new Line(replica, use, 0), line -> dial(replica, MAX_ANSWER_BYTES));
   }
 
   /** A connection for one copy of a checkpoint; the caller shuts it down. */
@@ -108,7 +108,7 @@ final class RaftConnections {
     while (channels.containsKey(new Line(replica, Use.COPY, number))) {
       number++;
     }
-    ManagedChannel channel = dial(replica, LONGEST_ANSWER_BYTES);
+    ManagedChannel channel = dial(replica, MAX_ANSWER_BYTES);
     channels.put(new Line(replica, Use.COPY, number), channel);
     return channel;
   }

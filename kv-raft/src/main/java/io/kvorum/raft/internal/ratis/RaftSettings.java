@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.node.NodeMemory;
-import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.NodeMemory;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -84,7 +84,7 @@ final class RaftSettings {
     // A lone writer waits for no extra entry.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(raft, false);
 
-    // AppendsInTurn does the work that this setting leaves undone.
+    // AppendSequencer does the work that this setting leaves undone.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(raft, false);
     RaftServerConfigKeys.Log.setSegmentSizeMax(
         raft, SizeInBytes.valueOf(node.profile().segmentBytes()));

@@ -8,9 +8,9 @@ import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.apply.AppliedReply;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.wire.Reply;
-import io.kvorum.raft.internal.raft.RaftGroup;
-import io.kvorum.raft.internal.raft.RaftVoter;
-import io.kvorum.raft.internal.raft.Voters;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.raft.RaftVoter;
+import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.io.IOException;
 import java.time.Duration;
@@ -58,7 +58,7 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /** One group in the Ratis server of a node. */
-public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
+public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
 
   private final RaftServer server;
   private final RaftServer.Division division;
@@ -78,7 +78,7 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
 
   private volatile @Nullable KnownVoters knownVoters;
   private volatile @Nullable RaftVoter voter;
-  private volatile @Nullable Shortcuts shortcuts;
+  private volatile @Nullable FastPaths shortcuts;
   private final AtomicInteger proposing = new AtomicInteger();
 
   /* Each read asks for the voters. A configuration never changes: Ratis replaces it. */
@@ -110,7 +110,7 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
   /** To be called once, as soon as the server has started; see {@link RatisVoter}. */
   public void started(Consumer<Throwable> failed) throws IOException {
     voter = new RatisVoter(this, failed);
-    shortcuts = new Shortcuts(this, followers);
+    shortcuts = new FastPaths(this, followers);
   }
 
   /** Whether a thread is handing a command to Ratis. */
@@ -118,9 +118,9 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
     return proposing.get() > 0;
   }
 
-  /** See {@link Shortcuts#commit}. */
+  /** See {@link FastPaths#commit}. */
   boolean commitWhatIsHeld() {
-    Shortcuts installed = shortcuts;
+    FastPaths installed = shortcuts;
     return installed != null && installed.commit();
   }
 
@@ -226,7 +226,7 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
   @Override
   public void commit(long index) {
     boolean unused = division.getRaftLog().updateCommitIndex(index, term(), false);
-    Optional.ofNullable(shortcuts).ifPresent(Shortcuts::wakeUpdater);
+    Optional.ofNullable(shortcuts).ifPresent(FastPaths::wakeUpdater);
   }
 
   @Override

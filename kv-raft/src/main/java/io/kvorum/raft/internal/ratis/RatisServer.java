@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.node.Environment;
-import io.kvorum.raft.internal.node.HostedGroup;
-import io.kvorum.raft.internal.node.ListenAddress;
-import io.kvorum.raft.internal.node.Member;
-import io.kvorum.raft.internal.node.NodeContext;
-import io.kvorum.raft.internal.node.NodeSettings;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.rpc.Keepalive;
-import io.kvorum.raft.internal.rpc.Peers;
-import io.kvorum.raft.internal.rpc.RpcServer;
-import io.kvorum.raft.internal.tls.Dialling;
-import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.rpc.Keepalive;
+import io.kvorum.raft.internal.net.rpc.Peers;
+import io.kvorum.raft.internal.net.rpc.RpcServer;
+import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.net.tls.PeerIdentity;
+import io.kvorum.raft.internal.node.bootstrap.Environment;
+import io.kvorum.raft.internal.node.bootstrap.HostedGroup;
+import io.kvorum.raft.internal.node.bootstrap.ListenAddress;
+import io.kvorum.raft.internal.node.bootstrap.Member;
+import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -52,7 +52,7 @@ final class RatisServer implements Environment.Raft {
   private final PortGuard guard;
   private final Heartbeats heartbeats;
   private final Followers followers = new Followers(this::commit);
-  private final AppendsInTurn appends = new AppendsInTurn(MAX_APPEND_WAIT.toMillis());
+  private final AppendSequencer appends = new AppendSequencer(MAX_APPEND_WAIT.toMillis());
   private final Map<UUID, HostedGroup> hosted = new ConcurrentHashMap<>();
   private final Map<UUID, RatisGroup> groups = new ConcurrentHashMap<>();
   private final Map<UUID, LogCache> caches = new ConcurrentHashMap<>();

@@ -3,10 +3,10 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.checkpoint.DiskFailure;
-import io.kvorum.raft.internal.raft.RaftVoter;
-import io.kvorum.raft.internal.raft.RaftVoter.Vote;
-import io.kvorum.raft.internal.raft.RaftVoter.VoteRequest;
-import io.kvorum.raft.internal.raft.Voters;
+import io.kvorum.raft.internal.group.raft.RaftVoter;
+import io.kvorum.raft.internal.group.raft.RaftVoter.Vote;
+import io.kvorum.raft.internal.group.raft.RaftVoter.VoteRequest;
+import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;

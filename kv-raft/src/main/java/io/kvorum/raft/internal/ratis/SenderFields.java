@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.api.LogPosition;
-import io.kvorum.raft.internal.raft.RaftVoter.Vote;
-import io.kvorum.raft.internal.raft.RaftVoter.VoteRequest;
+import io.kvorum.raft.internal.group.raft.RaftVoter.Vote;
+import io.kvorum.raft.internal.group.raft.RaftVoter.VoteRequest;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;

@@ -26,9 +26,9 @@ public final class Pacing {
   private static final int SPACINGS = 8;
 
   /** Below these two, an exchange more costs as much time as it saves. */
-  private static final long SHORTEST_EXCHANGE_NANOS = TimeUnit.MICROSECONDS.toNanos(1_500);
+  private static final long MIN_EXCHANGE_NANOS = TimeUnit.MICROSECONDS.toNanos(1_500);
 
-  private static final long SHORTEST_SPACING_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+  private static final long MIN_SPACING_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
   /**
    * Exchanges queue when they take longer than the quickest by this factor, plus its serial part.
@@ -79,10 +79,8 @@ public final class Pacing {
    */
   public long spacingNanos() {
     long least = Math.min(quickest, quickestBefore);
-    return samples < SAMPLES
-            || least < SHORTEST_EXCHANGE_NANOS
-            || average >= SLOWEST * least + serial
+    return samples < SAMPLES || least < MIN_EXCHANGE_NANOS || average >= SLOWEST * least + serial
         ? NO_OVERLAP
-        : Math.max(Math.max(least / SPACINGS, serial), SHORTEST_SPACING_NANOS);
+        : Math.max(Math.max(least / SPACINGS, serial), MIN_SPACING_NANOS);
   }
 }

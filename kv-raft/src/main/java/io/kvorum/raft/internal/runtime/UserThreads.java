@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 public final class UserThreads extends ThreadPoolExecutor {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-  private static final int MOST_RUNNABLE = 64;
+  private static final int MAX_RUNNABLE = 64;
   private static final int IDLE_SECONDS = 10;
 
   private final int few;
@@ -132,7 +132,7 @@ public final class UserThreads extends ThreadPoolExecutor {
     long submitted = getTaskCount();
     long taken = submitted - getQueue().size();
     int size = getPoolSize();
-    if (taken < submittedBefore && taken - takenBefore < size && runnable() < MOST_RUNNABLE) {
+    if (taken < submittedBefore && taken - takenBefore < size && runnable() < MAX_RUNNABLE) {
       grow(Math.min(most, size + Math.max(1, size / 2)));
     }
     pollAfter(submitted);

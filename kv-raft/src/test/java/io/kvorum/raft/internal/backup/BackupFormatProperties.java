@@ -117,7 +117,7 @@ class BackupFormatProperties {
   /** No array can hold a file of that length. */
   @Example
   void aMomentIsAddedWithoutReadingTheEarlierOnes() throws IOException {
-    Moment moment = new Moment(LogTime.ofMillis(1000), 1, new TreeSet<>());
+    RestorePoint moment = new RestorePoint(LogTime.ofMillis(1000), 1, new TreeSet<>());
     Moments.add(folder, moment, new TreeSet<>(), Scheduler.SYSTEM);
     String line = Files.readAllLines(Moments.file(folder)).get(1);
     long whole = 3L << 30;
@@ -137,22 +137,23 @@ class BackupFormatProperties {
   @Property(tries = 10)
   void anEarlierMomentNeverPassesForTheNewest(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
-    List<Moment> written = new ArrayList<>();
+    List<RestorePoint> written = new ArrayList<>();
     for (int i = 1; i <= 3; i++) {
       long ts = LogTime.ofMillis(i * 1000L + random.nextInt(1000));
-      written.add(new Moment(ts, ts - random.nextInt(99), new TreeSet<>(Set.of("a", "b" + i))));
+      written.add(
+          new RestorePoint(ts, ts - random.nextInt(99), new TreeSet<>(Set.of("a", "b" + i))));
       Moments.add(folder, written.get(i - 1), new TreeSet<>(), Scheduler.SYSTEM);
     }
     assertThat(new Moments(folder).all()).isEqualTo(written);
     assertEachHarmIsRefused(
-        Moments.note(folder).path(), random, () -> Moment.newest(folder, MvccStore.LATEST));
+        Moments.note(folder).path(), random, () -> RestorePoint.newest(folder, MvccStore.LATEST));
     byte[] whole = Files.readAllBytes(Moments.file(folder));
     for (int i = 0; i < HARMS; i++) {
       Files.write(Moments.file(folder), harmed(whole, random));
       Moments found = new Moments(folder);
       assertThat(found.damage()).isNotEmpty();
       assertThat(found.all()).isSubsetOf(written);
-      for (Moment moment : written) {
+      for (RestorePoint moment : written) {
         if (found.all().contains(moment)) {
           assertThat(found.newest(moment.ts())).isEqualTo(moment);
         } else {

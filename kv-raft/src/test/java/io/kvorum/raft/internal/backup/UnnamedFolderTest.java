@@ -109,9 +109,9 @@ class UnnamedFolderTest {
 
     for (int i = 1; i <= 2; i++) {
       RestorePlan plan = new RestorePlan(folder);
-      try (KeptLog log =
-          KeptLog.resume(
-              plan, KeptLog.tip(plan, Cancellation.NEVER).orElseThrow(), Scheduler.SYSTEM)) {
+      try (ArchiveWriter log =
+          ArchiveWriter.resume(
+              plan, ArchiveWriter.tip(plan, Cancellation.NEVER).orElseThrow(), Scheduler.SYSTEM)) {
         var entry =
             new LogReplay.Entry(
                 new LogPosition(3, 101 + i), Commands.of(new Request.Clock(THEN + i)));

@@ -11,7 +11,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
-import io.kvorum.raft.internal.health.Counts;
+import io.kvorum.raft.internal.group.health.Counts;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;

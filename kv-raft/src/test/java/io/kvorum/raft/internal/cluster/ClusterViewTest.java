@@ -3,10 +3,10 @@ package io.kvorum.raft.internal.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.placement.PlacementCatalog;
-import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
+import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.Refusal;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster;
 
-import io.kvorum.raft.internal.placement.Layout;
-import io.kvorum.raft.internal.placement.PlacementCatalog;
-import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
-import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
-import io.kvorum.raft.internal.protocol.NodeProto.ReplicaStatusProto;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Response;
+import io.kvorum.raft.internal.cluster.placement.Layout;
+import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
+import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Response;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.kvorum.raft.internal.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.placement.Layout;
-import io.kvorum.raft.internal.placement.PlacementPlan;
-import io.kvorum.raft.internal.placement.Step;
+import io.kvorum.raft.internal.cluster.placement.Layout;
+import io.kvorum.raft.internal.cluster.placement.PlacementPlan;
+import io.kvorum.raft.internal.cluster.placement.Step;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

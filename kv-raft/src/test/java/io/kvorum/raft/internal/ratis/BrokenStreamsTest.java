@@ -30,7 +30,7 @@ class BrokenStreamsTest {
   /* How often Ratis, which would warn, hears of it. */
   private static <Q, A> int told(boolean alive, MethodDescriptor<Q, A> method) {
     RaftGroupId group = RaftGroupId.randomId();
-    AppendsInTurn appends = new AppendsInTurn(1);
+    AppendSequencer appends = new AppendSequencer(1);
     appends.add(group, (copy, bytes, last) -> {});
     appends.connect(group, new EmptyLog(alive));
     AtomicInteger told = new AtomicInteger();
@@ -49,7 +49,7 @@ class BrokenStreamsTest {
     return told.get();
   }
 
-  private record EmptyLog(boolean isAlive) implements AppendsInTurn.Log {
+  private record EmptyLog(boolean isAlive) implements AppendSequencer.Log {
     @Override
     public long term() {
       return 0;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.raft.RaftGroup;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
 import java.util.concurrent.Executor;
 
 /** Gives tests of other packages access to a log's cache. */

@@ -65,7 +65,7 @@ final class CommitNoticeTest {
   void aStreamAfterAQuietTimeSoonNeedsNoHeartbeats() {
     commit(1_000, i -> false);
     commit(1_000, i -> true);
-    assertThat(heartbeats).isLessThanOrEqualTo(CommitNotice.MOST_AT_ONCE);
+    assertThat(heartbeats).isLessThanOrEqualTo(CommitNotice.MAX_AT_ONCE);
   }
 
   @Test

@@ -4,9 +4,9 @@ package io.kvorum.raft.internal.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;

@@ -33,7 +33,7 @@ final class BackgroundWork {
 
   /* At most this many databases merge at the same time; the groups of a node are many, and mostly
    * idle. */
-  private static final int MOST_AT_ONCE = 16;
+  private static final int MAX_AT_ONCE = 16;
 
   // Guarded by the class.
   private static final Set<RocksDB> OPEN = new HashSet<>();
@@ -49,7 +49,7 @@ final class BackgroundWork {
       addHook();
     }
     Env env = Env.getDefault();
-    int threads = Math.min(OPEN.size(), MOST_AT_ONCE) + THREADS_FOR_OTHERS;
+    int threads = Math.min(OPEN.size(), MAX_AT_ONCE) + THREADS_FOR_OTHERS;
     env.incBackgroundThreadsIfNeeded(FLUSH_THREADS, Priority.HIGH);
     env.incBackgroundThreadsIfNeeded(threads, Priority.LOW); // merges
     if (env.getBackgroundThreads(Priority.BOTTOM) > 0) { // merges into the last level, if set apart

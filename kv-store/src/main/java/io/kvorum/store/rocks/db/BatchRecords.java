@@ -36,7 +36,7 @@ public final class BatchRecords {
    */
   static final int LONG_RECORD = 4096;
 
-  private static final int LARGEST_SERIALIZED = 64 * 1024 * 1024;
+  private static final int MAX_SERIALIZED = 64 * 1024 * 1024;
 
   private static final byte PUT = 1;
   private static final byte DELETE = 0;
@@ -69,7 +69,7 @@ public final class BatchRecords {
 
   /** The same records as a batch of RocksDB, which the caller closes. */
   public WriteBatch toWriteBatch() throws RocksDBException {
-    return bytes <= Math.min(LARGEST_SERIALIZED, (long) LONG_RECORD * count())
+    return bytes <= Math.min(MAX_SERIALIZED, (long) LONG_RECORD * count())
         ? new WriteBatch(serialized())
         : recordByRecord();
   }

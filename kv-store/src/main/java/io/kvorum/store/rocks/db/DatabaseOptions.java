@@ -39,7 +39,7 @@ public final class DatabaseOptions implements AutoCloseable {
   private static final long LEAN_BYTES = 128 * 1024;
 
   /** After each deleted range, the next read sorts all deleted ranges of the memtable again. */
-  private static final int MOST_RANGE_DELETES = 512;
+  private static final int MAX_RANGE_DELETES = 512;
 
   /** The input of one compaction below level 0, and so the room that it needs on the disk. */
   private static final long COMPACTION_BYTES = 256L << 20;
@@ -87,7 +87,7 @@ public final class DatabaseOptions implements AutoCloseable {
                 natives.own(new SstPartitionerFixedPrefixFactory(StoreKeys.SPACE_BYTES)))
             .setWriteBufferSize(memory.oneMemtable())
             .setMaxWriteBufferNumber(StoreMemory.MEMTABLES)
-            .setMemtableMaxRangeDeletions(MOST_RANGE_DELETES)
+            .setMemtableMaxRangeDeletions(MAX_RANGE_DELETES)
             .setMaxCompactionBytes(COMPACTION_BYTES)
             .setMemtableWholeKeyFiltering(true)
             .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)

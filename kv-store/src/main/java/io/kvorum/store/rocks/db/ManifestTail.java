@@ -19,7 +19,7 @@ import java.nio.file.Path;
 final class ManifestTail {
 
   /** Far more than one write adds. */
-  private static final int LONGEST_TAIL = 32 * WalTail.BLOCK;
+  private static final int MAX_TAIL = 32 * WalTail.BLOCK;
 
   private static final byte FULL = 1;
   private static final byte FIRST = 2;
@@ -34,7 +34,7 @@ final class ManifestTail {
   static long wholeLength(FileChannel channel) throws IOException {
     long size = channel.size();
     long end = WalTail.endOfWholeRecords(channel);
-    if (end == size || size - end > LONGEST_TAIL) {
+    if (end == size || size - end > MAX_TAIL) {
       return size;
     }
     long start = end - end % WalTail.BLOCK;

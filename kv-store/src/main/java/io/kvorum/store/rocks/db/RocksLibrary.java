@@ -41,7 +41,7 @@ public final class RocksLibrary {
   private static final String COPY_PREFIX = "kvorum-rocksdb-";
 
   /** A younger copy may belong to a process that is about to load it. */
-  private static final long LONGEST_LOAD_MILLIS = 10 * 60 * 1000;
+  private static final long MAX_LOAD_MILLIS = 10 * 60 * 1000;
 
   private RocksLibrary() {}
 
@@ -95,7 +95,7 @@ public final class RocksLibrary {
    * Deletes the copies of processes that have ended. The system keeps the copies that are loaded.
    */
   private static void deleteEarlierCopies(Path folder) {
-    long before = System.currentTimeMillis() - LONGEST_LOAD_MILLIS;
+    long before = System.currentTimeMillis() - MAX_LOAD_MILLIS;
     File[] copies = folder.toFile().listFiles((parent, name) -> name.startsWith(COPY_PREFIX));
     for (File copy : copies == null ? new File[0] : copies) {
       try {

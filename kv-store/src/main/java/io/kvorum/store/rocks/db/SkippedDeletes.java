@@ -24,12 +24,12 @@ public final class SkippedDeletes {
   static final int FEWEST = 64;
 
   /** Even the smallest compaction costs a flush and several fsyncs, as much as these steps. */
-  static final long FEWEST_DUE = 200_000;
+  static final long MIN_DUE = 200_000;
 
   /** A compaction rewrites about this many bytes in the time of one step. */
   static final int BYTES_PER_STEP = 16;
 
-  static final int MOST_RANGES = 32;
+  static final int MAX_RANGES = 32;
 
   /**
    * The records {@code from <= key <= to}.
@@ -44,7 +44,7 @@ public final class SkippedDeletes {
 
   /** Notes the steps of one move, between two keys in any order. */
   void add(byte[] one, byte[] other, long steps) {
-    add(new Range(lower(one, other), higher(one, other), steps, FEWEST_DUE));
+    add(new Range(lower(one, other), higher(one, other), steps, MIN_DUE));
   }
 
   private synchronized void add(Range added) {
@@ -63,7 +63,7 @@ public final class SkippedDeletes {
       }
     }
     ranges.add(merged);
-    if (ranges.size() > MOST_RANGES) {
+    if (ranges.size() > MAX_RANGES) {
       ranges.remove(0);
     }
   }

@@ -33,10 +33,10 @@ public record StoreMemory(long blocks, long memtables, long newest) {
   static final int MEMTABLES = 2;
   static final double INDEX_POOL_RATIO = 0.5;
 
-  private static final long LEAST_SHARD = 4L << 20;
-  private static final int MOST_SHARD_BITS = 6; // RocksDB's own choice for a large cache
-  private static final long HIGHEST_MEMTABLES = 128L << 20;
-  private static final long HIGHEST_NEWEST = 32L << 20;
+  private static final long MIN_SHARD = 4L << 20;
+  private static final int MAX_SHARD_BITS = 6; // RocksDB's own choice for a large cache
+  private static final long MAX_MEMTABLES = 128L << 20;
+  private static final long MAX_NEWEST = 32L << 20;
   private static final long LEAN_NEWEST = 704L << 10;
 
   /**
@@ -50,9 +50,9 @@ public record StoreMemory(long blocks, long memtables, long newest) {
   }
 
   static StoreMemory of(long budget, long heap, int longestValue) {
-    long memtables = Math.min(budget / 3, HIGHEST_MEMTABLES);
+    long memtables = Math.min(budget / 3, MAX_MEMTABLES);
     long beside = budget - memtables - MEMTABLES * (long) longestValue;
-    long newest = Math.min(Math.min(budget / 16, heap / 32), Math.min(HIGHEST_NEWEST, beside));
+    long newest = Math.min(Math.min(budget / 16, heap / 32), Math.min(MAX_NEWEST, beside));
     return new StoreMemory(budget - memtables - newest, memtables, newest);
   }
 
@@ -67,8 +67,8 @@ public record StoreMemory(long blocks, long memtables, long newest) {
 
   /** The block cache has two to the power of this many shards, with a lock each. */
   int shardBits() {
-    long shards = Math.max(1, blockCache() / LEAST_SHARD);
-    return Math.min(MOST_SHARD_BITS, Long.SIZE - 1 - Long.numberOfLeadingZeros(shards));
+    long shards = Math.max(1, blockCache() / MIN_SHARD);
+    return Math.min(MAX_SHARD_BITS, Long.SIZE - 1 - Long.numberOfLeadingZeros(shards));
   }
 
   long oneMemtable() {

@@ -2,7 +2,7 @@
 package io.kvorum.store.rocks.db;
 
 import static io.kvorum.store.rocks.db.SkippedDeletes.BYTES_PER_STEP;
-import static io.kvorum.store.rocks.db.SkippedDeletes.FEWEST_DUE;
+import static io.kvorum.store.rocks.db.SkippedDeletes.MIN_DUE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -13,11 +13,11 @@ final class SkippedDeletesTest {
 
   @Test
   void overlappingMovesAddUpAndDistantOnesDoNot() {
-    skipped.add(key(1), key(3), FEWEST_DUE / 2);
-    skipped.add(key(8), key(9), FEWEST_DUE / 2);
+    skipped.add(key(1), key(3), MIN_DUE / 2);
+    skipped.add(key(8), key(9), MIN_DUE / 2);
     assertThat(skipped.mayBeDue()).isFalse();
 
-    skipped.add(key(5), key(2), FEWEST_DUE / 2);
+    skipped.add(key(5), key(2), MIN_DUE / 2);
 
     assertThat(skipped.takeDue((from, to) -> 0))
         .singleElement()
@@ -28,24 +28,24 @@ final class SkippedDeletesTest {
 
   @Test
   void aRangeInLargeFilesWaitsUntilTheStepsHaveCostAsMuch() {
-    long bytes = 3 * FEWEST_DUE * BYTES_PER_STEP;
-    skipped.add(key(1), key(2), FEWEST_DUE);
+    long bytes = 3 * MIN_DUE * BYTES_PER_STEP;
+    skipped.add(key(1), key(2), MIN_DUE);
     assertThat(skipped.takeDue((from, to) -> bytes)).isEmpty();
 
-    skipped.add(key(1), key(2), FEWEST_DUE);
+    skipped.add(key(1), key(2), MIN_DUE);
     assertThat(skipped.mayBeDue()).isFalse();
-    skipped.add(key(1), key(2), FEWEST_DUE);
+    skipped.add(key(1), key(2), MIN_DUE);
 
     assertThat(skipped.takeDue((from, to) -> bytes)).hasSize(1);
   }
 
   @Test
   void theRangeThatWasMetLongestAgoIsForgotten() {
-    for (int i = 0; i <= SkippedDeletes.MOST_RANGES; i++) {
-      skipped.add(key(i), key(i), FEWEST_DUE);
+    for (int i = 0; i <= SkippedDeletes.MAX_RANGES; i++) {
+      skipped.add(key(i), key(i), MIN_DUE);
     }
     assertThat(skipped.takeDue((from, to) -> 0))
-        .hasSize(SkippedDeletes.MOST_RANGES)
+        .hasSize(SkippedDeletes.MAX_RANGES)
         .noneMatch(range -> range.from()[0] == 0);
   }
 

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.interpret.LogTime;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * A global timestamp: a point in time that was the same in all groups of a store. The package shows
+ * how a folder notes it.
+ *
+ * @param ts the timestamp up to which each group is restored
+ * @param firstTs the timestamp for the first group of the nodes, which holds the routes
+ * @param groups names of the further groups that had routes
+ */
+public record RestorePoint(long ts, long firstTs, SortedSet<String> groups) {
+
+  public RestorePoint {
+    groups = new TreeSet<>(groups);
+  }
+
+  /** Whether a folder holds backups of all groups of a store. */
+  public static boolean areIn(Path folder) {
+    return Files.exists(Moments.file(folder)) || Files.exists(Moments.note(folder).path());
+  }
+
+  /** Where the backups of the first group are. */
+  public static Path ofFirst(Path folder) {
+    return folder.resolve("first");
+  }
+
+  /** Where the backups of another group are. */
+  public static Path of(Path folder, String group) {
+    return folder.resolve("groups").resolve(group);
+  }
+
+  /**
+   * The newest moment of a folder at or before a timestamp.
+   *
+   * @throws InvalidArgumentException if there is none
+   * @throws StoreCorruptException if the file that lists the moments was changed
+   */
+  public static RestorePoint newest(Path folder, long upTo) throws IOException {
+    return new Moments(folder).newest(upTo);
+  }
+
+  /** Whether a restore to a timestamp takes all groups, and not backups from before the routes. */
+  public static boolean restoresAll(Path folder, long upTo) throws IOException {
+    if (!areIn(folder)) {
+      return false;
+    } else if (upTo == MvccStore.LATEST || !Moments.hasEarlierBackups(folder)) {
+      return true;
+    }
+    return LogRun.file(folder).read(LogRun::decode).stream()
+        .noneMatch(run -> LogTime.millisOf(upTo) <= LogTime.millisOf(run.end().timestamp()));
+  }
+
+  /** The timestamp of each group, by its folder of backups. */
+  Map<Path, Long> timestamps(Path folder) {
+    Map<Path, Long> timestamps = new TreeMap<>(Map.of(ofFirst(folder), firstTs));
+    groups.forEach(group -> timestamps.put(of(folder, group), ts));
+    return timestamps;
+  }
+}

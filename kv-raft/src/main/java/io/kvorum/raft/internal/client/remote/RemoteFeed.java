@@ -1,0 +1,411 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.remote;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.raft.internal.group.read.ThresholdWaiters;
+import io.kvorum.raft.internal.group.watch.ChangeWait;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.FeedProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.PairProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.Protos;
+import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/*
+ * Implementation notes. A poll carries the changes of the set of idle watches, and stays at the
+ * member until there is news. A second poll ends the first, so a new watch need not wait; more than
+ * two are never under way. Answers are taken in the order of their polls. After any error the feed
+ * is opened anew, and each watch is added from the timestamp up to which it is known to be quiet.
+ *
+ * A member of release 0.3 opens no feed, nor does a member on which the watches exceed the budget.
+ * One long poll then waits for the next commit, which wakes all watches.
+ */
+/**
+ * The one long poll by which all watches of a process wait for a remote group. The member tells
+ * which watches have a commit in their range, so an idle watch costs no message. Thread-safe; never
+ * blocks.
+ */
+final class RemoteFeed {
+
+  private static final Duration PLAIN_POLL = Duration.ofSeconds(5);
+  private static final Duration POLL = Duration.ofSeconds(8);
+  private static final Backoff BACKOFF = Backoff.ofMillis(20, 200);
+  private static final int POLL_BYTES = 256 << 10;
+  private static final int MAX_POLLS = 2;
+  private static final long DECLINED_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** A feed stays this long at a member that has answered in the place of the leader. */
+  private static final long BESIDE_LEADER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final Failover members;
+  private final LeaderCache leaderCache;
+  private final Scheduler scheduler;
+  private final AtomicInteger steps = new AtomicInteger();
+
+  // guarded by this
+  private final Map<Long, Watch> watches = new LinkedHashMap<>();
+  private final Set<Watch> unsent = new LinkedHashSet<>();
+  private ThresholdWaiters<Long> reached = new ThresholdWaiters<>(0L, Long::longValue);
+  private @Nullable Session session;
+  private @Nullable Supplier<KvException> closed;
+  private boolean isSearching; // a call without a session, or its backoff, is under way
+  private boolean isDeclined;
+  private long declinedNanos;
+  private long lastId;
+  private int failures;
+
+  RemoteFeed(Failover members) {
+    this.members = members;
+    this.leaderCache = members.leaderCache();
+    this.scheduler = members.scheduler();
+
+    leaderCache.onNewLeader(this::followLeader);
+  }
+
+  /** A feed at one member. Guarded by the lock of the RemoteFeed. */
+  private final class Session {
+
+    final String member;
+    final long handle;
+    final long openedNanos = scheduler.nanos();
+    final List<Long> removed = new ArrayList<>();
+    CompletableFuture<?> lastAnswer = CompletableFuture.completedFuture(true);
+    boolean awaitsTime; // the last poll ends at the next commit
+    long sent;
+    long answered;
+    long quietTo;
+
+    Session(String member, long handle) {
+      this.member = member;
+      this.handle = handle;
+    }
+  }
+
+  /** An idle watch. Guarded by the lock of the RemoteFeed. */
+  private final class Watch {
+
+    final long id = ++lastId;
+    final KeyRange range;
+    final CompletableFuture<Long> woken = new CompletableFuture<>();
+    long afterTs;
+    long addedBy; // the poll of the session; 0: none
+
+    Watch(KeyRange range, long afterTs) {
+      this.range = range;
+      this.afterTs = afterTs;
+    }
+
+    long quietTo() {
+      synchronized (RemoteFeed.this) {
+        return session != null && addedBy != 0 && addedBy <= session.answered
+            ? Math.max(afterTs, session.quietTo)
+            : afterTs;
+      }
+    }
+
+    void leaveSession(long quietTo) {
+      afterTs = quietTo;
+      addedBy = 0;
+    }
+  }
+
+  /** Whether a member filters for this process. */
+  synchronized boolean isOpen() {
+    return session != null && session.sent > session.answered;
+  }
+
+  /** Completes once a member has reached a timestamp. */
+  CompletableFuture<Long> awaitTimestamp(long ts) {
+    CompletableFuture<Long> end;
+    long known = members.reached();
+    synchronized (this) {
+      end = known >= ts ? CompletableFuture.completedFuture(known) : reached.await(ts);
+    }
+    step();
+    return end;
+  }
+
+  /** Waits for a commit in a range, above a timestamp up to which the caller has read it. */
+  ChangeWait awaitChange(KeyRange range, long afterTs) {
+    Watch watch = afterTs > members.reached() ? null : add(range, afterTs);
+    if (watch == null) {
+      return new ChangeWait(awaitTimestamp(afterTs + 1), () -> afterTs);
+    }
+    CompletableFuture<Long> unused = watch.woken.whenComplete((ts, error) -> remove(watch));
+    step();
+    return new ChangeWait(watch.woken, watch::quietTo);
+  }
+
+  /* Null if no member is to filter. */
+  private synchronized @Nullable Watch add(KeyRange range, long afterTs) {
+    if (closed != null || isDeclined) {
+      return null;
+    }
+    Watch watch = new Watch(range, afterTs);
+    watches.put(watch.id, watch);
+    unsent.add(watch);
+    return watch;
+  }
+
+  /* The next poll tells the member. */
+  private synchronized void remove(Watch watch) {
+    if (watches.remove(watch.id) != null && !unsent.remove(watch) && session != null) {
+      session.removed.add(watch.id);
+      watch.leaveSession(watch.quietTo());
+    }
+  }
+
+  /* One thread at a time sends, outside the lock, so that the polls leave in their order. */
+  private void step() {
+    if (steps.getAndIncrement() == 0) {
+      do {
+        nextCall().run();
+      } while (steps.decrementAndGet() != 0);
+    }
+  }
+
+  private synchronized Runnable nextCall() {
+    Session now = session;
+    boolean isAwaited = reached.isAwaited();
+    boolean isNeeded = isAwaited || !watches.isEmpty();
+    if (closed != null || isSearching) {
+      return () -> {};
+    } else if (now == null) {
+      isSearching = isNeeded;
+      isDeclined &= scheduler.nanos() - declinedNanos < DECLINED_NANOS;
+      boolean opens = !isDeclined;
+      long ts = reached.value() + 1;
+      return isNeeded ? () -> search(opens, ts) : () -> {};
+    }
+    long underWay = now.sent - now.answered;
+    boolean isDue =
+        underWay == 0
+            ? isNeeded || !now.removed.isEmpty()
+            : underWay < MAX_POLLS && (!unsent.isEmpty() || (isAwaited && !now.awaitsTime));
+    return isDue ? poll(now, isAwaited) : () -> {};
+  }
+
+  private static ReadProto.Builder until(long ts) {
+    return Protos.applied(ts).setConsistency(ReadProto.Consistency.APPLIED_OR_TIMEOUT);
+  }
+
+  // ---- without a session ---------------------------------------------------------------------
+
+  private void search(boolean opens, long ts) {
+    ReadProto.Builder read =
+        opens ? Protos.applied(0).setFeed(FeedProto.getDefaultInstance()) : until(ts);
+    scheduler.watch(
+        CompletableFuture.completedFuture(scheduler.deadline(PLAIN_POLL))
+            .thenCompose(deadline -> members.read(CallProto.Builder::setTime, read, deadline))
+            .handle(
+                (answered, error) -> {
+                  if (answered != null) {
+                    found(answered, opens);
+                  } else {
+                    if (CompletionCause.of(error) instanceof StoreFailedException forGood) {
+                      failAll(() -> forGood);
+                    }
+                    searchLater();
+                  }
+                  return true;
+                }));
+  }
+
+  private void found(Failover.Answered answered, boolean opens) {
+    long handle = answered.result().getHandle();
+    List<Watch> woken = List.of();
+    synchronized (this) {
+      isSearching = false;
+      if (handle != 0) {
+        session = new Session(answered.member(), handle);
+      } else {
+        failures = 0;
+        woken = opens ? decline() : woken;
+      }
+    }
+    tell(answered.result(), woken);
+  }
+
+  /* The watches read for themselves, and then wait for timestamps. */
+  private List<Watch> decline() {
+    isDeclined = true;
+    declinedNanos = scheduler.nanos();
+    return List.copyOf(watches.values());
+  }
+
+  private void searchLater() {
+    long nanos;
+    synchronized (this) {
+      nanos = scheduler.backoffNanos(BACKOFF, failures++);
+    }
+    scheduler.later(
+        nanos,
+        () -> {
+          synchronized (this) {
+            isSearching = false;
+          }
+          step();
+        });
+  }
+
+  // ---- in a session --------------------------------------------------------------------------
+
+  private Runnable poll(Session now, boolean awaitsTime) {
+    FeedProto.Builder feed =
+        FeedProto.newBuilder()
+            .setHandle(now.handle)
+            .setNumber(++now.sent)
+            .addAllRemove(now.removed);
+    now.removed.clear();
+    now.awaitsTime = awaitsTime;
+    for (long bytes = 0; bytes < POLL_BYTES && !unsent.isEmpty(); ) {
+      Watch watch = unsent.iterator().next();
+      unsent.remove(watch);
+      watch.addedBy = now.sent;
+      FeedProto.Watch added =
+          FeedProto.Watch.newBuilder()
+              .setId(watch.id)
+              .setKeys(Protos.range(watch.range))
+              .setAfterTs(watch.afterTs)
+              .build();
+      bytes += added.getSerializedSize();
+      feed.addAdd(added);
+    }
+    boolean hasMore = !unsent.isEmpty();
+    CallProto.Builder call =
+        CallProto.newBuilder()
+            .setTime(until(awaitsTime ? reached.value() + 1 : Long.MAX_VALUE).setFeed(feed));
+    CompletableFuture<?> before = now.lastAnswer;
+    CompletableFuture<Boolean> taken = new CompletableFuture<>();
+    now.lastAnswer = taken;
+    return () -> {
+      CompletableFuture<ResultProto> answer =
+          members.askOne(now.member, call, scheduler.deadline(POLL));
+      scheduler.watch(
+          before
+              .thenCompose(earlier -> answer)
+              .handle(
+                  (result, error) -> {
+                    if (result != null) {
+                      answered(now, result);
+                    } else {
+                      end(now);
+                    }
+                    return taken.complete(true);
+                  }));
+      if (hasMore) {
+        step();
+      }
+    };
+  }
+
+  private void answered(Session from, ResultProto result) {
+    List<Watch> woken = new ArrayList<>();
+    synchronized (this) {
+      if (session != from) {
+        return;
+      }
+      failures = 0;
+      if (result.getHandle() == 0) {
+        woken.addAll(decline());
+      } else {
+        for (PairProto one : result.getWokenList()) {
+          Watch watch = watches.remove(one.getFirst());
+          if (watch != null) {
+            watch.leaveSession(Math.max(watch.quietTo(), one.getSecond()));
+            woken.add(watch);
+          }
+        }
+        from.answered++;
+        from.quietTo = Math.max(from.quietTo, result.getQuietTs());
+      }
+    }
+    // A member that is cut off would answer for ever, and have no news.
+    leaderCache.refreshIdle();
+    boolean isOld = scheduler.nanos() - from.openedNanos >= BESIDE_LEADER_NANOS;
+    if (result.getHandle() == 0 || (isOld && leaderCache.isSuperseded(from.member))) {
+      end(from);
+    }
+    tell(result, woken);
+  }
+
+  private void followLeader() {
+    Session now;
+    synchronized (this) {
+      now = session;
+    }
+    if (now != null && leaderCache.isSuperseded(now.member)) {
+      end(now);
+    }
+  }
+
+  /* The member closes the feed by itself if this message is lost. */
+  private void end(Session ended) {
+    synchronized (this) {
+      if (session != ended) {
+        return;
+      }
+      watches.values().forEach(watch -> watch.leaveSession(watch.quietTo()));
+      unsent.addAll(watches.values());
+      session = null;
+      isSearching = true;
+    }
+    CompletableFuture<ResultProto> unused =
+        members.askOne(
+            ended.member, CallProto.newBuilder().setClose(ended.handle), scheduler.deadline(POLL));
+    searchLater();
+  }
+
+  // ---- the waiters ---------------------------------------------------------------------------
+
+  private void tell(ResultProto result, List<Watch> woken) {
+    members.routes().note(result);
+    long ts = members.reached(Math.max(result.getTimestamp(), result.getQuietTs()));
+    ThresholdWaiters<Long> level;
+    synchronized (this) {
+      level = reached;
+    }
+    level.advance(members.reached());
+    woken.forEach(watch -> watch.woken.complete(ts));
+    step();
+  }
+
+  private void failAll(Supplier<KvException> reason) {
+    ThresholdWaiters<Long> level;
+    List<Watch> failed;
+    synchronized (this) {
+      level = reached;
+      if (closed == null) {
+        reached = new ThresholdWaiters<>(level.value(), Long::longValue);
+      }
+      failed = List.copyOf(watches.values());
+    }
+    level.stop(reason);
+    failed.forEach(watch -> watch.woken.completeExceptionally(reason.get()));
+  }
+
+  /** Fails all present and future waits. */
+  void close(Supplier<KvException> reason) {
+    synchronized (this) {
+      closed = reason;
+    }
+    failAll(reason);
+  }
+}

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.remote;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.Protos;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * One read of a list of keys from a remote group. It takes one round trip, and one more for each
+ * further MiB of keys or values. A member of release 0.3 answers one key at a time. One thread,
+ * which waits.
+ */
+final class RemoteKeys {
+
+  private static final int REQUEST_BYTES = 1 << 20;
+  private static final int REQUEST_KEYS = 20_000;
+
+  private final Failover members;
+  private final List<byte[]> keys;
+  private final Deadline deadline;
+  private final List<KeyValue> found = new ArrayList<>();
+  private int done;
+  private boolean sendsLists = true;
+
+  RemoteKeys(Failover members, List<byte[]> keys, Deadline deadline) {
+    this.members = members;
+    this.keys = keys;
+    this.deadline = deadline;
+  }
+
+  /** Reads at a timestamp that the member finds for all of the keys. */
+  List<KeyValue> read(RemoteTimestamps timestamps, ReadOptions options) {
+    if (options instanceof ReadOptions.At || keys.size() == 1) {
+      return readRest(() -> timestamps.read(options, deadline));
+    }
+    if (endOfRequest() == keys.size()) {
+      ResultProto page = ask(timestamps.read(options, deadline));
+      if (sendsLists) {
+        take(page);
+        return readAt(page.getTimestamp());
+      }
+    }
+    // A read at a given timestamp has the member check that its group holds the keys.
+    List<KeyRange> ranges = keys.stream().map(KeyRange::only).toList();
+    long ts =
+        Waiting.until(
+            deadline, timestamps.find(ranges, options, deadline), UnavailableException::new);
+    return read(timestamps, ReadOptions.at(ts));
+  }
+
+  /** Reads at a timestamp that was found for these keys before. */
+  List<KeyValue> readAt(long ts) {
+    return readRest(() -> Protos.applied(ts));
+  }
+
+  private List<KeyValue> readRest(Supplier<ReadProto.Builder> read) {
+    while (done < keys.size()) {
+      take(ask(read.get()));
+    }
+    return found;
+  }
+
+  private int endOfRequest() {
+    int end = done;
+    for (long bytes = 0;
+        end < keys.size() && end - done < REQUEST_KEYS && bytes < REQUEST_BYTES;
+        end++) {
+      bytes += keys.get(end).length;
+    }
+    return end;
+  }
+
+  private ResultProto ask(ReadProto.Builder read) {
+    read.setKey(Protos.bytes(keys.get(done)));
+    if (sendsLists) {
+      keys.subList(done, endOfRequest()).forEach(key -> read.addKeyList(Protos.bytes(key)));
+    }
+    ResultProto page = members.await(CallProto.Builder::setGet, read, deadline);
+    long unused = members.reached(page.getTimestamp());
+    sendsLists = page.getKeysRead() > 0;
+    return page;
+  }
+
+  /* The entry of a single key does not name that key. */
+  private void take(ResultProto page) {
+    for (EntryProto entry : page.getEntriesList()) {
+      found.add(
+          Protos.entry(
+              sendsLists ? entry : entry.toBuilder().setKey(Protos.bytes(keys.get(done))).build()));
+    }
+    done += Math.max(1, page.getKeysRead());
+  }
+}

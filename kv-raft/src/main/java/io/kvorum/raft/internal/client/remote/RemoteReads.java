@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.remote;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.client.GroupReads;
+import io.kvorum.raft.internal.client.LargeReads;
+import io.kvorum.raft.internal.client.Ranges;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.Protos;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Lifecycle;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The reads of a remote group. The member finds the timestamp and reads in the same round trip. */
+final class RemoteReads extends GroupReads {
+
+  private final Failover members;
+  private final RemoteTimestamps timestamps;
+  private final boolean marksLeased;
+
+  RemoteReads(
+      RemoteStore store,
+      LargeReads large,
+      RemoteTimestamps timestamps,
+      ClientContext context,
+      Lifecycle lifecycle) {
+    super(store::until, large, timestamps, context.threads().readers(), lifecycle);
+    this.members = timestamps.members();
+    this.timestamps = timestamps;
+    this.marksLeased = context.marksLeased();
+  }
+
+  @Override
+  public byte @Nullable [] get(byte[] key, ReadOptions options, Deadline deadline) {
+    return value(Waiting.until(deadline, ask(key, options, deadline), UnavailableException::new));
+  }
+
+  @Override
+  public CompletableFuture<byte @Nullable []> getAsync(
+      byte[] key, ReadOptions options, Deadline deadline) {
+    return ask(key, options, deadline).thenApply(this::value);
+  }
+
+  @Override
+  public List<KeyValue> getAll(List<byte[]> keys, ReadOptions options, Deadline deadline) {
+    return new RemoteKeys(members, keys, deadline).read(timestamps, options);
+  }
+
+  private CompletableFuture<Failover.Answered> ask(
+      byte[] key, ReadOptions options, Deadline deadline) {
+    return members.read(
+        CallProto.Builder::setGet,
+        timestamps.read(options, deadline).setKey(Protos.bytes(key)),
+        deadline);
+  }
+
+  private byte @Nullable [] value(Failover.Answered answered) {
+    ResultProto result = answered.result();
+    long unused = members.reached(result.getTimestamp());
+    return result.getEntriesCount() == 0 ? null : Protos.value(result.getEntries(0));
+  }
+
+  @Override
+  public Scanned scan(
+      KeyRange range, boolean reverse, int limit, ReadOptions options, Deadline deadline) {
+    return Waiting.until(
+        deadline, scanAsync(range, reverse, limit, options, deadline), UnavailableException::new);
+  }
+
+  @Override
+  public CompletableFuture<Scanned> scanAsync(
+      KeyRange range, boolean reverse, int limit, ReadOptions options, Deadline deadline) {
+    return scan(members, timestamps.read(options, deadline), range, reverse, limit, deadline);
+  }
+
+  /** Reads page after page, all at the timestamp of the first page. */
+  static CompletableFuture<Scanned> scan(
+      Failover members,
+      ReadProto.Builder first,
+      KeyRange range,
+      boolean reverse,
+      int limit,
+      Deadline deadline) {
+    return pages(members, first.setReverse(reverse), range, limit, new ArrayList<>(), deadline);
+  }
+
+  private static CompletableFuture<Scanned> pages(
+      Failover members,
+      ReadProto.Builder read,
+      KeyRange range,
+      int limit,
+      List<KeyValue> found,
+      Deadline deadline) {
+    read.setKeys(Protos.range(range)).setLimit(Math.max(0, limit - found.size()));
+    return members
+        .read(CallProto.Builder::setScan, read, deadline)
+        .thenCompose(
+            answered -> {
+              ResultProto page = answered.result();
+              long ts = members.reached(page.getTimestamp());
+              page.getEntriesList().forEach(entry -> found.add(Protos.entry(entry)));
+              if (!page.getMore() || found.size() >= limit) {
+                return CompletableFuture.completedFuture(new Scanned(found, ts));
+              }
+              boolean reverse = read.getReverse();
+              KeyRange rest = Ranges.after(range, found.get(found.size() - 1).key(), reverse);
+              return pages(
+                  members, Protos.applied(ts).setReverse(reverse), rest, limit, found, deadline);
+            });
+  }
+
+  @Override
+  public MvccCursor openCursor(
+      KeyRange range, boolean reverse, ReadOptions options, Deadline deadline) {
+    ReadProto.Builder read =
+        timestamps
+            .read(options, deadline)
+            .setKeys(Protos.range(range))
+            .setReverse(reverse)
+            .setMarkLeased(marksLeased);
+    return new RemoteCursor(members, read, deadline, deadline::anew);
+  }
+}

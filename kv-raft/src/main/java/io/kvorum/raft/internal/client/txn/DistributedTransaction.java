@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.LargeValueException;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.Routes;
+import io.kvorum.api.StoreReader;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.Update;
+import io.kvorum.api.internal.DeferredUpdates;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.store.ArgumentChecks;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transaction over several groups while its body runs: a part in each group that it touches. It
+ * belongs to the thread that made it, see {@link BodyThread}.
+ */
+public final class DistributedTransaction implements Transaction, DeferredUpdates, TransactionView {
+
+  /** Where a transaction reads. */
+  public interface Snapshots {
+
+    /** The store of a group. */
+    StoreReader store(String group);
+
+    /** The checks for writes to a group. */
+    ArgumentChecks checks(String group);
+
+    /**
+     * The timestamp at which the transaction reads a group that it has not touched so far; may
+     * wait.
+     */
+    long begin(String group);
+
+    /** Whether {@link #begin} has found a linearizable timestamp of a group. */
+    boolean isConfirmed(String group);
+
+    /**
+     * The timestamp at which the transaction reads all groups; 0 if it reads them at different
+     * timestamps.
+     */
+    long ofAll();
+  }
+
+  private final Routes routes;
+  private final Snapshots snapshots;
+  private final Ticker ticker;
+  private final BodyThread thread = new BodyThread();
+  private final SortedMap<String, OpenTransaction> parts = new TreeMap<>(Comparator.reverseOrder());
+  private boolean isMistaken;
+  private @Nullable Consumer<Commit> listener;
+
+  public DistributedTransaction(Routes routes, Snapshots snapshots, Ticker ticker) {
+    this.routes = routes;
+    this.snapshots = snapshots;
+    this.ticker = ticker;
+  }
+
+  /** The parts that have read or written something, by group, in the order in which they lock. */
+  public SortedMap<String, OpenTransaction> parts() {
+    return parts;
+  }
+
+  /** The snapshots that the transaction has read. */
+  public Snapshots snapshots() {
+    return snapshots;
+  }
+
+  /** Whether the body was told a timestamp at which it has not read: it must run again. */
+  public boolean isMistaken() {
+    return isMistaken;
+  }
+
+  @Override
+  public Transaction transaction() {
+    return this;
+  }
+
+  @Override
+  public boolean hasRead() {
+    return isMistaken || parts.values().stream().anyMatch(OpenTransaction::hasRead);
+  }
+
+  private OpenTransaction part(String group) {
+    return parts.computeIfAbsent(
+        group,
+        name ->
+            new OpenTransaction(
+                snapshots.store(name),
+                snapshots.checks(name),
+                snapshots.begin(name),
+                thread,
+                ticker));
+  }
+
+  private OpenTransaction partOf(byte[] key) {
+    thread.check();
+    return part(routes.groupOf(key));
+  }
+
+  @Override
+  public long readTimestamp() {
+    isMistaken |= snapshots.ofAll() == 0;
+    return snapshots.ofAll();
+  }
+
+  @Override
+  public byte @Nullable [] get(byte[] key) {
+    ArgumentChecks.readKey(key);
+    return partOf(key).get(key);
+  }
+
+  @Override
+  public List<KeyValue> getAll(Collection<byte[]> keys) {
+    thread.check();
+    ArgumentChecks.notNull(keys, "keys");
+    keys.forEach(ArgumentChecks::readKey);
+    Map<String, List<byte[]>> groups = new TreeMap<>();
+    keys.forEach(
+        key -> groups.computeIfAbsent(routes.groupOf(key), first -> new ArrayList<>()).add(key));
+    List<KeyValue> found = new ArrayList<>();
+    groups.forEach((group, own) -> found.addAll(part(group).getAll(own)));
+    return KeyOrder.of(keys, found);
+  }
+
+  @Override
+  public List<KeyValue> scan(KeyRange range, int limit) {
+    thread.check();
+    ArgumentChecks.range(range);
+    List<KeyValue> found = new ArrayList<>();
+    for (Routes.Part part : routes.parts(range)) {
+      if (found.size() >= limit) {
+        break;
+      }
+      found.addAll(part(part.group()).scan(part.range(), limit - found.size()));
+    }
+    return found;
+  }
+
+  @Override
+  public void put(byte[] key, byte[] value, long expireAt) {
+    ArgumentChecks.writeKey(key);
+    partOf(key).put(key, value, expireAt);
+  }
+
+  @Override
+  public void put(byte[] key, byte[] value, Duration timeToLive) {
+    ArgumentChecks.writeKey(key);
+    partOf(key).put(key, value, timeToLive);
+  }
+
+  @Override
+  public boolean copy(byte[] from, byte[] to) {
+    ArgumentChecks.readKey(from);
+    ArgumentChecks.writeKey(to);
+    OpenTransaction source = partOf(from);
+    if (source == partOf(to)) {
+      return source.copy(from, to);
+    }
+    try {
+      return Transaction.super.copy(from, to);
+    } catch (LargeValueException e) {
+      throw new InvalidArgumentException(
+          "a large value is copied within its group only, and the two keys belong to "
+              + routes.groupOf(from)
+              + " and "
+              + routes.groupOf(to));
+    }
+  }
+
+  @Override
+  public long expireAt(byte[] key) {
+    ArgumentChecks.readKey(key);
+    return partOf(key).expireAt(key);
+  }
+
+  @Override
+  public boolean update(Update update) {
+    ArgumentChecks.notNull(update, "update");
+    return partOf(update.key()).update(update);
+  }
+
+  @Override
+  public Supplier<Mutation> defer(List<Update> updates) {
+    return partOf(updates.get(0).key()).defer(updates);
+  }
+
+  @Override
+  public void delete(byte[] key) {
+    ArgumentChecks.writeKey(key);
+    partOf(key).delete(key);
+  }
+
+  @Override
+  public void onCommit(Consumer<Commit> wanted) {
+    thread.check();
+    ArgumentChecks.notNull(wanted, "listener");
+    listener = wanted;
+  }
+
+  @Override
+  public void end() {
+    thread.end();
+  }
+
+  @Override
+  public void checkUnspoilt() {
+    thread.checkUnspoilt();
+  }
+
+  @Override
+  public boolean isReadOnly() {
+    return parts.values().stream().allMatch(OpenTransaction::isReadOnly);
+  }
+
+  @Override
+  public boolean hasListener() {
+    return listener != null;
+  }
+
+  @Override
+  public void committed(Commit commit) {
+    if (listener != null) {
+      listener.accept(commit);
+    }
+  }
+}

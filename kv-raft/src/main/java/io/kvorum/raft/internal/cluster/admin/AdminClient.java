@@ -1,0 +1,423 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster.admin;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.RoutedRange;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.client.remote.CallEffect;
+import io.kvorum.raft.internal.client.remote.LeaderCache;
+import io.kvorum.raft.internal.client.remote.LeaderCache.MembersReply;
+import io.kvorum.raft.internal.client.remote.RemoteReplica;
+import io.kvorum.raft.internal.client.remote.TlsHint;
+import io.kvorum.raft.internal.group.raft.MembersChange;
+import io.kvorum.raft.internal.group.raft.NodeStatuses;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.DrainProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.GroupStepProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.MoveProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementChangeProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Protos;
+import io.kvorum.raft.internal.net.protocol.Refusal;
+import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
+import io.kvorum.raft.internal.net.rpc.HostNames;
+import io.kvorum.raft.internal.net.rpc.Keepalive;
+import io.kvorum.raft.internal.net.rpc.Network;
+import io.kvorum.raft.internal.net.rpc.PeerLinks;
+import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The operator's calls to a running cluster, for a program that runs no node. It finds the members
+ * and the leader by the client's {@link LeaderCache}; one address that answers is enough.
+ * Thread-safe.
+ */
+public final class AdminClient implements AutoCloseable {
+
+  private static final int MAX_ANSWER_BYTES = 1024 * 1024;
+
+  /** How long slow members are asked again: a first connection on a busy host takes seconds. */
+  private static final Duration SEARCH = Duration.ofSeconds(10);
+
+  /** A replica that has found no answer in time still says why. */
+  private static final Duration GRACE = Duration.ofSeconds(10);
+
+  private final List<String> addresses;
+  private final Duration timeout;
+  private final Network network;
+  private final @Nullable String name;
+  private final View first;
+  private final Scheduler scheduler;
+  private @Nullable View further; // guarded by this
+  private @Nullable RemoteReplica replica; // guarded by this
+  private final MembersChange change;
+
+  /**
+   * Connects when it is first asked.
+   *
+   * @param addresses {@code host:port} of one or more members
+   * @param timeout of each call
+   * @param dialling in plain text, or by TLS with a certificate of a member
+   * @throws io.kvorum.api.InvalidArgumentException if an address is invalid
+   */
+  public AdminClient(
+      List<String> addresses, Duration timeout, Dialling dialling, Scheduler scheduler) {
+    this(addresses, timeout, dialling, null, scheduler);
+  }
+
+  /**
+   * Connects to a further group of these nodes.
+   *
+   * @param name as in {@link io.kvorum.raft.KvGroups}; null: their first group
+   */
+  public AdminClient(
+      List<String> addresses,
+      Duration timeout,
+      Dialling dialling,
+      @Nullable String name,
+      Scheduler scheduler) {
+
+    Deadline.checkTimeout(timeout, "timeout");
+    this.addresses = addresses.stream().map(String::trim).toList();
+    this.addresses.forEach(HostNames::check);
+    this.timeout = timeout;
+    this.network = new GrpcNetwork(dialling);
+    this.name = name;
+    this.scheduler = scheduler.open("admin");
+    this.change =
+        new MembersChange(this::ask, member -> askStatus(member.address()), this.scheduler);
+    this.first = new View(null, null);
+    this.scheduler.every(Keepalive.PERIOD_NANOS, first.links::poll);
+  }
+
+  // ---- members ---------------------------------------------------------------------------------
+
+  /**
+   * The members as the leader sees them, by name; without a leader, as the first member that
+   * answers sees them.
+   *
+   * @throws UnavailableException if none of the addresses answers in time
+   */
+  public SortedMap<String, GroupMember> members() {
+    return NodeStatuses.addTo(
+            view().leaderOrContact().view().members(),
+            member -> askStatus(member.address()),
+            scheduler)
+        .join();
+  }
+
+  private CompletableFuture<PeerAnswer> askStatus(String address) {
+    return view().links.ask(address, new PeerRequest.AskNodeStatus());
+  }
+
+  /** See {@link io.kvorum.raft.KvNode#addMember}. */
+  public void add(String id, String address) {
+    change.add(id, address, timeout);
+  }
+
+  /** See {@link io.kvorum.raft.KvNode#removeMember}. */
+  public void remove(String id) {
+    change.remove(id, timeout);
+  }
+
+  /** See {@link io.kvorum.raft.KvNode#replaceMember}. */
+  public void replace(String old, String id, String address) {
+    change.replace(old, id, address, timeout);
+  }
+
+  /**
+   * Asks the replica that leads. The future fails with UnavailableException when there is none, and
+   * may stay open for some time, so the caller keeps a deadline.
+   */
+  private CompletableFuture<PeerAnswer> ask(PeerRequest request) {
+    try {
+      MembersReply reply = view().leaderOrContact();
+      if (!reply.isOfLeader()) {
+        throw new UnavailableException("the group has no leader", null);
+      }
+      return view().links.ask(reply.node(), request);
+    } catch (UnavailableException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  // ---- the cluster -----------------------------------------------------------------------------
+
+  /**
+   * Which group holds which keys.
+   *
+   * @param underWay the moves in progress, as a sentence; empty if nothing is
+   */
+  public record Ranges(List<RoutedRange> ranges, String underWay) {}
+
+  /** Which group holds which keys, in the order of the keys; none while no routes are defined. */
+  public Ranges ranges() {
+    ResultProto reply = call(CallEffect.READS, CallProto.newBuilder().setRanges(true));
+    return new Ranges(
+        reply.getRangesList().stream()
+            .map(
+                range ->
+                    new RoutedRange(
+                        Protos.range(range.getKeys()),
+                        range.getGroup(),
+                        range.hasLeader() ? Optional.of(range.getLeader()) : Optional.empty()))
+            .toList(),
+        reply.getText());
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#move}. */
+  public void move(KeyRange keys, String group) {
+    Object unused =
+        call(
+            CallEffect.CHANGES,
+            CallProto.newBuilder()
+                .setMove(
+                    MoveProto.newBuilder()
+                        .setKeys(Protos.range(keys))
+                        .setGroup(group)
+                        .setTimeoutMillis(timeout.toMillis())));
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#FIRST}. */
+  public void spread() {
+    Object unused = take("", GroupStepProto.newBuilder().setSpread(true));
+  }
+
+  /** See {@link io.kvorum.raft.KvCluster#createGroup}. */
+  public void create(String group) {
+    Object unused = take(group, GroupStepProto.newBuilder().setCreate(true));
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#retire}. */
+  public void retire(String group) {
+    Object unused = take(group, GroupStepProto.newBuilder().setRetire(true));
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#restore}; returns the timestamp of the last commit. */
+  public long restore(String group, String backup) {
+    return take(group, GroupStepProto.newBuilder().setRestore(backup)).getTimestamp();
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#join}; waits until the new replica follows a leader. */
+  public void join(String group) {
+    Object unused = take(group, GroupStepProto.newBuilder().setJoin(true));
+  }
+
+  private ResultProto take(String group, GroupStepProto.Builder step) {
+    step.setGroup(group).setTimeoutMillis(timeout.toMillis());
+    return call(CallEffect.CHANGES, CallProto.newBuilder().setGroupStep(step));
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#split}. */
+  public void split(byte[] key) {
+    Object unused = call(CallEffect.CHANGES, CallProto.newBuilder().setSplit(Protos.bytes(key)));
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#balance}. */
+  public void balance() {
+    Object unused = call(CallEffect.CHANGES, CallProto.newBuilder().setBalance(timeout.toMillis()));
+  }
+
+  /**
+   * See {@link io.kvorum.raft.KvCluster#drain}.
+   *
+   * @param undo whether the nodes may have replicas again instead
+   * @param allowsUnknown whether a node that the cluster does not know counts as drained
+   */
+  public void drain(List<String> ids, boolean undo, boolean allowsUnknown) {
+    DrainProto.Builder drain =
+        DrainProto.newBuilder()
+            .addAllNodes(ids)
+            .setUndo(undo)
+            .setAllowUnknown(allowsUnknown)
+            .setTimeoutMillis(timeout.toMillis());
+    Object unused = call(CallEffect.CHANGES, CallProto.newBuilder().setDrain(drain));
+  }
+
+  /** See {@link io.kvorum.raft.KvCluster#raiseFeatureLevel}. */
+  public void raiseFeatureLevel(int level) {
+    Object unused =
+        call(
+            CallEffect.CHANGES,
+            CallProto.newBuilder().setRaiseLevel(Protos.pair(level, timeout.toMillis())));
+  }
+
+  /** See {@link io.kvorum.raft.KvCluster#pause}. */
+  public void setPaused(boolean isPaused) {
+    change(PlacementChangeProto.newBuilder().setPaused(isPaused));
+  }
+
+  /** See {@link io.kvorum.raft.KvCluster#setRepairDelay}. */
+  public void setRepairDelay(Duration delay) {
+    change(PlacementChangeProto.newBuilder().setRepairMillis(delay.toMillis()));
+  }
+
+  /** See {@link io.kvorum.raft.KvCluster#setZone}. */
+  public void setZone(String node, String zone) {
+    change(PlacementChangeProto.newBuilder().setNode(node).setZone(zone));
+  }
+
+  private void change(PlacementChangeProto.Builder step) {
+    Object unused = call(CallEffect.CHANGES, CallProto.newBuilder().setPlacement(step));
+  }
+
+  /* To the first member that is reached. The member has the whole timeout, and then says why. */
+  private ResultProto call(CallEffect effect, CallProto.Builder call) {
+    Deadline deadline = scheduler.deadline(timeout).plus(GRACE.dividedBy(2));
+    String address = view().contact().node();
+    return Waiting.until(deadline, effect.call(view().links, address, call.build()), effect::lost);
+  }
+
+  // ---- one replica -----------------------------------------------------------------------------
+
+  /** The status of the first given replica that answers, by name; also of a failed replica. */
+  public Map<String, String> status() {
+    return replica().status();
+  }
+
+  /** That node's view of all nodes and groups, by name. */
+  public Map<String, String> clusterStatus() {
+    return new LinkedHashMap<>(
+        replica().ask(CallProto.newBuilder().setClusterStatus(true)).getFactsMap());
+  }
+
+  /**
+   * The progress of {@link #moveLargeValues}.
+   *
+   * @param values how many values were moved
+   * @param bytes of these values
+   * @param ended false: the move goes on
+   */
+  public record Moved(long values, long bytes, boolean ended) {}
+
+  /**
+   * Has that replica move the bytes of large values out of the store into files beside it, where
+   * they are since version 0.2; or asks for the progress. Returns at once.
+   *
+   * @throws KvException if the move has ended early, saying why
+   */
+  public Moved moveLargeValues() {
+    ResultProto result = replica().ask(CallProto.newBuilder().setRelocate(true));
+    Moved moved =
+        new Moved(result.getMoved().getFirst(), result.getMoved().getSecond(), !result.getMore());
+    if (result.hasText()) {
+      throw new KvException(moved.values() + " large values were moved, then: " + result.getText());
+    }
+    return moved;
+  }
+
+  private synchronized RemoteReplica replica() {
+    if (replica == null) {
+      replica = RemoteReplica.reach(addresses, view().links, network, scheduler);
+    }
+    return replica;
+  }
+
+  // ---- finding the nodes -----------------------------------------------------------------------
+
+  /* The id of a further group follows from the name of the cluster. */
+  private synchronized View view() {
+    if (name == null) {
+      return first;
+    } else if (further == null) {
+      Map<String, String> report =
+          RemoteReplica.reach(addresses, first.links, network, scheduler).status();
+      further = new View(NodeSettings.groupId(report.getOrDefault("cluster", ""), name), first);
+    }
+    return further;
+  }
+
+  /** One group of the nodes, and the connections to it. */
+  private final class View {
+    final LeaderCache cache;
+    final PeerLinks links;
+
+    /** Both arguments are null for the first group. */
+    View(@Nullable UUID group, @Nullable View ofFirst) {
+      cache = new LeaderCache(group, this::askMembers, this::nodes, null, scheduler);
+      links =
+          ofFirst == null
+              ? PeerLinks.ofClient(cache::addresses, network, MAX_ANSWER_BYTES, timeout.plus(GRACE))
+              : ofFirst.links.inGroup(group, cache::addresses);
+    }
+
+    private Set<String> nodes() {
+      Set<String> nodes = new LinkedHashSet<>(addresses);
+      nodes.addAll(cache.addresses().keySet());
+      return nodes;
+    }
+
+    /* A failure becomes a refusal whose words tell the operator what to do. */
+    private CompletableFuture<PeerAnswer> askMembers(String node, PeerRequest request) {
+      return links
+          .call(node, new PeerRequest.AskMembers(), scheduler, timeout.toMillis())
+          .thenApply(
+              response -> {
+                if (response.failure().isPresent()) {
+                  return unavailable(response.why() + TlsHint.of(network, response.cause()));
+                } else if (response.isInvalid()) {
+                  return unavailable("it runs version 0.1, which does not tell its members");
+                }
+                return response
+                    .answer()
+                    .map(PeerAnswer.class::cast)
+                    .orElseGet(() -> unavailable(response.why()));
+              });
+    }
+
+    /** The first node that answers, beginning with the given addresses. */
+    MembersReply contact() {
+      Deadline search = scheduler.deadline(timeout.compareTo(SEARCH) < 0 ? timeout : SEARCH);
+      while (true) {
+        Optional<MembersReply> reply = cache.askFirst().join();
+        if (reply.isPresent()) {
+          return reply.get();
+        }
+        Map<String, String> errors = cache.errors();
+        if (search.hasPassed() || !errors.containsValue(LeaderCache.NO_ANSWER)) {
+          throw new UnavailableException(
+              addresses.stream()
+                  .map(address -> address + " (" + errors.get(address) + ")")
+                  .collect(Collectors.joining(", ", "no member of a group answers at ", "")),
+              null);
+        }
+      }
+    }
+
+    MembersReply leaderOrContact() {
+      MembersReply contact = contact();
+      return contact.isOfLeader()
+          ? contact
+          : cache.askLeader(contact.view()).join().orElse(contact);
+    }
+  }
+
+  private static PeerAnswer unavailable(String why) {
+    return new PeerAnswer.Refused(Refusal.UNAVAILABLE, why);
+  }
+
+  @Override
+  public void close() {
+    first.links.close(); // a further group borrows them
+    scheduler.close();
+  }
+}

@@ -1,0 +1,391 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster.services;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.Routes;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.SyncMode;
+import io.kvorum.api.UnknownGroupException;
+import io.kvorum.raft.backup.ClusterBackup;
+import io.kvorum.raft.backup.GroupsBackup;
+import io.kvorum.raft.internal.backup.BackupArchiver;
+import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.backup.GroupsArchiver;
+import io.kvorum.raft.internal.client.KvClient;
+import io.kvorum.raft.internal.client.remote.ClientContext;
+import io.kvorum.raft.internal.client.remote.RemoteGroup;
+import io.kvorum.raft.internal.cluster.ClusterView;
+import io.kvorum.raft.internal.cluster.PlacementControl;
+import io.kvorum.raft.internal.cluster.Reconciler;
+import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.health.FurtherGroups;
+import io.kvorum.raft.internal.group.raft.GroupLevel;
+import io.kvorum.raft.internal.group.read.TimestampSource;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.node.HostedReplica;
+import io.kvorum.raft.internal.node.NodeExtension;
+import io.kvorum.raft.internal.node.Replicas;
+import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
+import io.kvorum.raft.internal.node.bootstrap.Member;
+import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.store.ArgumentChecks;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds sharding, placement and backups on a node, and carries out the calls that need several of
+ * them. Thread-safe.
+ */
+public final class NodeServices implements NodeExtension {
+
+  private final NodeContext context;
+  private final Replica first;
+  private final Replicas replicas;
+  private final Sharding sharding;
+  private final Reconciler reconciler;
+  private final PlacementControl control;
+  private final ReplicaAdmin firstAdmin;
+  private final GroupRestore restore;
+  private final Set<GroupsBackup> keptBackups = ConcurrentHashMap.newKeySet();
+  private final Set<BackupArchiver> keepers = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Adds the handlers to the first replica, which has not started yet.
+   *
+   * @param describe turns a view of the cluster into the lines of {@code kv status}
+   */
+  public NodeServices(
+      NodeContext context, Replicas replicas, Function<ClusterView, Map<String, String>> describe) {
+    this.context = context;
+    this.first = replicas.first();
+    this.replicas = replicas;
+    this.sharding =
+        new Sharding(
+            first,
+            context.directory().root(),
+            this::openSmall,
+            name -> answering(name).map(own -> own.replica().router().group()),
+            this::elsewhere,
+            name -> context.settings().groupId(name).getMostSignificantBits(),
+            context.scheduler(),
+            context.threads(),
+            context.settings().requestTimeout());
+    this.reconciler = new Reconciler(context, replicas, sharding);
+    this.control = new PlacementControl(context, first, sharding, reconciler.monitor());
+    sharding.register();
+    this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv(), sharding::isSpread);
+    this.restore = new GroupRestore(replicas, sharding, control);
+    RouteCalls.register(
+        first.dispatcher(),
+        this,
+        () -> describe.apply(poll()),
+        context.threads().background(),
+        context.scheduler());
+  }
+
+  public Replicas replicas() {
+    return replicas;
+  }
+
+  public Sharding sharding() {
+    return sharding;
+  }
+
+  public Reconciler reconciler() {
+    return reconciler;
+  }
+
+  public PlacementControl control() {
+    return control;
+  }
+
+  public GroupRestore restore() {
+    return restore;
+  }
+
+  // ---- calls of users and operators ----------------------------------------------------------
+
+  /** Asks all nodes how they and their groups do. */
+  public ClusterView poll() {
+    first.state().lifecycle().check();
+    return reconciler.monitor().poll();
+  }
+
+  /** See {@link io.kvorum.raft.KvCluster#raiseFeatureLevel}. */
+  public void raiseFeatureLevel(int level, Duration timeout) {
+    GroupLevel.checkKnown(level);
+    Deadline deadline = context.scheduler().deadline(timeout);
+    first.state().lifecycle().check();
+    first.level().raise(level, deadline);
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#add}. */
+  public HostedReplica add(String name, String members) {
+    GroupFolder.checkName(name);
+    ArgumentChecks.notNull(members, "members");
+    Map<String, Member> given = Member.group(members);
+    Member self = context.settings().self();
+    if (!self.equals(given.get(self.id()))) {
+      throw new InvalidArgumentException(
+          "the members of group "
+              + name
+              + " must name this node as "
+              + self.id()
+              + "="
+              + self.address()
+              + ", they are "
+              + members);
+    }
+    return reconciler.add(name, members);
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#join}. */
+  public HostedReplica join(String name) {
+    GroupFolder.checkName(name);
+    return reconciler.join(name);
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#route}. */
+  public void route(Routes routes) {
+    ArgumentChecks.notNull(routes, "routes");
+    if (routes.groups().contains(Sharding.FIRST) && routes.groups().size() > 1) {
+      throw new InvalidArgumentException(
+          "the first group begins with all keys: call route(Routes.all(FIRST)), and then move keys");
+    }
+    List<String> further =
+        routes.groups().stream()
+            .filter(name -> !name.equals(Sharding.FIRST) && !sharding.isRetired(name))
+            .toList();
+    further.forEach(this::find);
+    reconciler.checkUnique(further);
+    sharding.define(routes);
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#move}. */
+  public void move(KeyRange keys, String group, Duration timeout) {
+    ArgumentChecks.range(keys);
+    find(group);
+    Deadline.checkTimeout(timeout, "timeout");
+    reconciler.checkUnique(group.equals(Sharding.FIRST) ? List.of() : List.of(group));
+    sharding.move(keys, group, timeout);
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#split}. */
+  public void split(byte[] key) {
+    ArgumentChecks.writeKey(key);
+    sharding.split(key.clone());
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#balance}. */
+  public void balance(Duration timeout) {
+    Deadline.checkTimeout(timeout, "timeout");
+    sharding.balance(timeout, reconciler::balanceLeaders);
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#retire}. */
+  public void retire(String name, Duration timeout) {
+    GroupFolder.checkName(name);
+    sharding.retire(name, timeout);
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#backup}. */
+  public Instant backup(Path folder) {
+    ArgumentChecks.notNull(folder, "folder");
+    first.state().lifecycle().check();
+    return GroupsArchiver.once(context.id(), kept(), folder, context.scheduler());
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#keepBackups}. */
+  public GroupsBackup keepBackups(Path folder, Duration every) {
+    ArgumentChecks.notNull(folder, "folder");
+    Backups.checkInterval(every);
+    first.state().lifecycle().check();
+    GroupsBackup kept =
+        GroupsArchiver.keep(
+            context.id(), kept(), folder, every, keptBackups::remove, context.scheduler());
+    keptBackups.add(kept);
+    return kept;
+  }
+
+  /** See {@link io.kvorum.raft.KvNode#keepClusterBackups}. */
+  public ClusterBackup keepClusterBackups(
+      Path folder, Duration every, BackupArchiver.@Nullable Retention retention) {
+    ArgumentChecks.notNull(folder, "folder");
+    first.state().lifecycle().check();
+    BackupArchiver keeper =
+        new BackupArchiver(
+            context.id(),
+            firstAdmin.backups(),
+            this::kept,
+            folder,
+            every,
+            retention,
+            context.scheduler());
+    keepers.removeIf(BackupArchiver::isClosed);
+    keepers.add(keeper);
+    keeper.start();
+    return keeper;
+  }
+
+  /**
+   * The folder of backups that an operator has named. The node has keys only for its own bucket.
+   */
+  Path backupFolder(String name) {
+    if (!name.startsWith("s3:")) {
+      return Path.of(name);
+    }
+    return keepers.stream()
+        .map(BackupArchiver::folder)
+        .filter(folder -> name.matches(Pattern.quote(folder.toString()) + "/?"))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new InvalidArgumentException(
+                    "a node reads only the bucket in which it keeps the backups of its cluster"));
+  }
+
+  /** The groups as a new backup sees them. */
+  public KeptGroups kept() {
+    return new KeptGroups(
+        firstAdmin.backups(),
+        name -> answering(name).map(own -> ReplicaAdmin.of(own).backups()),
+        replicas.further().keySet(),
+        sharding,
+        context.settings().requestTimeout());
+  }
+
+  private MvccStore openSmall(Path folder) {
+    SyncMode mode = context.settings().storeOptions().fsmSyncMode();
+    StoreOptions options = StoreOptions.defaults();
+    return context
+        .stores()
+        .lean()
+        .open(folder, mode == null ? options : options.withFsmSyncMode(mode));
+  }
+
+  /* Empty also while the replica comes or goes. */
+  private Optional<HostedReplica> answering(String name) {
+    return replicas
+        .find(name)
+        .filter(hosted -> !reconciler.monitor().isMoving(hosted))
+        .filter(hosted -> hosted.running().filter(own -> !own.getsData()).isPresent());
+  }
+
+  private RemoteGroup elsewhere(String name) {
+    NodeSettings settings = context.settings();
+    ClientContext client =
+        new ClientContext(
+            context.id(),
+            context.scheduler(),
+            context.threads(),
+            context.blobs(),
+            first.watches(),
+            first.handle().links(),
+            first.membership()::all,
+            null,
+            first.state().clock()::millis,
+            false);
+    UUID id = settings.groupId(name);
+    return new RemoteGroup(
+        client,
+        id,
+        id,
+        settings
+            .ofGroup(name, settings.dataDir(), List.of(), List.of())
+            .writeLimits(context.writes()));
+  }
+
+  /* It may live on other nodes. */
+  private void find(String name) {
+    if (Sharding.FIRST.equals(name)) {
+      return;
+    }
+    GroupFolder.checkName(name);
+    sharding.checkNotRetired(name);
+    if (replicas.find(name).isEmpty() && !sharding.isAnswered(name)) {
+      throw new UnknownGroupException(
+          "no node answers for group " + name + "; this one hosts " + replicas.further().keySet());
+    }
+  }
+
+  // ---- the extension of the node -------------------------------------------------------------
+
+  @Override
+  public Replica.Attachment attach(Replica replica) {
+    return replica == first ? firstAdmin : new ReplicaAdmin(replica, replica.kv(), () -> false);
+  }
+
+  @Override
+  public KvClient kv(Replica ofFirstGroup) {
+    return sharding.nodeKv();
+  }
+
+  @Override
+  public TimestampSource timestamps(ReadProto.Scope scope) {
+    return scope == ReadProto.Scope.ALL_SHARDS
+        ? sharding.timestampsOfAll()
+        : sharding.timestampsOf(Sharding.FIRST, scope);
+  }
+
+  @Override
+  public TimestampSource timestamps(String group, ReadProto.Scope scope) {
+    return sharding.timestampsOf(group, scope);
+  }
+
+  @Override
+  public ResultProto mark(ResultProto result) {
+    return sharding.mark(result);
+  }
+
+  @Override
+  public void catalogChanged() {
+    sharding.catalogChanged();
+  }
+
+  @Override
+  public CompletableFuture<Void> beforeRemoval(PeerRequest.RemoveMember remove) {
+    return reconciler.release(remove);
+  }
+
+  @Override
+  public Optional<FurtherGroups> furtherGroups() {
+    return Optional.of(reconciler.monitor());
+  }
+
+  @Override
+  public boolean dependsOnHistory() {
+    return firstAdmin.backups().age().isPresent();
+  }
+
+  @Override
+  public void start() {
+    sharding.start();
+    reconciler.start();
+  }
+
+  @Override
+  public void close() {
+    keepers.forEach(ClusterBackup::close);
+    keptBackups.forEach(GroupsBackup::close);
+    sharding.close();
+    reconciler.close();
+  }
+}

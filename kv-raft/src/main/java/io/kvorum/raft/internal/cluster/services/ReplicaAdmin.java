@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster.services;
+
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.raft.internal.backup.BackupSource;
+import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.client.Relocation;
+import io.kvorum.raft.internal.node.HostedReplica;
+import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.replica.Replica;
+import io.kvorum.raft.internal.node.replica.ReplicaState;
+import io.kvorum.raft.internal.node.service.OperatorCalls;
+import java.util.function.BooleanSupplier;
+
+/** The backups of one replica, and its answers to operators. Thread-safe. */
+public final class ReplicaAdmin implements Replica.Attachment {
+
+  private final ReplicatedKv kv;
+  private final Backups backups;
+  private final OperatorCalls calls;
+
+  /**
+   * Adds the handlers to a replica that has not started yet.
+   *
+   * @param kv the store that users see under the name of the group
+   * @param isSpread whether that store has keys in other groups
+   */
+  public ReplicaAdmin(Replica replica, ReplicatedKv kv, BooleanSupplier isSpread) {
+    NodeContext context = replica.context();
+    ReplicaState state = replica.state();
+    BackupSource source =
+        new BackupSource(
+            state.machine(),
+            replica.server(),
+            state.store(),
+            state.applied()::last,
+            () -> replica.health().ready().isYes(),
+            state.lifecycle()::isClosing,
+            replica.blobs(),
+            context.blobs().readers(),
+            isSpread,
+            context.scheduler());
+    this.kv = kv;
+    this.backups = new Backups(context.id(), source, context.scheduler());
+    this.calls =
+        new OperatorCalls(
+            kv,
+            source,
+            new Relocation(replica.largeReads(), replica.writes(), context.threads().background()),
+            replica::report,
+            context.threads().background(),
+            context.scheduler());
+    calls.register(replica.dispatcher(), replica.readCalls());
+  }
+
+  /**
+   * The services of a hosted replica.
+   *
+   * @throws io.kvorum.api.StoreFailedException if the replica could not be started
+   */
+  public static ReplicaAdmin of(HostedReplica hosted) {
+    return hosted.attached(ReplicaAdmin.class);
+  }
+
+  public ReplicatedKv kv() {
+    return kv;
+  }
+
+  public Backups backups() {
+    return backups;
+  }
+
+  @Override
+  public void beforeClose() {
+    backups.close();
+  }
+
+  @Override
+  public void close() {
+    calls.close();
+  }
+}

@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster.shard;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.StoreReader;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.client.Committer;
+import io.kvorum.raft.internal.client.GroupWrites;
+import io.kvorum.raft.internal.client.TransactionBackend;
+import io.kvorum.raft.internal.client.txn.DistributedTransaction;
+import io.kvorum.raft.internal.client.txn.OpenTransaction;
+import io.kvorum.raft.internal.net.protocol.WrongShardException;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.store.ArgumentChecks;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/*
+ * Implementation notes. A body reads each group at the timestamp that is the newest there when it
+ * first touches the group. So it may see states of different moments. If it writes, that does no
+ * harm: each group checks the reads made in it, and keeps these keys unchanged until all groups
+ * have checked; the transaction happens at that moment. If it writes nothing or has thrown, its
+ * reads are confirmed afterwards, by the locks on the keys that it has read. If these keys lie in
+ * several groups, the body runs again at a snapshot of these keys. A run that then reads other keys
+ * gets a snapshot of their whole groups, so the number of runs has a bound. A body that asks for
+ * its timestamp runs again at one timestamp of all keys.
+ */
+
+/** Runs transactions over several groups. */
+final class DistributedBackend
+    implements TransactionBackend<DistributedBackend.Start, DistributedTransaction> {
+
+  private final Shards shards;
+
+  private final SettledBatches settled = new SettledBatches();
+
+  DistributedBackend(Shards shards) {
+    this.shards = shards;
+  }
+
+  /**
+   * The start state of a run.
+   *
+   * @param table where the keys are
+   * @param cut the timestamp at which the run reads in all groups; 0: the newest in each
+   * @param timestamps at which it reads some of the groups
+   * @param confirmed the keys of which these timestamps show one moment of the call
+   * @param isFirst whether it is the first run, in which a follower that keeps up asks no other
+   *     replica
+   */
+  record Start(
+      RouteTable table, long cut, Map<String, Long> timestamps, KeySet confirmed, boolean isFirst) {
+
+    Start(RouteTable table, long cut, Map<String, Long> timestamps, KeySet confirmed) {
+      this(table, cut, timestamps, confirmed, false);
+    }
+
+    Start(RouteTable table, long cut) {
+      this(table, cut, Map.of(), KeySet.NONE);
+    }
+  }
+
+  @Override
+  public CompletableFuture<Start> begin(Deadline deadline) {
+    return CompletableFuture.completedFuture(new Start(shards.table(), 0));
+  }
+
+  @Override
+  public CompletableFuture<Start> beginFirst(Deadline deadline) {
+    return CompletableFuture.completedFuture(
+        new Start(shards.table(), 0, Map.of(), KeySet.NONE, true));
+  }
+
+  @Override
+  public DistributedTransaction open(Start start, Deadline deadline) {
+    return new DistributedTransaction(
+        start.table().routes(), new Reads(start, deadline), shards.scheduler());
+  }
+
+  private final class Reads implements DistributedTransaction.Snapshots {
+
+    private final Start start;
+    private final Deadline deadline;
+    private final Set<String> confirmed = new HashSet<>();
+
+    Reads(Start start, Deadline deadline) {
+      this.start = start;
+      this.deadline = deadline;
+    }
+
+    @Override
+    public StoreReader store(String group) {
+      return shards.get(group).access().store(deadline);
+    }
+
+    @Override
+    public ArgumentChecks checks(String group) {
+      return shards.get(group).writes().checks();
+    }
+
+    @Override
+    public long begin(String group) {
+      Shard shard = shards.get(group);
+      if (start.cut() != 0) {
+        ReadOptions at = ReadOptions.at(start.cut());
+        return Waiting.until(
+            deadline, shard.timestamps().find(at, deadline), UnavailableException::new);
+      } else if (start.timestamps().containsKey(group)) {
+        return Snapshots.of(start.timestamps(), group);
+      } else if (shard.access().isLedHere()) {
+        return shard.lastCommitTs();
+      } else if (start.isFirst() && shard.access().followsClosely()) {
+        return Waiting.until(
+            deadline, shard.access().unconfirmedTimestamp(deadline), UnavailableException::new);
+      }
+      confirmed.add(group);
+      return newest(shard, deadline);
+    }
+
+    @Override
+    public boolean isConfirmed(String group) {
+      return start.cut() != 0 || confirmed.contains(group);
+    }
+
+    @Override
+    public long ofAll() {
+      return start.cut();
+    }
+  }
+
+  /* No lock is checked: the keys are not known yet. */
+  private static long newest(Shard shard, Deadline deadline) {
+    return shard.access().timestamps().awaitNewest(deadline);
+  }
+
+  @Override
+  public CompletableFuture<Start> confirm(
+      Start start, DistributedTransaction run, Deadline deadline) {
+    return newest(start, run, deadline)
+        .thenComposeAsync( // it may ask other nodes
+            newest ->
+                !newest.equals(start) || isHeld(run, deadline)
+                    ? CompletableFuture.completedFuture(newest)
+                    : moved(start, deadline),
+            shards.threads().background())
+        .exceptionallyCompose(
+            error ->
+                WrongShardException.isReasonOf(error)
+                    ? moved(start, deadline)
+                    : CompletableFuture.failedFuture(error));
+  }
+
+  private CompletableFuture<Start> newest(
+      Start start, DistributedTransaction run, Deadline deadline) {
+    RouteTable table = start.table();
+    if (start.cut() != 0) {
+      return CompletableFuture.completedFuture(start);
+    } else if (run.isMistaken()) {
+      return cut(deadline);
+    }
+    KeySet read =
+        KeySet.of(run.parts().values().stream().flatMap(DistributedBackend::keysRead).toList());
+    if (start.confirmed().containsAll(read)) {
+      return CompletableFuture.completedFuture(start);
+    }
+    SortedMap<String, KeySet> groups = read.byGroup(table.routes());
+    if (groups.size() == 1 && start.confirmed().isEmpty()) {
+      return newestOfOne(start, run, groups.firstKey(), read, deadline);
+    }
+    KeySet keys =
+        start.confirmed().isEmpty()
+            ? read
+            : read.and(start.confirmed()).wholeGroups(table.routes());
+    return shards
+        .snapshots()
+        .ofEach(table, keys, ReadOptions.linearizable(), deadline)
+        .thenApply(timestamps -> new Start(table, 0, timestamps, keys));
+  }
+
+  /* A run that began at the newest timestamp counts unless a part of a decided transaction was missing. */
+  private CompletableFuture<Start> newestOfOne(
+      Start start, DistributedTransaction run, String group, KeySet read, Deadline deadline) {
+    Shard shard = shards.get(group);
+    long readTs = Objects.requireNonNull(run.parts().get(group)).readTimestamp();
+    boolean wasNewest = run.snapshots().isConfirmed(group);
+    return shard
+        .timestamps()
+        .find(
+            read.ranges(),
+            wasNewest ? ReadOptions.atLeast(readTs) : ReadOptions.linearizable(),
+            deadline)
+        .thenCompose(
+            ts -> {
+              CompletableFuture<Boolean> counts =
+                  wasNewest
+                      ? shards.snapshots().areUnchanged(shard, read, readTs, ts, deadline)
+                      : CompletableFuture.completedFuture(ts == readTs);
+              return counts.thenApply(
+                  yes -> yes ? start : new Start(start.table(), 0, Map.of(group, ts), read));
+            });
+  }
+
+  private CompletableFuture<Start> cut(Deadline deadline) {
+    return shards
+        .router()
+        .find(ReadOptions.linearizable(), deadline)
+        .thenApply(ts -> new Start(shards.table(), ts));
+  }
+
+  private static Stream<KeyRange> keysRead(OpenTransaction part) {
+    TransactionRequest read = part.request();
+    return Stream.concat(read.readRanges().stream(), read.readKeys().stream().map(KeyRange::only));
+  }
+
+  /* Whether each group did hold the keys that were read there. */
+  private boolean isHeld(DistributedTransaction run, Deadline deadline) {
+    return run.parts().entrySet().stream()
+        .allMatch(
+            part -> {
+              Shard shard = shards.get(part.getKey());
+              List<KeyRange> read = keysRead(part.getValue()).toList();
+              return read.isEmpty()
+                  || shard
+                      .held()
+                      .areReadable(
+                          read, part.getValue().readTimestamp(), shard.access().store(deadline));
+            });
+  }
+
+  /* Some keys are on their way: the body runs again where they are, or nearly so. */
+  private CompletableFuture<Start> moved(Start start, Deadline deadline) {
+    return shards
+        .routes()
+        .newer(start.table(), deadline)
+        .thenCompose(
+            table ->
+                start.cut() == 0
+                    ? CompletableFuture.completedFuture(new Start(table, 0))
+                    : cut(deadline));
+  }
+
+  @Override
+  public boolean canCommit(DistributedTransaction run) {
+    return !run.isMistaken();
+  }
+
+  @Override
+  public Start at(byte[] key, long readTs) {
+    RouteTable table = shards.table();
+    return new Start(table, 0, Map.of(table.routes().groupOf(key), readTs), KeySet.NONE);
+  }
+
+  @Override
+  public GroupWrites groupOf(byte[] key) {
+    return shards.get(shards.table().routes().groupOf(key)).writes();
+  }
+
+  @Override
+  public Map<GroupWrites, OpenTransaction> parts(DistributedTransaction run) {
+    Map<GroupWrites, OpenTransaction> parts = new LinkedHashMap<>();
+    run.parts().forEach((group, part) -> parts.put(shards.get(group).writes(), part));
+    return parts;
+  }
+
+  @Override
+  public Committer<DistributedTransaction> committer() {
+    return new Contender(shards, settled);
+  }
+}

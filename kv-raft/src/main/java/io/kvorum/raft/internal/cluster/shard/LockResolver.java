@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster.shard;
+
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.fsm.wire.TransactionState;
+import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+
+/**
+ * Brings the outcome of a transaction from its coordinator to its participants. Thread-safe; never
+ * blocks.
+ */
+final class LockResolver {
+
+  private final LongFunction<Optional<GroupClient>> groups;
+  private final Function<Deadline, ? extends CompletableFuture<?>> catalog;
+  private final Executor threads;
+
+  /**
+   * @param groups finds a group that this node knows by the number that ids of transactions name
+   * @param catalog has this node know all groups that there are now
+   * @param threads may wait for other nodes
+   */
+  LockResolver(
+      LongFunction<Optional<GroupClient>> groups,
+      Function<Deadline, ? extends CompletableFuture<?>> catalog,
+      Executor threads) {
+    this.groups = groups;
+    this.catalog = catalog;
+    this.threads = threads;
+  }
+
+  /**
+   * Ends the part that a transaction has in a group, if the transaction has ended.
+   *
+   * @return when the part was committed; 0: it was not, or nothing is decided so far. Fails if the
+   *     outcome cannot be determined
+   */
+  CompletableFuture<Long> settle(GroupClient group, TransactionId id, Deadline deadline) {
+    try {
+      return coordinator(id, deadline)
+          .thenCompose(coordinator -> settle(group, coordinator, id, deadline));
+    } catch (RuntimeException e) { // it has failed here: the decision is unknown
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private CompletableFuture<Long> settle(
+      GroupClient group, GroupClient coordinator, TransactionId id, Deadline deadline) {
+    if (coordinator.equals(group)) {
+      return CompletableFuture.completedFuture(0L);
+    }
+    return end(coordinator, id, deadline)
+        .thenCompose(
+            end ->
+                end.isEmpty()
+                    ? CompletableFuture.completedFuture(0L)
+                    : tell(group, id, end.get().isCommitted(), deadline));
+  }
+
+  /*
+   * A coordinator that this node does not know has joined the store since the node last read the
+   * catalog, and may have decided. The catalog forgets no group, so it has that coordinator.
+   */
+  private CompletableFuture<GroupClient> coordinator(TransactionId id, Deadline deadline) {
+    Optional<GroupClient> known = groups.apply(id.high());
+    return known.isPresent()
+        ? CompletableFuture.completedFuture(known.get())
+        : catalog
+            .apply(deadline)
+            .thenApplyAsync(
+                newest ->
+                    groups
+                        .apply(id.high())
+                        .orElseThrow(
+                            () ->
+                                new UnavailableException(
+                                    "the routes lack the group that decides it", null)),
+                threads);
+  }
+
+  /** Has the log of a group carry out an urgent request, see {@link GroupClient#urgently}. */
+  static CompletableFuture<Reply> urgently(GroupClient group, Request request, Deadline deadline) {
+    try {
+      return group.urgently(request, deadline);
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** How a transaction has ended, linearizable; empty while it has not, or never began there. */
+  private CompletableFuture<Optional<TransactionState.Ended>> end(
+      GroupClient coordinator, TransactionId id, Deadline deadline) {
+    return coordinator
+        .timestamps()
+        .find(ReadOptions.linearizable(), deadline)
+        .thenApplyAsync(
+            ts ->
+                StateReads.transaction(coordinator.store(deadline), id)
+                    .filter(TransactionState.Ended.class::isInstance)
+                    .map(TransactionState.Ended.class::cast),
+            threads);
+  }
+
+  /** Ends the part of a group in the way that was decided; completes as {@link #settle}. */
+  static CompletableFuture<Long> tell(
+      GroupClient group, TransactionId id, boolean commits, Deadline deadline) {
+    Request end = commits ? new Request.Commit(id) : new Request.Abort(id);
+    return urgently(group, end, deadline)
+        .thenApply(
+            reply -> {
+              Outcome outcome = reply.outcomes().get(0);
+              return outcome instanceof Outcome.Committed committed
+                  ? committed.commitTs()
+                  : outcome instanceof Outcome.AlreadyCommitted before ? before.commitTs() : 0L;
+            });
+  }
+}

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.clock;
+
+import io.kvorum.api.internal.SkippedTime;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This host's clock, unless that clock is the wrong one; see the package. Thread-safe; telling the
+ * time takes no lock.
+ */
+public final class GroupClock {
+
+  /** Clocks that are no further apart than this agree. */
+  static final long TOLERANCE_MILLIS = 1_000;
+
+  /** How long a clock that no other clock confirms must have been off before it is followed. */
+  static final long LONE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** An answer that took longer is used only until a better answer comes. */
+  private static final long SLOW_ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  private static final long OLDEST_ANSWER_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final Logger LOG = LoggerFactory.getLogger(GroupClock.class);
+
+  private final String self;
+  private final LongSupplier epochMillis;
+  private final LongSupplier nanoTime;
+
+  /**
+   * Counts for the log only. The clocks are compared without it, so the skipped time is not taken
+   * for a jump.
+   */
+  private final SkippedTime skipped;
+
+  /* Written under this, by every comparison. */
+  private volatile Reading agreed;
+
+  /** Where the log was when the log was found ahead of the clocks; null while it is not. */
+  private volatile @Nullable Reading logAhead;
+
+  // guarded by this
+  private final Map<String, Reading> others = new HashMap<>();
+  private boolean isOff;
+  private long offSince;
+
+  /**
+   * The value of a clock at a moment of this process.
+   *
+   * @param doubt the uncertainty of that moment, in milliseconds
+   */
+  private record Reading(long millis, long nanos, long doubt) {
+    long at(long now) {
+      return millis + TimeUnit.NANOSECONDS.toMillis(now - nanos);
+    }
+
+    /** The clock's value now, or {@code other} if the difference lies within the uncertainty. */
+    long at(long now, long other) {
+      return Math.abs(at(now) - other) <= doubt ? other : at(now);
+    }
+
+    /** The clock's value if it runs at half speed from this reading on. */
+    long slowedAt(long now) {
+      return millis + TimeUnit.NANOSECONDS.toMillis(now - nanos) / 2;
+    }
+  }
+
+  public GroupClock(
+      String self, LongSupplier epochMillis, LongSupplier nanoTime, SkippedTime skipped) {
+    this.skipped = skipped;
+    this.self = self;
+    this.epochMillis = epochMillis;
+    this.nanoTime = nanoTime;
+    this.agreed = new Reading(epochMillis.getAsLong(), nanoTime.getAsLong(), 0);
+  }
+
+  /** Milliseconds since 1970, as the group has them. */
+  public long millis() {
+    long now = nanoTime.getAsLong();
+    long time = clocksAt(now);
+    Reading log = logAhead;
+    return skippedMillis() + (log == null ? time : Math.max(time, log.slowedAt(now)));
+  }
+
+  private long skippedMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(skipped.nanos());
+  }
+
+  private long clocksAt(long now) {
+    long own = epochMillis.getAsLong();
+    long expected = agreed.at(now);
+    return agree(own, expected) ? own : expected;
+  }
+
+  /**
+   * Reports the time that the log of this leader has reached. If that time is ahead of the clocks,
+   * because a clock was wrong before, the log can only wait for them; but its time must not stand
+   * still, or nothing would expire.
+   */
+  public synchronized void logIsAt(long logMillis) {
+    long millis = logMillis - skippedMillis();
+    long now = nanoTime.getAsLong();
+    long time = clocksAt(now);
+    Reading log = logAhead;
+    if (log != null && time >= log.slowedAt(now)) {
+      logAhead = null;
+      LOG.info("{}: the clocks have caught up with the time of the log", self);
+    } else if (millis - time > TOLERANCE_MILLIS && (log == null || millis > log.slowedAt(now))) {
+      logAhead = new Reading(millis, now, 0);
+      if (log == null) {
+        LOG.warn(
+            "{}: the time of the log is {} s ahead of the clocks, one of which was wrong before."
+                + " It passes at half speed until they have caught up: what is to live for a"
+                + " second lives for two",
+            self,
+            (millis - time) / 1_000);
+      }
+    }
+  }
+
+  /** This host's clock, right or wrong, as it is reported to other replicas. */
+  public long ownMillis() {
+    return epochMillis.getAsLong();
+  }
+
+  /** Another replica was asked for its clock at that moment, and has just answered. */
+  public synchronized void heard(String replica, long millis, long askedNanos) {
+    long took = nanoTime.getAsLong() - askedNanos;
+    if (took <= SLOW_ANSWER_NANOS || !others.containsKey(replica)) {
+      long doubt = TimeUnit.NANOSECONDS.toMillis(took / 2) + 1;
+      others.put(replica, new Reading(millis, askedNanos + took / 2, doubt));
+    }
+  }
+
+  /** Compares the clocks; to be called often. */
+  public synchronized void compare() {
+    long now = nanoTime.getAsLong();
+    long own = epochMillis.getAsLong();
+    long expected = agreed.at(now);
+    others.values().removeIf(reading -> now - reading.nanos() > OLDEST_ANSWER_NANOS);
+    List<Long> clocks = new ArrayList<>(List.of(own));
+    others.values().forEach(reading -> clocks.add(reading.at(now, own)));
+    boolean isAlone = clocks.size() == 1;
+    if (clocks.size() % 2 == 0) {
+      clocks.add(expected);
+    }
+    clocks.sort(null);
+    long time = isAlone && !mayLead(own, expected, now) ? expected : clocks.get(clocks.size() / 2);
+    agreed = new Reading(time, now, 0);
+    tell(own - time, now, isAlone);
+  }
+
+  /* Whether an unconfirmed clock is followed. */
+  private boolean mayLead(long own, long expected, long now) {
+    return agree(own, expected) || (isOff && now - offSince >= LONE_NANOS);
+  }
+
+  private void tell(long ahead, long now, boolean isAlone) {
+    boolean wasOff = isOff;
+    isOff = !agree(ahead, 0);
+    if (isOff && !wasOff) {
+      offSince = now;
+      LOG.warn(
+          "{}: the clock of this host is {} s {} {}. Until it is right, the time of the log, by"
+              + " which values and locks expire, goes by {}. Have the clock set, as by NTP",
+          self,
+          Math.abs(ahead) / 1_000,
+          ahead > 0 ? "ahead of" : "behind",
+          isAlone ? "where it should be since it was last read" : "those of the other replicas",
+          isAlone ? "this process's own count, for 10 s at most" : "theirs");
+    } else if (wasOff && !isOff) {
+      LOG.info("{}: the clock of this host agrees again with what the log goes by", self);
+    }
+  }
+
+  private static boolean agree(long a, long b) {
+    return Math.abs(a - b) <= TOLERANCE_MILLIS;
+  }
+}

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The time of the log: the leader stamps the time into every entry, and expiries, sessions, locks
+ * and the watermark are judged by it. So a clock that is wrong would end these too early or too
+ * late, on all replicas.
+ *
+ * <p>Each replica asks the others for their clocks, every ten seconds. A replica uses its own clock
+ * as long as that clock differs by less than a second from the median of all clocks, and else by
+ * the median: one wrong clock of three, or two of five, have no say. Where too few replicas answer
+ * for a majority, because some are away or of version 0.1, which does not know the question, the
+ * last known time, advanced by the monotonic clock, has a vote, too. A clock that no other clock
+ * confirms is followed once it has been consistent for ten seconds: a host that was suspended comes
+ * back with a leap that is right.
+ *
+ * <p>The time of the log never falls, regardless of the clocks: the state machine ensures that.
+ * Where the log is ahead of the clocks, as after the only clock of a group was set back, the leader
+ * lets time pass at half speed until the clocks have caught up.
+ */
+@NullMarked
+package io.kvorum.raft.internal.group.clock;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.health;
+
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.raft.UnreachableVoters;
+import io.kvorum.raft.internal.group.read.AppliedWaiters;
+import io.kvorum.raft.internal.group.read.ReadTimestamps;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Decides whether a replica has caught up with its group: it has the right to vote, the log, and
+ * the bytes of large values. Another member may lose its directory then. Thread-safe.
+ */
+public final class CaughtUp {
+
+  /*
+   * Implementation notes. A replica that waits for a copy of the store knows its leader, but not
+   * the group's progress. So after a start, and after it has fallen behind, it finds a read point
+   * as a linearizable read does. The index that it has applied by then is the goal for its blobs.
+   */
+
+  /** A replica that is further behind than this has not caught up. */
+  public static final Duration MAX_DELAY = Duration.ofSeconds(5);
+
+  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long UNKNOWN = -1;
+
+  /** The bytes of the large values of the group, on this node. */
+  public interface Blobs {
+
+    /**
+     * Why the blobs up to an applied log index are not all here; empty if they are, or are lost.
+     */
+    Optional<String> lacking(long index);
+
+    /** The number of blobs that no member holds. */
+    int lost();
+  }
+
+  private final RaftGroup server;
+  private final AppliedWaiters applied;
+  private final ReadTimestamps readTimestamps;
+  private final BooleanSupplier isAdmitted;
+  private final Blobs blobs;
+  private final Supplier<UnreachableVoters> absence;
+  private final ReplicationLag delay;
+  private final Ticker ticker;
+  private final AtomicBoolean asking = new AtomicBoolean();
+  private final AtomicLong goal = new AtomicLong(UNKNOWN);
+
+  /**
+   * @param isAdmitted whether the directory holds all that the replica has promised
+   * @param absence the replicas that cannot be reached, as far as that is known already
+   */
+  public CaughtUp(
+      RaftGroup server,
+      AppliedWaiters applied,
+      ReadTimestamps readTimestamps,
+      BooleanSupplier isAdmitted,
+      Blobs blobs,
+      Supplier<UnreachableVoters> absence,
+      Ticker ticker) {
+    this.server = server;
+    this.applied = applied;
+    this.readTimestamps = readTimestamps;
+    this.isAdmitted = isAdmitted;
+    this.blobs = blobs;
+    this.absence = absence;
+    this.ticker = ticker;
+    this.delay =
+        new ReplicationLag(server::highestCommit, () -> applied.applied().index(), ticker::nanos);
+  }
+
+  /** Keeps the answer up to date, until the timer is closed. */
+  public void start(Scheduler scheduler) {
+    scheduler.atNextTick(
+        goal.get() == UNKNOWN ? SOON_NANOS : POLL_NANOS,
+        () -> {
+          try {
+            Optional<String> unused = behind();
+          } finally {
+            start(scheduler);
+          }
+        });
+  }
+
+  /** Why the replica has not caught up; empty if it has. Waits for no other replica. */
+  public Optional<String> behind() {
+    boolean isLed = server.leader().isPresent();
+    if (isLed) { // without a leader, how far the group is stays unknown
+      delay.poll();
+    }
+    boolean isLate = delay.nanos() > MAX_DELAY.toNanos();
+    if (isLate) {
+      goal.set(UNKNOWN);
+    }
+    if (!isLed) {
+      return Optional.of(absence.get().orElse("no leader is known"));
+    } else if (server.isElected() && !server.isReadyLeader()) {
+      return Optional.of("the replica was elected, and is not ready to lead yet");
+    } else if (!isMember()) {
+      return Optional.of("the replica is not a member of the group yet: it gets the data");
+    } else if (!isAdmitted.getAsBoolean()) {
+      return Optional.of("the replica is catching up: it does not vote yet");
+    }
+    return (isLate ? Optional.of(entriesLeft()) : towardsGoal())
+        .map(why -> "the replica is catching up: " + why);
+  }
+
+  /** The replica has just applied all entries that a linearizable read needs. */
+  public void confirm() {
+    if (isMember() && isAdmitted.getAsBoolean()) {
+      goal.compareAndSet(UNKNOWN, applied.applied().index());
+    }
+  }
+
+  /** A remark on the blobs that cannot be fetched; empty if there are none. */
+  String losses() {
+    int lost = blobs.lost();
+    return lost == 0 ? "" : "; " + lost + " parts of large values are lost";
+  }
+
+  private boolean isMember() {
+    return server.voters().current().contains(server.self()) || server.isLearner();
+  }
+
+  private String entriesLeft() {
+    return (server.highestCommit() - applied.applied().index())
+        + " entries of the log are to be applied";
+  }
+
+  private Optional<String> towardsGoal() {
+    if (server.isReadyLeader()) {
+      confirm();
+    } else if (goal.get() == UNKNOWN && asking.compareAndSet(false, true)) {
+      CompletableFuture<Void> unused =
+          readTimestamps
+              .catchUp(ticker.deadline(MAX_DELAY))
+              .thenRun(this::confirm)
+              .whenComplete((nothing, error) -> asking.set(false));
+    }
+    long index = goal.get();
+    return index == UNKNOWN
+        ? Optional.of("it waits for the leader's newest entries")
+        : blobs.lacking(index);
+  }
+}

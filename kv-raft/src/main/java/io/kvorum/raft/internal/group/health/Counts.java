@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.health;
+
+import io.kvorum.raft.observe.NodeStatistics;
+import java.util.concurrent.atomic.LongAdder;
+
+/** The counters of a replica since its start. Thread-safe; counting takes no lock. */
+public final class Counts {
+
+  private final LongAdder leaders = new LongAdder();
+  private final LongAdder conflicts = new LongAdder();
+  private final LongAdder retries = new LongAdder();
+
+  /** The replica has found a leader. */
+  public void leaderFound() {
+    leaders.increment();
+  }
+
+  /** A run of a transaction was not committed because of a conflicting write. */
+  public void conflict() {
+    conflicts.increment();
+  }
+
+  /** A transaction runs again for that reason. */
+  public void retry() {
+    retries.increment();
+  }
+
+  long leaders() {
+    return leaders.sum();
+  }
+
+  public NodeStatistics.Transactions transactions() {
+    return new NodeStatistics.Transactions(conflicts.sum(), retries.sum());
+  }
+}

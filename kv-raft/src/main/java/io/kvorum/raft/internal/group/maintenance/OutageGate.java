@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.maintenance;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KvException;
+import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.interpret.SessionRenewal;
+import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * Keeps an outage from ending the sessions, and the outcomes in doubt with them. After a long time
+ * without an entry the gate refuses all proposals until a {@link SessionRenewal} is applied; their
+ * senders try again. Thread-safe; never blocks.
+ *
+ * <p>Such a time is an outage because a working group has none: while a session is open, {@link
+ * Maintenance} proposes an entry after half of that time.
+ */
+public final class OutageGate {
+
+  private static final long PROPOSAL_SECONDS = 60;
+
+  /** {@link SessionRenewal#outageMillis} of the state after one commit. */
+  private record Known(long commitTs, long outageMillis) {}
+
+  private final CheckpointableStore store;
+  private final LongSupplier term;
+  private final LongSupplier epochMillis;
+  private final Function<ProposalGate, CompletableFuture<Reply>> log;
+  private final Ticker ticker;
+  private final AtomicBoolean isRenewing = new AtomicBoolean();
+  private volatile Known known = new Known(0, Long.MAX_VALUE);
+
+  /**
+   * @param term the current term of this replica
+   * @param epochMillis the clock that stamps this replica's proposals
+   * @param log proposes a command on this replica
+   */
+  public OutageGate(
+      CheckpointableStore store,
+      LongSupplier term,
+      LongSupplier epochMillis,
+      Function<ProposalGate, CompletableFuture<Reply>> log,
+      Ticker ticker) {
+    this.store = store;
+    this.term = term;
+    this.epochMillis = epochMillis;
+    this.log = log;
+    this.ticker = ticker;
+  }
+
+  /**
+   * Proposes a command on this replica; every proposal must pass through this method. Never throws.
+   */
+  public CompletableFuture<Reply> propose(ProposalGate command) {
+    return isHeldBack()
+        ? CompletableFuture.failedFuture(
+            new NotLeaderHereException("the leader renews the sessions after an outage"))
+        : log.apply(command);
+  }
+
+  /** Whether a quiet group needs an entry, so that its silence is not taken for an outage. */
+  boolean needsEntry(long now) {
+    return isSilent(now, 2);
+  }
+
+  /* Whether the time since the last entry is at least this fraction of an outage. */
+  private boolean isSilent(long now, int divisor) {
+    long last = store.lastCommitTs();
+    long gap = now - LogTime.millisOf(last);
+    if (gap < SessionRenewal.MIN_OUTAGE_MILLIS / divisor) {
+      return false;
+    }
+    Known sessions = known;
+    if (sessions.commitTs() != last) {
+      sessions = new Known(last, SessionRenewal.outageMillis(store));
+      known = sessions;
+    }
+    return gap >= sessions.outageMillis() / divisor;
+  }
+
+  private boolean isHeldBack() {
+    try {
+      long now = epochMillis.getAsLong();
+      if (!isSilent(now, 1)) {
+        return false;
+      }
+      long ownTerm = term.getAsLong();
+      if (isRenewing.get() || store.appliedPosition().term() < ownTerm) {
+        return true; // entries of earlier terms may open further sessions
+      }
+      Optional<Command> renewal = SessionRenewal.of(store, ownTerm, now);
+      renewal.ifPresent(this::renew);
+      return renewal.isPresent();
+    } catch (KvException | IllegalStateException stopped) {
+      return false; // the state machine refuses the proposal, and says why
+    }
+  }
+
+  /* If the renewal fails, the next proposal finds the same gap. */
+  private void renew(Command renewal) {
+    if (isRenewing.compareAndSet(false, true)) {
+      ProposalGate command =
+          new MaintenanceCommand(Commands.of(renewal.requests()), renewal.clockHint());
+      CompletableFuture<Reply> unused =
+          ticker
+              .orTimeout(log.apply(command), PROPOSAL_SECONDS, TimeUnit.SECONDS)
+              .whenComplete((reply, error) -> isRenewing.set(false));
+    }
+  }
+}

@@ -1,0 +1,619 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.member;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.group.clock.GroupClock;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.net.rpc.Peers;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.runtime.Worker;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Greets the other members after a start, and takes this replica through the steps of its {@link
+ * VotingEligibility}. Its thread ends when the replica is admitted and each member has answered.
+ * Other peers are greeted when they first matter.
+ */
+public final class EligibilityCheck implements AutoCloseable {
+
+  /** Has a new entry committed, and waits until this replica has applied it. */
+  @FunctionalInterface
+  public interface Barrier {
+
+    /**
+     * Returns the position of the entry.
+     *
+     * @param goOn false once the replica is closing; it ends the wait with a KvException
+     * @param committedBefore called with a leader that does not count this replica, and the last
+     *     index that it has committed
+     * @throws KvException if the entry was not committed; the call may be tried again
+     */
+    LogPosition pass(BooleanSupplier goOn, ObjLongConsumer<String> committedBefore);
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(EligibilityCheck.class);
+
+  /* A replica that starts this much later than a majority is no part of the first start, see the
+   * package. */
+  private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+  private static final long PAUSE_MILLIS = 100;
+  private static final long LONG_PAUSE_MILLIS = 300;
+  private static final long LOG_AFTER_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private final String self;
+  private final String address;
+  private final boolean joins;
+  private final AdmissionState memory;
+  private final PeerIncarnations incarnations;
+  private final VotingEligibility eligibility;
+  private final OtherMembers others;
+  private final Barrier barrier;
+  private final GroupClock clock;
+  private final Consumer<Throwable> failed;
+  private final long timeoutNanos;
+  private final BooleanSupplier leads;
+  private final Scheduler scheduler;
+  private final Set<String> beingGreeted = ConcurrentHashMap.newKeySet(); // beside the rounds
+  private final Set<EligibilityCheck> furtherGroups = ConcurrentHashMap.newKeySet();
+
+  // guarded by this
+  private @Nullable Worker rounds; // while they go on
+  private @Nullable Worker learner; // passes the barrier
+  private boolean isClosed;
+
+  /* Set by any thread that has heard of a later start; the rounds act on it. */
+  private volatile boolean isOutdated;
+
+  /* The check of the node's first group, while this replica trusts its own folder. */
+  private volatile @Nullable EligibilityCheck ofNode;
+
+  /* Whether the directory has turned out to be an older copy, in this start or the one before. */
+  private volatile boolean hasForgotten;
+
+  // Confined to the thread of the rounds.
+  private final Map<String, HandshakeState> met = new TreeMap<>();
+  private boolean hasLogged;
+  private long majoritySince; // of a first start; 0: there was none yet
+
+  /**
+   * @param address where this replica is reached
+   * @param members names of all members, this replica included, as its log or its settings have
+   *     them
+   * @param joins whether it was started to join a group that exists, and so never founds a group
+   * @param peers asks another member, by its name, or by its address if the settings do not name it
+   * @param leads whether this replica leads now
+   * @param failed called when the replica must stop
+   * @param timeout how long a replica that cannot be reached is waited for: the longest time that
+   *     an election may take
+   */
+  public EligibilityCheck(
+      String self,
+      String address,
+      Set<String> members,
+      boolean joins,
+      AdmissionState memory,
+      PeerIncarnations incarnations,
+      VotingEligibility eligibility,
+      Peers peers,
+      Barrier barrier,
+      GroupClock clock,
+      BooleanSupplier leads,
+      Consumer<Throwable> failed,
+      Duration timeout,
+      Scheduler scheduler) {
+    this.self = self;
+    this.address = address;
+    this.scheduler = scheduler;
+    this.others = new OtherMembers(self, members, peers, scheduler);
+    this.joins = joins;
+    this.memory = memory;
+    this.hasForgotten = memory.isOlderCopy();
+    this.incarnations = incarnations;
+    this.eligibility = eligibility;
+    this.barrier = barrier;
+    this.clock = clock;
+    this.failed = failed;
+    this.timeoutNanos = timeout.toNanos();
+    this.leads = leads;
+  }
+
+  /** A further group distrusts its folder if the first group of its node does. */
+  void dependOn(EligibilityCheck first) {
+    if (claimsMemory()) {
+      ofNode = first;
+      first.furtherGroups.add(this);
+    }
+  }
+
+  /* Whether the replica would vote on the word of its directory. */
+  private boolean claimsMemory() {
+    return memory.isAdmitted() || memory.joinsBehind().isPresent();
+  }
+
+  /** Starts the check; call once. A group of one is admitted on return. */
+  public void start() {
+    eligibility.greetBy(this::greetNow);
+    if (others.names().isEmpty()) {
+      // No other replica can have received a promise, and there is none to ask.
+      if (!memory.isAdmitted()) {
+        memory.remember(0);
+      }
+      eligibility.admit(memory.votesAbove());
+    } else {
+      beginRounds();
+    }
+  }
+
+  private synchronized void beginRounds() {
+    if (rounds == null && !isClosed) {
+      rounds = work("admission", this::rounds);
+    }
+  }
+
+  private Worker work(String name, Consumer<Worker> loop) {
+    AtomicReference<Worker> own = new AtomicReference<>();
+    Worker worker =
+        scheduler.worker(
+            "kvorum-" + self + "-" + name,
+            () -> {
+              Worker running = Objects.requireNonNull(own.get());
+              try {
+                loop.accept(running);
+              } catch (RuntimeException | Error e) {
+                if (!running.isStopping()) {
+                  failed.accept(e);
+                }
+              }
+            });
+    own.set(worker);
+    worker.start();
+    return worker;
+  }
+
+  private void rounds(Worker worker) {
+    long begin = scheduler.nanos();
+    while (!worker.isStopping()) {
+      boolean waited = scheduler.nanos() - begin >= timeoutNanos;
+      Map<String, String> silent = isOutdated ? Map.of() : greet();
+      long since = scheduler.nanos() - begin;
+      if (silent.containsValue(CompletionCause.NO_ANSWER)) {
+        others.waitLonger();
+      }
+      EligibilityCheck first = ofNode;
+      if (isOutdated || (first != null && first.hasForgotten)) {
+        startAnew();
+        begin = scheduler.nanos();
+      } else if (eligibility.hears()) {
+        if (silent.isEmpty() && endRounds()) {
+          return;
+        }
+      } else if (claimsMemory()) {
+        // An unreachable member gets a shorter timeout than a slow member: the vote of this replica
+        // may be needed.
+        boolean slow = silent.containsValue(CompletionCause.NO_ANSWER);
+        if (silent.isEmpty() || since >= (slow ? timeoutNanos : timeoutNanos / 4)) {
+          goOn();
+          continue;
+        }
+      } else if (!findFloor(waited)) {
+        tell(begin, silent);
+      }
+      worker.rest(eligibility.hears() ? LONG_PAUSE_MILLIS : PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private synchronized boolean endRounds() {
+    if (!isOutdated) {
+      rounds = null;
+    }
+    return rounds == null;
+  }
+
+  /* Goes on where the last start has ended. */
+  private void goOn() {
+    Optional<LogPosition> behind = memory.joinsBehind();
+    if (behind.isPresent()) {
+      eligibility.follows(others.names());
+      eligibility.learnUpTo(behind.get());
+      beginToLearn();
+    } else {
+      eligibility.admit(memory.votesAbove());
+    }
+  }
+
+  /* Returns the members that did not answer, with the reasons. */
+  private Map<String, String> greet() {
+    PeerRequest.HandshakeRequest greeting = greeting(members());
+    Map<String, String> silent = new ConcurrentHashMap<>();
+    Map<String, HandshakeState> answers = new ConcurrentHashMap<>();
+    CompletableFuture<?>[] asked =
+        others.names().stream()
+            .filter(peer -> !(eligibility.hears() && eligibility.hasAnswered(peer)))
+            .map(
+                peer ->
+                    greet(peer, peer, greeting)
+                        .handle(
+                            (standing, error) ->
+                                error == null
+                                    ? answers.put(peer, standing)
+                                    : silent.put(peer, CompletionCause.reason(error))))
+            .toArray(CompletableFuture<?>[]::new);
+    CompletableFuture.allOf(asked).join();
+    clock.compare(); // a replica that leads must know the time, and it may lead from now on
+    met.clear();
+    met.putAll(answers);
+    return silent;
+  }
+
+  private SortedSet<String> members() {
+    SortedSet<String> members = new TreeSet<>(others.names());
+    members.add(self);
+    return members;
+  }
+
+  /* Greets a peer that speaks to this replica, or whose vote it needs. Any thread. */
+  private void greetNow(String peer, Stream<String> addresses) {
+    if (!eligibility.hears() || peer.isEmpty() || !beingGreeted.add(peer)) {
+      return;
+    }
+    // The two share a group, even if this replica's log has none of its other members.
+    PeerRequest.HandshakeRequest greeting = greeting(new TreeSet<>(Set.of(peer)));
+    Optional<String> address = addresses.findFirst();
+    var unused =
+        greet(peer, peer, greeting)
+            .exceptionallyCompose(
+                error ->
+                    address
+                        .map(where -> greet(peer, where, greeting))
+                        .orElseGet(() -> CompletableFuture.failedFuture(error)))
+            .whenComplete(
+                (standing, error) -> {
+                  beingGreeted.remove(peer);
+                  if (error != null) {
+                    LOG.debug(
+                        "{}: {} has not answered the greeting: {}",
+                        self,
+                        peer,
+                        CompletionCause.reason(error));
+                  }
+                });
+  }
+
+  /**
+   * Greets a peer that was found at an address, and takes note of its answer. Does not wait: the
+   * caller greets again if the peer has not {@link VotingEligibility#hasAnswered answered}.
+   */
+  public void greetAt(String where, String peer, Peers link) {
+    PeerRequest.HandshakeRequest greeting = greeting(members());
+    long now = scheduler.nanos();
+    CompletableFuture<?> unused =
+        link.call(where, greeting)
+            .thenApply(response -> response.orThrow(PeerAnswer.Refused::exception))
+            .thenApply(known -> standing(peer, known, now))
+            .thenAccept(
+                standing -> {
+                  if (standing.outdatesAsker() && others.names().isEmpty()) {
+                    failed.accept(olderCopyAlone(peer)); // it knows no member to catch up from
+                  } else {
+                    HandshakeState unusedToo = note(peer, greeting, standing);
+                  }
+                });
+  }
+
+  /** Greets a node that has no replica yet, and so no answer. Does not wait. */
+  public void announceAt(String where, Peers link) {
+    CompletableFuture<?> unused = link.ask(where, greeting(members()));
+  }
+
+  private StoreFailedException olderCopyAlone(String peer) {
+    return new StoreFailedException(
+        "the data directory of replica "
+            + self
+            + " is an older copy, from a time when the replica was the only voter: "
+            + peer
+            + " has seen a later start. Move the directory away and start the replica again",
+        null);
+  }
+
+  private synchronized PeerRequest.HandshakeRequest greeting(SortedSet<String> members) {
+    return new PeerRequest.HandshakeRequest(
+        self,
+        memory.start().toString(),
+        claimsMemory(),
+        members,
+        address,
+        memory.earlierStarts().stream().map(Incarnation::toString).toList());
+  }
+
+  /* Whether this peer finds the directory outdated. A further group must know that before it trusts
+   * this peer's answer. Any thread. */
+  private CompletableFuture<Boolean> isOutdatedFor(String peer, String where) {
+    if (hasForgotten || eligibility.hasAnswered(peer)) {
+      return CompletableFuture.completedFuture(hasForgotten);
+    }
+    return others
+        .call(where, greeting(new TreeSet<>(Set.of(peer))))
+        .thenApply(Response::orFail)
+        .thenApply(
+            response ->
+                hasForgotten
+                    || response
+                        .answer()
+                        .filter(PeerAnswer.HandshakeResponse::outdatesAsker)
+                        .isPresent());
+  }
+
+  /**
+   * Greets a peer, and takes note of its answer.
+   *
+   * @param where its name, or its address
+   */
+  private CompletableFuture<HandshakeState> greet(
+      String peer, String where, PeerRequest.HandshakeRequest greeting) {
+    long now = scheduler.nanos();
+    EligibilityCheck first = ofNode;
+    return scheduler.orTimeout(
+        others
+            .call(where, greeting)
+            .thenApply(response -> response.orThrow(refused -> new KvException(refused.why())))
+            .thenApply(known -> standing(peer, known, now))
+            .thenCompose(
+                standing ->
+                    first == null
+                        ? CompletableFuture.completedFuture(standing)
+                        : first
+                            .isOutdatedFor(peer, where)
+                            .thenApply(outdated -> outdated ? standing.outdatingAsker() : standing))
+            .thenApply(standing -> note(peer, greeting, standing))
+            .copy(), // a late answer is noted too
+        others.answerMillis(),
+        TimeUnit.MILLISECONDS);
+  }
+
+  private synchronized HandshakeState note(
+      String peer, PeerRequest.HandshakeRequest greeting, HandshakeState answer) {
+    if (greeting.start().equals(memory.start().toString())) {
+      if (answer.outdatesAsker()) {
+        outdate();
+      } else {
+        eligibility.answeredBy(peer);
+      }
+    }
+    return answer;
+  }
+
+  private synchronized void outdate() {
+    isOutdated = true;
+    beginRounds();
+  }
+
+  private HandshakeState standing(
+      String peer, PeerAnswer.HandshakeResponse known, long askedNanos) {
+    if (known.epochMillis() != PeerAnswer.HandshakeResponse.NO_CLOCK) {
+      clock.heard(peer, known.epochMillis(), askedNanos);
+    }
+    return new HandshakeState(
+        known.term(),
+        known.isAdmitted(),
+        known.outdatesAsker(),
+        known.beganWithAsker(),
+        known.isAfterRemoval());
+  }
+
+  /* Another replica has seen a later start of this one, so this directory is an older copy. */
+  private void startAnew() {
+    synchronized (this) {
+      if (learner != null) {
+        learner.stop();
+      }
+      eligibility.ask();
+      hasForgotten = true;
+      leaveNode();
+      memory.forget(scheduler);
+      isOutdated = false;
+    }
+    furtherGroups.forEach(EligibilityCheck::followNode);
+    LOG.warn(
+        "{}: the data directory is an older copy of this replica's; it votes again when it holds"
+            + " what the group has committed meanwhile",
+        self);
+    if (leads.getAsBoolean()) { // peers that did not know better have elected it
+      throw new StoreFailedException(
+          "the data directory of replica "
+              + self
+              + " is an older copy, as another replica found out only now; start the replica"
+              + " again: it then catches up before it votes",
+          null);
+    }
+  }
+
+  private synchronized void followNode() {
+    if (ofNode != null && !others.names().isEmpty()) {
+      outdate();
+    }
+  }
+
+  private void leaveNode() {
+    EligibilityCheck first = ofNode;
+    if (first != null) {
+      first.furtherGroups.remove(this);
+      ofNode = null;
+    }
+  }
+
+  /* Whether the replica is admitted or learning now; false when too few members have answered. */
+  private boolean findFloor(boolean waited) {
+    Answers answers = new Answers(others.names().size() + 1, met.values());
+    Map<String, Incarnation> newcomers = incarnations.newcomers();
+    if (met.values().stream().anyMatch(HandshakeState::beganWithAsker)) {
+      remember(0);
+      return true;
+    } else if (answers.showAFirstStart()) {
+      if (joins) {
+        return false; // the members that remember are away
+      }
+      // The other members must be able to rely on this replica, too, once it has gone ahead.
+      if (majoritySince == 0) {
+        majoritySince = scheduler.nanos();
+      }
+      boolean late =
+          scheduler.nanos() - majoritySince >= LATE_NANOS
+              && answers.areOfAFirstGroup(memory.isAfterRemoval());
+      if ((answers.areAll() || late) && newcomers.keySet().containsAll(met.keySet())) {
+        memory.begin(Set.copyOf(newcomers.values()));
+        eligibility.admit(0);
+        return true;
+      }
+      return false;
+    }
+    if (joins && met.isEmpty()) {
+      // Another replica may have joined a group of one meanwhile, and would take this replica for a
+      // stranger.
+      boolean unused = others.areAgreedBy(others.names());
+      return false;
+    }
+    // A vote that its lost directory has given is counted for one election timeout at most.
+    if (!waited || !others.areAgreedBy(remembering())) {
+      return false;
+    }
+    eligibility.follows(others.names());
+    OptionalLong floor = answers.floor();
+    if (floor.isPresent()) {
+      eligibility.learn(floor.getAsLong(), answers.mayVoteWhileLearning());
+      beginToLearn();
+    }
+    return floor.isPresent();
+  }
+
+  private Set<String> remembering() {
+    return met.entrySet().stream()
+        .filter(peer -> peer.getValue().isAdmitted())
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
+  }
+
+  private synchronized void beginToLearn() {
+    if (!isClosed) {
+      learner = work("learns", this::learn);
+    }
+  }
+
+  private void learn(Worker worker) {
+    LOG.info("{}: the data directory is new, the group is not: catching up before voting", self);
+    while (!worker.isStopping()) {
+      try {
+        LogPosition passed =
+            barrier.pass(
+                () -> !worker.isStopping(), (leader, index) -> joinBehind(worker, leader, index));
+        synchronized (this) {
+          if (!worker.isStopping()) {
+            LOG.info("{}: caught up, and votes again", self);
+            remember(Math.max(eligibility.floor(), passed.term()));
+          }
+        }
+        return;
+      } catch (StoreFailedException e) {
+        throw e;
+      } catch (KvException e) {
+        LOG.debug("{}: not caught up yet", self, e);
+        // While this replica waits for its turn, another learner may become a member, and the
+        // leader.
+        if (!worker.isStopping() && !others.areAgreedBy(others.names())) {
+          eligibility.follows(others.names());
+        }
+        worker.rest(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+      }
+    }
+  }
+
+  /* Records the position durably, because the group may need this replica's vote after a restart,
+   * before the replica has passed the barrier. */
+  private void joinBehind(Worker worker, String leader, long index) {
+    Response<PeerAnswer.HandshakeResponse> response =
+        Waiting.until(
+            scheduler.deadline(Duration.ofMillis(others.answerMillis())),
+            others.call(leader, greeting(members())).thenApply(Response::orFail),
+            UnavailableException::new);
+    PeerAnswer.HandshakeResponse known =
+        response.orThrow(
+            refused ->
+                new UnavailableException(
+                    leader + " does not tell its term: " + refused.why(), null));
+    LogPosition committed = new LogPosition(Math.max(eligibility.floor(), known.term()), index);
+    synchronized (this) {
+      if (!worker.isStopping()) {
+        memory.joinBehind(committed);
+        eligibility.learnUpTo(committed);
+      }
+    }
+  }
+
+  private void remember(long votesAbove) {
+    memory.remember(votesAbove);
+    eligibility.admit(votesAbove);
+  }
+
+  private void tell(long begin, Map<String, String> silent) {
+    if (!hasLogged && scheduler.nanos() - begin >= LOG_AFTER_NANOS) {
+      hasLogged = true;
+      if (memory.isAfterRemoval()) {
+        LOG.warn(
+            "{}: this node has deleted what it held of the group. The group goes on when enough"
+                + " others have its data, and begins anew when all say that they have none. {} have"
+                + " data, and these do not answer: {}",
+            self,
+            new TreeSet<>(remembering()),
+            new TreeMap<>(silent));
+        return;
+      }
+      LOG.warn(
+          "{}: the data directory is new. If this group has run before, this replica may have"
+              + " acknowledged writes that it does not hold, so it waits for more of the others:"
+              + " {}",
+          self,
+          new TreeMap<>(silent));
+    }
+  }
+
+  /** Ends the threads, and waits until they have. */
+  @Override
+  public void close() {
+    List<Worker> workers;
+    synchronized (this) {
+      isClosed = true;
+      leaveNode();
+      workers = Stream.of(rounds, learner).filter(Objects::nonNull).toList();
+    }
+    workers.forEach(Worker::stop);
+    workers.forEach(Worker::close);
+  }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.read;
+
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.StoreReader;
+import io.kvorum.fsm.interpret.Lineage;
+import java.util.List;
+
+/**
+ * Refuses the timestamps that a restore or a recovery has left out. A caller with such a timestamp
+ * has seen a state that this store never had. Thread-safe.
+ */
+public final class ForkCheck {
+
+  /** A lineage that is final for the timestamps up to a bound. */
+  private record Known(long upToTs, Lineage lineage) {}
+
+  private final StoreReader store;
+  private volatile Known known = new Known(0, new Lineage(List.of()));
+
+  public ForkCheck(StoreReader store) {
+    this.store = store;
+  }
+
+  /**
+   * As {@link #check}, for the start of a watch: a timestamp from before the group was founded is
+   * refused too. A read at such a timestamp is not, because a group may join a sharded store late.
+   */
+  public void checkStart(long ts) {
+    check(ts);
+    for (Lineage.History history : lineageAt(ts).histories()) {
+      if (history.isFoundedAfter(ts)) {
+        throw new ReadTimestampCompactedException(
+            "timestamp "
+                + ts
+                + " is of another history: the group was founded later, at timestamp "
+                + history.foundedTs(),
+            history.foundedTs());
+      }
+    }
+  }
+
+  /**
+   * Checks a timestamp against the log as far as the store has applied it. A check is final once
+   * the store has come to the timestamp; repeating it then reads nothing.
+   *
+   * @throws ReadTimestampCompactedException if it was left out
+   */
+  public void check(long ts) {
+    for (Lineage.History history : lineageAt(ts).histories()) {
+      if (history.leavesOut(ts)) {
+        throw new ReadTimestampCompactedException(
+            "timestamp "
+                + ts
+                + " is of another history: the store was restored or recovered to timestamp "
+                + history.parentTs()
+                + " and goes on from "
+                + history.beginTs(),
+            history.beginTs());
+      }
+    }
+  }
+
+  private Lineage lineageAt(long ts) {
+    Known now = known;
+    // A group may get its id after its first commits.
+    if (now.upToTs() < ts || (ts > 0 && now.lineage().histories().isEmpty())) {
+      long upToTs = store.lastCommitTs(); // first: a later fork leaves out nothing below it
+      now = new Known(upToTs, Lineage.of(store));
+      known = now;
+    }
+    return now.lineage();
+  }
+}

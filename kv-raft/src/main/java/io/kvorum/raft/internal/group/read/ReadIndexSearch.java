@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.read;
+
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
+import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.OpenCalls;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The search of one read for its index: asks again, until the deadline, while there is no leader.
+ * At most one attempt is under way or due.
+ */
+final class ReadIndexSearch extends OpenCalls.Call {
+
+  private static final Backoff BACKOFF = Backoff.ofMillis(5, 100);
+
+  /** The source of the read index. Methods must not block. */
+  interface Oracle {
+
+    /** Asks the current leader; null if another replica leads, and must not be asked. */
+    @Nullable CompletableFuture<Long> ask();
+
+    /** The first part of the error message when no leader gave an index in time. */
+    String cause(String lastError);
+  }
+
+  private final Oracle oracle;
+  private final Scheduler scheduler;
+  private final Deadline deadline;
+  private final OpenCalls<ReadIndexSearch> open;
+  private final CompletableFuture<Long> result = new CompletableFuture<>();
+  private volatile String lastError = "the leader did not answer";
+
+  // of the attempt under way
+  private int retries;
+
+  ReadIndexSearch(
+      Oracle oracle, Scheduler scheduler, Deadline deadline, OpenCalls<ReadIndexSearch> open) {
+    this.oracle = oracle;
+    this.scheduler = scheduler;
+    this.deadline = deadline;
+    this.open = open;
+  }
+
+  CompletableFuture<Long> result() {
+    return result;
+  }
+
+  void start() {
+    open.add(this, deadline.remainingNanos());
+    attempt();
+  }
+
+  void fail(RuntimeException error) {
+    if (result.completeExceptionally(error)) {
+      open.remove(this);
+    }
+  }
+
+  private void attempt() {
+    if (result.isDone()) {
+      return;
+    }
+    if (deadline.hasPassed()) { // the alarm is late
+      expire();
+      return;
+    }
+    CompletableFuture<Long> answer = oracle.ask();
+    if (answer == null) {
+      fail(new NotConfirmedException("this replica does not lead"));
+      return;
+    }
+    CompletableFuture<Void> unused =
+        answer.handle( // one stage for both ends: each of them may lead to an attempt
+            (index, error) -> {
+              answered(index, error);
+              return null;
+            });
+  }
+
+  private void answered(@Nullable Long index, @Nullable Throwable error) {
+    if (index == null) {
+      tryLater(NotConfirmedException.why(error));
+    } else if (result.complete(index)) {
+      open.remove(this);
+    }
+  }
+
+  private void tryLater(String why) {
+    lastError = why;
+    scheduler.later(
+        Math.min(scheduler.backoffNanos(BACKOFF, retries++), deadline.remainingNanos()),
+        this::attempt);
+  }
+
+  @Override
+  protected void expire() {
+    fail(
+        new UnavailableException(
+            oracle.cause(lastError) + "; no leader confirmed the read before its deadline", null));
+  }
+}

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.read;
+
+import io.kvorum.api.KvException;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.raft.UnreachableVoters;
+import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.OpenCalls;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out up to which log index a read must wait so that it sees everything acknowledged before
+ * it began; the package says why that is right. Thread-safe; never blocks.
+ */
+public final class ReadIndexes {
+
+  private final RaftGroup server;
+  private final PeerLinks peers;
+  private final Scheduler scheduler;
+  private final Function<String, OptionalLong> ownTerm;
+  private final long roundNanos;
+  private final QuorumRounds rounds;
+  private final LeaderLease lease;
+  private final SharedRounds<Long> strictQuestions;
+  private final SharedRounds<Long> leaseQuestions;
+  private final OpenCalls<ReadIndexSearch> open;
+
+  private volatile @Nullable Supplier<KvException> stopped;
+
+  /**
+   * @param ownTerm the term that this replica would answer to a term probe of a leader; empty if it
+   *     would refuse
+   */
+  public ReadIndexes(
+      RaftGroup server,
+      PeerLinks peers,
+      Scheduler scheduler,
+      Function<String, OptionalLong> ownTerm) {
+    this.ownTerm = ownTerm;
+    this.server = server;
+    this.peers = peers;
+    this.scheduler = scheduler;
+    this.open = new OpenCalls<>(scheduler);
+    // A round of probes that has no majority by then fails.
+    this.roundNanos = TimeUnit.MILLISECONDS.toNanos(server.electionMinMillis());
+    this.lease =
+        new LeaderLease(
+            2 * TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()), scheduler::nanos);
+    this.rounds = new QuorumRounds(server, peers, scheduler, lease, roundNanos);
+    this.strictQuestions = SharedRounds.overlapping(scheduler, () -> askLeader(false));
+    this.leaseQuestions = SharedRounds.overlapping(scheduler, () -> askLeader(true));
+  }
+
+  /**
+   * The index for a read that begins now. The future completes on a thread that must not be held
+   * up; it fails with UnavailableException at the deadline.
+   *
+   * @param mayForward false: only if this replica leads; fails with {@link NotConfirmedException}
+   *     when another replica leads
+   * @param byLease whether the leader's lease is enough of a confirmation
+   */
+  public CompletableFuture<Long> find(Deadline deadline, boolean mayForward, boolean byLease) {
+    Supplier<KvException> reason = stopped;
+    Long leased = byLease && reason == null ? leased(server.term()) : null;
+    if (leased != null) { // nothing to search for, and nothing that could last
+      return CompletableFuture.completedFuture(leased);
+    }
+    ReadIndexSearch search =
+        new ReadIndexSearch(new Leader(mayForward, byLease), scheduler, deadline, open);
+    search.start();
+    reason = stopped;
+    if (reason != null) {
+      search.fail(reason.get());
+    }
+    return search.result();
+  }
+
+  /** As {@link #find} for another replica, if this replica leads. */
+  public CompletableFuture<Long> findFor(PeerRequest.ReadIndex question, Deadline deadline) {
+    long term = server.term();
+    if (stopped == null && server.isReadyLeader()) {
+      long index = server.commitIndex();
+      if (confirms(question, server.self(), term, server.voters()) && server.term() == term) {
+        return CompletableFuture.completedFuture(index);
+      }
+    }
+    return find(deadline, false, question.byLease());
+  }
+
+  /** Whether the asker and the leader are a majority that is in no later term. */
+  static boolean confirms(PeerRequest.ReadIndex question, String leader, long term, Voters voters) {
+    return question.term().isPresent()
+        && question.term().getAsLong() <= term
+        && !question.asker().equals(leader)
+        && voters.isMajority(Set.of(leader, question.asker()));
+  }
+
+  /** To be called before leadership is handed over: no lease holds for a while. */
+  public void handingOver() {
+    lease.block();
+  }
+
+  /** Refuses everything from now on, and fails the pending reads. */
+  public void stop(Supplier<KvException> reason) {
+    stopped = reason;
+    open.all().forEach(search -> search.fail(reason.get()));
+  }
+
+  /**
+   * The index as this replica, the leader, knows it. Fails with {@link NotConfirmedException}.
+   *
+   * <p>The commit index is taken first: after the call began, and before the round that confirms
+   * the leadership began.
+   */
+  private CompletableFuture<Long> here() {
+    long term = server.term();
+    if (!server.isReadyLeader()) {
+      return CompletableFuture.failedFuture(
+          new NotConfirmedException("this replica does not lead, or has just begun to"));
+    }
+    long index = server.commitIndex();
+    return rounds
+        .confirm()
+        .thenApply(
+            confirmed -> {
+              if (confirmed != term || server.term() != term || !server.isElected()) {
+                throw new NotConfirmedException("the leader changed meanwhile");
+              }
+              return index;
+            });
+  }
+
+  /* The commit index, taken before its lease was found to hold; null if this is no ready leader. */
+  private @Nullable Long leased(long term) {
+    if (!server.isReadyLeader()) {
+      return null;
+    }
+    long index = server.commitIndex();
+    return lease.holds(term) && server.term() == term ? index : null;
+  }
+
+  /**
+   * The index as the leader, another replica, knows it; fails with {@link NotConfirmedException}.
+   */
+  private CompletableFuture<Long> there(boolean byLease) {
+    return (byLease ? leaseQuestions : strictQuestions).ask();
+  }
+
+  private CompletableFuture<Long> askLeader(boolean byLease) {
+    String leader = server.leader().orElse(server.self());
+    if (leader.equals(server.self())) {
+      return CompletableFuture.failedFuture(new NotConfirmedException("no leader is known"));
+    }
+    long millis = TimeUnit.NANOSECONDS.toMillis(2 * roundNanos);
+    // The leader gets a little less time, so that its own verdict still arrives here in time.
+    PeerRequest.ReadIndex question =
+        new PeerRequest.ReadIndex(server.self(), millis * 9 / 10, byLease, ownTerm.apply(leader));
+    return peers
+        .call(leader, question, scheduler, millis) // the leader may have fallen silent
+        .thenApply(
+            response ->
+                response
+                    .answer()
+                    .orElseThrow(() -> new NotConfirmedException(leader + ": " + response.why()))
+                    .index());
+  }
+
+  /* Whichever replica leads at the moment of a question. */
+  private final class Leader implements ReadIndexSearch.Oracle {
+
+    private final boolean mayForward;
+    private final boolean byLease;
+
+    Leader(boolean mayForward, boolean byLease) {
+      this.mayForward = mayForward;
+      this.byLease = byLease;
+    }
+
+    @Override
+    public @Nullable CompletableFuture<Long> ask() {
+      if (server.isElected()) {
+        return here();
+      }
+      return mayForward ? there(byLease) : null;
+    }
+
+    @Override
+    public String cause(String lastError) {
+      return UnreachableVoters.of(server.voters(), peers.unreachable()).orElse(lastError);
+    }
+  }
+}

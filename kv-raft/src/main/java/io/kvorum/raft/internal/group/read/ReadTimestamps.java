@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.read;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.store.ArgumentChecks;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Supplier;
+
+/**
+ * Finds the timestamp at which this replica's own store is to be read, and waits until the store
+ * has reached that timestamp. No commit ever lands at or below such a timestamp afterwards.
+ * Thread-safe; never blocks. The futures fail with UnavailableException at the deadline, and
+ * complete on threads that must not be held up.
+ */
+public final class ReadTimestamps implements TimestampSource {
+
+  private final ReadIndexes indexes;
+  private final AppliedWaiters applied;
+  private final ForkCheck forks;
+  private final Scheduler scheduler;
+  private final Supplier<KvException> closed;
+  private final Freshness freshness;
+
+  /**
+   * @param closed the exception with which a read fails once the timer is closed
+   */
+  public ReadTimestamps(
+      ReadIndexes indexes,
+      AppliedWaiters applied,
+      ForkCheck forks,
+      Scheduler scheduler,
+      Supplier<KvException> closed) {
+    this.indexes = indexes;
+    this.applied = applied;
+    this.forks = forks;
+    this.scheduler = scheduler;
+    this.closed = closed;
+    this.freshness = new Freshness(scheduler::nanos);
+  }
+
+  @Override
+  public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
+    ArgumentChecks.notNull(options, "options");
+    if (options instanceof ReadOptions.AtLeast atLeast) {
+      return committed(atLeast.commitTs(), deadline);
+    } else if (options instanceof ReadOptions.At at) {
+      return committed(at.timestamp(), deadline)
+          .thenApply(
+              reached -> {
+                forks.check(at.timestamp());
+                return at.timestamp();
+              });
+    } else if (options instanceof ReadOptions.Stale stale) {
+      return notOlderThan(stale.maxAge(), deadline);
+    }
+    return confirmed(deadline, options instanceof ReadOptions.Lease);
+  }
+
+  /**
+   * Completes once all entries that are committed now are applied. The call is no read, and does
+   * not count for the freshness of stale reads.
+   */
+  public CompletableFuture<LogPosition> catchUp(Deadline deadline) {
+    return catchUp(deadline, false);
+  }
+
+  private CompletableFuture<LogPosition> catchUp(Deadline deadline, boolean byLease) {
+    return indexes.find(deadline, true, byLease).thenCompose(index -> applied(index, deadline));
+  }
+
+  /** Completes once the log entry with this index is applied. */
+  public CompletableFuture<LogPosition> applied(long index, Deadline deadline) {
+    return within(
+        deadline,
+        applied.await(index),
+        () ->
+            "log index "
+                + index
+                + " was not applied before the deadline; this replica is at "
+                + applied.applied().index());
+  }
+
+  /* The newest timestamp once it is at or above the requested timestamp. */
+  private CompletableFuture<Long> committed(long commitTs, Deadline deadline) {
+    return within(
+        deadline,
+        applied.awaitTimestamp(commitTs),
+        () ->
+            "no commit at or above timestamp "
+                + commitTs
+                + " was applied before the deadline; this replica is at "
+                + applied.lastCommitTs());
+  }
+
+  private CompletableFuture<Long> confirmed(Deadline deadline, boolean byLease) {
+    long began = scheduler.nanos();
+    return catchUp(deadline, byLease)
+        .thenApply(
+            position -> {
+              freshness.caughtUp(began);
+              return applied.lastCommitTs();
+            });
+  }
+
+  private CompletableFuture<Long> notOlderThan(Duration maxAge, Deadline deadline) {
+    if (freshness.isWithin(maxAge)) {
+      return CompletableFuture.completedFuture(applied.lastCommitTs());
+    }
+    return confirmed(deadline, false);
+  }
+
+  private <T> CompletableFuture<T> within(
+      Deadline deadline, CompletableFuture<T> future, Supplier<String> problem) {
+    if (future.isDone()) {
+      return future;
+    }
+    Future<?> alarm =
+        scheduler.after(
+            deadline.remainingNanos(),
+            () -> future.completeExceptionally(new UnavailableException(problem.get(), null)));
+    if (alarm == null) {
+      future.completeExceptionally(closed.get());
+    } else {
+      CompletableFuture<T> unused = future.whenComplete((v, error) -> alarm.cancel(false));
+    }
+    return future;
+  }
+}

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.watch;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.StoreReader;
+import io.kvorum.raft.internal.group.read.ForkCheck;
+import java.util.function.LongSupplier;
+
+/** The commits of one group, on this node or on others. Thread-safe. */
+public interface CommitSource {
+
+  /**
+   * Begins a walk over the commits of a range; may wait for another node.
+   *
+   * @param startTs where the subscriber has begun, to be checked against the history; 0: no check
+   * @param reached a timestamp that the group has reached for certain
+   */
+  CommitReader open(KeyRange range, long afterTs, long startTs, LongSupplier reached);
+
+  /** The commits that a store remembers. */
+  static CommitSource of(StoreReader store) {
+    ForkCheck forks = new ForkCheck(store);
+    return (range, afterTs, startTs, reached) ->
+        new EventReader(store, reached, new WatchedRange(range), afterTs, forks, startTs);
+  }
+}

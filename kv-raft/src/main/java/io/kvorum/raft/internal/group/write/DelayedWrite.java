@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.write;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A write that is submitted only when a condition holds. */
+final class DelayedWrite implements PendingWrite {
+
+  private final CompletableFuture<Reply> reply = new CompletableFuture<>();
+
+  // guarded by this
+  private @Nullable PendingWrite submitted;
+  private @Nullable CompletableFuture<Boolean> callInDoubt;
+
+  /**
+   * @param condition when it fails, the write ends with its failure
+   * @param submit submits the write, see {@link Submitter#write}
+   */
+  DelayedWrite(CompletableFuture<Void> condition, Supplier<PendingWrite> submit) {
+    CompletableFuture<Boolean> unused =
+        condition
+            .thenCompose(nothing -> submit(submit))
+            .handle(
+                (answer, error) -> {
+                  return error == null
+                      ? reply.complete(answer)
+                      : reply.completeExceptionally(CompletionCause.of(error));
+                });
+  }
+
+  private synchronized CompletableFuture<Reply> submit(Supplier<PendingWrite> submit) {
+    if (reply.isDone()) {
+      return reply;
+    }
+    submitted = submit.get();
+    if (callInDoubt != null) {
+      submitted.keepOutcome(callInDoubt);
+    }
+    return submitted.reply();
+  }
+
+  @Override
+  public synchronized void keepOutcome(CompletableFuture<Boolean> inDoubt) {
+    callInDoubt = inDoubt;
+    if (submitted != null) {
+      submitted.keepOutcome(inDoubt);
+    }
+  }
+
+  @Override
+  public CompletableFuture<Reply> reply() {
+    return reply;
+  }
+
+  @Override
+  public synchronized KvException giveUp(String why, @Nullable Throwable cause) {
+    if (submitted != null) {
+      return submitted.giveUp(why, cause);
+    }
+    KvException end = new UnavailableException(why + "; the write was not proposed", cause);
+    reply.completeExceptionally(end);
+    return end;
+  }
+}

@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.write;
+
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.net.rpc.Peers;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/*
+ * Implementation notes. A message costs both ends more than a short command does, so commands that
+ * come together travel together. While few messages are unanswered a command goes at once. Beyond
+ * that, messages keep a distance. The next command or answer sends what has gathered meanwhile; the
+ * alarm is for when neither comes, and rings later so that it is seldom needed. To wait for an
+ * answer instead would add a round trip where the network or the disk is slow.
+ *
+ * A message has one answer, which comes when its slowest command has ended. So the leader gets the
+ * shortest timeout of the message for all commands, and every verdict arrives in time. A command
+ * that had more time is then tried again. Only commands with similar timeouts share a message, so
+ * a hasty caller cannot cut the attempts of a patient one short again and again.
+ */
+/**
+ * Sends the commands that come together to one leader in one message. Thread-safe.
+ *
+ * <p>Invariants: (1) commands leave in the order in which they were added; (2) a command is taken
+ * right before it is sent, and one that was given up is left out; (3) each attempt is told its own
+ * end once.
+ */
+final class Forwarder {
+
+  /** Up to this many unanswered messages, no command waits. */
+  static final int UNANSWERED = 2;
+
+  static final long DISTANCE_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+
+  /** No command waits longer than this after the previous message. */
+  static final long ALARM_NANOS = 2 * DISTANCE_NANOS;
+
+  /** The most bytes of several commands in one message; that many do not wait. */
+  static final int BATCH_BYTES = 64 * 1024;
+
+  /** For this long a leader that has refused a batch gets none; then it may have been upgraded. */
+  static final long OLD_RELEASE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final Peers peers;
+  private final String leader;
+  private final Scheduler scheduler;
+
+  // guarded by this
+  private final ArrayDeque<Attempt> waiting = new ArrayDeque<>();
+  private long waitingBytes;
+  private int due; // so many of the first that wait are to go now
+  private int unanswered;
+  private long lastSent;
+  private long batchesFrom;
+  private boolean hasAlarm;
+  private boolean sending; // a thread is sending, and checks again before it leaves
+
+  private record Message(List<Attempt> attempts, long timeoutMillis) {}
+
+  Forwarder(Peers peers, String leader, Scheduler scheduler) {
+    this.peers = peers;
+    this.leader = leader;
+    this.scheduler = scheduler;
+    this.batchesFrom = scheduler.nanos();
+    this.lastSent = batchesFrom - DISTANCE_NANOS;
+  }
+
+  /** Sends the command now, or with others in a moment. */
+  void add(Attempt attempt) {
+    synchronized (this) {
+      waiting.add(attempt);
+      waitingBytes += attempt.command().mostBytes();
+    }
+    sendDue();
+  }
+
+  /** Sends the command now and alone, past those that wait. */
+  void sendPast(Attempt attempt) {
+    Message message = new Message(List.of(attempt), attempt.timeoutMillis());
+    synchronized (this) {
+      unanswered++;
+    }
+    send(message);
+  }
+
+  private void sendDue() {
+    synchronized (this) {
+      if (sending) {
+        return; // from inside, or beside: either would lose the order
+      }
+      sending = true;
+    }
+    for (Message message = next(); message != null; message = next()) {
+      send(message);
+    }
+  }
+
+  /* Null when no command is left, or they wait for more. */
+  private synchronized @Nullable Message next() {
+    long now = scheduler.nanos();
+    boolean takesBatches = now - batchesFrom >= 0;
+    if (unanswered < UNANSWERED
+        || now - lastSent >= DISTANCE_NANOS
+        || waitingBytes >= BATCH_BYTES
+        || waiting.size() >= PeerRequest.SubmitAll.MOST
+        || !takesBatches) {
+      due = waiting.size();
+    }
+    if (due > 0) {
+      unanswered++;
+      lastSent = now;
+      return firstThatFit(takesBatches ? PeerRequest.SubmitAll.MOST : 1);
+    }
+    if (!waiting.isEmpty() && !hasAlarm) {
+      hasAlarm = true;
+      scheduler.later(lastSent + ALARM_NANOS - now, this::alarm);
+    }
+    sending = false;
+    return null;
+  }
+
+  private Message firstThatFit(int most) {
+    List<Attempt> attempts = new ArrayList<>();
+    long bytes = 0;
+    long shortest = Long.MAX_VALUE;
+    long longest = 0;
+    while (!waiting.isEmpty() && attempts.size() < most) {
+      int size = waiting.element().command().mostBytes();
+      long millis = waiting.element().timeoutMillis();
+      bytes += size;
+      longest = Math.max(longest, millis);
+      if (!attempts.isEmpty()
+          && (bytes > BATCH_BYTES || longest > 2 * Math.min(shortest, millis))) {
+        break;
+      }
+      shortest = Math.min(shortest, millis);
+      attempts.add(waiting.remove());
+      waitingBytes -= size;
+    }
+    due = Math.max(0, due - attempts.size());
+    return new Message(attempts, shortest);
+  }
+
+  private void alarm() {
+    synchronized (this) {
+      hasAlarm = false;
+    }
+    sendDue();
+  }
+
+  private void send(Message message) {
+    List<Attempt> sent = new ArrayList<>(message.attempts().size());
+    for (Attempt attempt : message.attempts()) {
+      if (message.timeoutMillis() == 0) {
+        attempt.notSent("too little time was left to ask the leader " + leader);
+      } else if (attempt.take()) {
+        sent.add(attempt);
+      }
+    }
+    if (sent.isEmpty()) {
+      ended();
+      return;
+    }
+    PeerRequest request =
+        sent.size() == 1
+            ? new PeerRequest.Submit(sent.get(0).command().command(), message.timeoutMillis())
+            : new PeerRequest.SubmitAll(
+                sent.stream().map(attempt -> attempt.command().command()).toList(),
+                message.timeoutMillis(),
+                false);
+    scheduler.watch(
+        CompletableFuture.completedFuture(request)
+            .thenCompose(same -> peers.ask(leader, same))
+            .handle(
+                (answer, error) -> {
+                  ended(); // first: a caller that is answered may send its next write at once
+                  CallThreads.together(() -> tell(sent, answer, error));
+                  return null;
+                }));
+  }
+
+  private void ended() {
+    synchronized (this) {
+      unanswered--;
+    }
+    sendDue();
+  }
+
+  private void tell(List<Attempt> sent, PeerAnswer answer, @Nullable Throwable error) {
+    if (error != null) {
+      sent.forEach(attempt -> attempt.failed(CompletionCause.of(error)));
+    } else if (sent.size() > 1 && PeerAnswer.Answers.areUnknownTo(answer)) {
+      synchronized (this) { // a release before 0.4, which has done nothing
+        batchesFrom = scheduler.nanos() + OLD_RELEASE_NANOS;
+      }
+      sent.forEach(this::add);
+    } else {
+      List<Response<PeerAnswer.Applied>> each = PeerAnswer.Answers.toEach(sent.size(), answer);
+      for (int i = 0; i < sent.size(); i++) {
+        sent.get(i).answered(each.get(i));
+      }
+    }
+  }
+}

@@ -1,0 +1,391 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.write;
+
+import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Pacing;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.observe.EntryTimes;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/*
+ * Implementation notes. An entry costs an append, a message to each follower, an fsync shared by
+ * few, and an apply, almost regardless of its content; so commands that come together travel
+ * together. While nothing is under way a command is proposed at once. Beside one entry a second
+ * entry is proposed as soon as it carries as many commands as the first; when an entry completes,
+ * all gathered commands are proposed. So few writers never wait for company, and with many writers
+ * each batch grows to half of them. A second entry of any size would nearly always hold only the
+ * one or two writers who were answered first when an entry completes, and the rest would wait for
+ * it. A full batch would gain nothing by waiting, and does not wait.
+ *
+ * That rule suits a busy processor. Where an entry mostly waits, for a long network or a slow disk,
+ * a further entry is proposed after each fraction of that time, or after each fsync, see Pacing.
+ *
+ * A command is taken into a batch just before the batch is proposed. From then on the command
+ * counts as perhaps in the log; if the server refuses the batch at its gate, the command certainly
+ * is in no log.
+ *
+ * A pause serves reads over several groups, see io.kvorum.raft.internal.cluster.shard. A pause begins
+ * between two entries.
+ */
+
+/**
+ * Puts commands that come together into one log entry on the leader.
+ *
+ * <p>Invariants: (1) a command is in at most one batch at a time; (2) every member is answered once
+ * for each time it was taken; (3) a batch of several commands is no longer than the batch limit;
+ * (4) a command that the state machine refuses is refused alone; (5) each member of such a batch is
+ * exactly one request, so the outcomes of an entry are in the order of its members.
+ */
+final class ProposalBatcher {
+
+  /**
+   * How many entries are under way at most, unless they carry a full batch or are paced: one that
+   * is being fsynced, and the next. With more entries the same commands are spread over more
+   * fsyncs.
+   */
+  static final int OUTSTANDING = 2;
+
+  private static final int MAX_COMMANDS = 1_024;
+
+  /**
+   * The largest batch of several commands that is used; a longer command goes alone. Just below a
+   * MiB, because an entry becomes one array on every follower, and G1 gives an array that is longer
+   * than its region, which is a MiB in a small heap, a second region for itself.
+   */
+  static final int BATCH_BYTES = 1_000_000;
+
+  /* Set while the thread is in together(). */
+  private static final ThreadLocal<@Nullable Gathered> GATHERED = new ThreadLocal<>();
+
+  private record Gathered(ProposalBatcher batcher, List<Member> members) {}
+
+  private final Function<ProposalGate, CompletableFuture<Reply>> proposer;
+  private final Scheduler scheduler;
+  private final int maxBytes;
+  private final Consumer<EntryTimes> observer;
+
+  // guarded by this
+  private final ArrayDeque<Member> waiting = new ArrayDeque<>();
+  private long waitingBytes;
+  private int outstanding;
+  private int commandsUnderWay;
+  private final Pacing pacing = new Pacing();
+  private long lastProposed;
+  private boolean hasAlarm;
+  private boolean proposing; // a thread is proposing, and checks again before it leaves
+  private final ArrayDeque<Member> passing = new ArrayDeque<>();
+  private int pauses;
+  private final List<CompletableFuture<@Nullable Void>> quiet = new ArrayList<>();
+
+  /** During a pause: the test for the commands that may pass. */
+  private volatile @Nullable Predicate<ByteString> passes;
+
+  /**
+   * @param proposer hands a command to the Raft server; never throws
+   * @param maxBytes of a batch of several commands
+   * @param observer is called with the times of each entry that was applied
+   */
+  ProposalBatcher(
+      Function<ProposalGate, CompletableFuture<Reply>> proposer,
+      Scheduler scheduler,
+      int maxBytes,
+      Consumer<EntryTimes> observer) {
+    this.proposer = proposer;
+    this.scheduler = scheduler;
+    this.maxBytes = maxBytes;
+    this.observer = observer;
+  }
+
+  /** A command. Its methods must not block. */
+  interface Member {
+
+    CommandPart command();
+
+    /** When the command was submitted, as System.nanoTime. */
+    long begun();
+
+    /**
+     * The command is about to be proposed: from now on it may be in the log.
+     *
+     * @return false: it was given up meanwhile, and is left out
+     */
+    boolean take();
+
+    /**
+     * The command is applied.
+     *
+     * @param entry the times of the entry that carried it; null if they are not known
+     */
+    void applied(Reply reply, @Nullable EntryTimes entry);
+
+    /** The command is in no log, and was refused for this reason. */
+    void refused(@Nullable Throwable why);
+
+    /** The command may be in the log, and may commit. */
+    void lost(@Nullable Throwable why);
+  }
+
+  /** Proposes the command now, or with others when enough have come or an earlier entry is done. */
+  void add(Member member) {
+    Gathered gathered = GATHERED.get();
+    if (gathered != null && gathered.batcher() == this) {
+      gathered.members().add(member);
+    } else {
+      addAll(List.of(member));
+    }
+  }
+
+  /** Runs code, and adds its commands afterwards, all at once. Else the first would go alone. */
+  <T> T together(Supplier<T> adding) {
+    Gathered outer = GATHERED.get();
+    List<Member> members = new ArrayList<>();
+    GATHERED.set(new Gathered(this, members));
+    try {
+      return adding.get();
+    } finally {
+      GATHERED.set(outer);
+      addAll(members);
+    }
+  }
+
+  private void addAll(List<Member> members) {
+    Predicate<ByteString> now = passes;
+    List<Member> pass =
+        now == null
+            ? List.of()
+            : members.stream().filter(member -> now.test(member.command().command())).toList();
+    synchronized (this) {
+      for (Member member : members) {
+        if (pass.contains(member)) {
+          passing.add(member);
+        } else {
+          waiting.add(member);
+          waitingBytes += sizeOf(member);
+        }
+      }
+    }
+    proposeNext();
+  }
+
+  /**
+   * Holds up all later commands, until {@link #resume} was called as often as this method.
+   *
+   * @param lets tells which of the commands that come are proposed all the same, each by itself
+   * @return completes when the entries in flight have ended, with any outcome
+   */
+  CompletableFuture<@Nullable Void> pause(Predicate<ByteString> lets) {
+    CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+    boolean isQuiet;
+    synchronized (this) {
+      passes = lets;
+      pauses++;
+      isQuiet = outstanding == 0;
+      if (!isQuiet) {
+        quiet.add(ended);
+      }
+    }
+    if (isQuiet) {
+      ended.complete(null);
+    }
+    return ended;
+  }
+
+  void resume() {
+    synchronized (this) {
+      pauses--;
+      passes = pauses == 0 ? null : passes;
+    }
+    proposeNext();
+  }
+
+  private static int sizeOf(Member member) {
+    return member.command().mostBytes();
+  }
+
+  private void proposeNext() {
+    synchronized (this) {
+      if (proposing) {
+        return; // from inside, or beside: either would lose the order, and nest without a bound
+      }
+      proposing = true;
+    }
+    List<Member> batch = next();
+    while (!batch.isEmpty()) {
+      propose(batch);
+      batch = next();
+    }
+  }
+
+  /* Taken members that fit into one entry; empty when there are none, or they wait for more. */
+  private synchronized List<Member> next() {
+    List<Member> batch = nextThatPasses();
+    if (batch.isEmpty() && pauses == 0) {
+      batch = nextOfAll();
+    }
+    if (batch.isEmpty()) {
+      proposing = false;
+    } else {
+      outstanding++;
+      commandsUnderWay += batch.size();
+      lastProposed = scheduler.nanos();
+    }
+    return batch;
+  }
+
+  private List<Member> nextThatPasses() {
+    while (!passing.isEmpty()) {
+      Member member = passing.remove();
+      if (member.take()) {
+        return List.of(member);
+      }
+    }
+    return List.of();
+  }
+
+  private List<Member> nextOfAll() {
+    List<Member> batch = new ArrayList<>();
+    long bytes = 0;
+    boolean ready = isWorthAnEntry();
+    while (ready && !waiting.isEmpty() && batch.size() < MAX_COMMANDS) {
+      int size = sizeOf(waiting.element());
+      if (!batch.isEmpty()
+          && (bytes + size > maxBytes
+              || !batch.get(0).command().canJoin()
+              || !waiting.element().command().canJoin())) {
+        break;
+      }
+      Member member = waiting.remove();
+      waitingBytes -= size;
+      if (member.take()) {
+        bytes += size;
+        batch.add(member);
+      }
+    }
+    return batch;
+  }
+
+  private boolean isWorthAnEntry() {
+    if (outstanding == 0 || waitingBytes >= maxBytes) {
+      return true;
+    }
+    long spacing = pacing.spacingNanos();
+    return spacing == Pacing.NO_OVERLAP
+        ? outstanding < OUTSTANDING && waiting.size() >= commandsUnderWay
+        : isDue(spacing);
+  }
+
+  /* Whether the next overlapping entry is due. For an entry that is due later there is an alarm. */
+  private boolean isDue(long spacing) {
+    if (outstanding >= Pacing.MOST || waiting.isEmpty()) {
+      return false;
+    }
+    long early = spacing - (scheduler.nanos() - lastProposed);
+    if (early > 0 && !hasAlarm) {
+      hasAlarm = true;
+      scheduler.later(early, this::alarm);
+    }
+    return early <= 0;
+  }
+
+  private void alarm() {
+    synchronized (this) {
+      hasAlarm = false;
+    }
+    proposeNext();
+  }
+
+  private void propose(List<Member> batch) {
+    long began = scheduler.nanos();
+    GatedCommand proposal =
+        new GatedCommand(CommandPart.join(batch.stream().map(Member::command).toList()), scheduler);
+    CompletableFuture<Void> unused =
+        proposer
+            .apply(proposal)
+            .handle(
+                (reply, error) -> {
+                  try {
+                    answer(batch, proposal, began, reply, error);
+                  } finally {
+                    done(batch.size());
+                  }
+                  return null;
+                });
+  }
+
+  private synchronized void succeeded(long began, @Nullable EntryTimes times) {
+    pacing.ended(began, scheduler.nanos(), times == null ? 0 : times.log());
+  }
+
+  private void done(int commands) {
+    List<CompletableFuture<@Nullable Void>> ended = List.of();
+    synchronized (this) {
+      outstanding--;
+      commandsUnderWay -= commands;
+      if (outstanding == 0 && !quiet.isEmpty()) {
+        ended = List.copyOf(quiet);
+        quiet.clear();
+      }
+    }
+    ended.forEach(future -> future.complete(null));
+    proposeNext();
+  }
+
+  private void answer(
+      List<Member> batch,
+      GatedCommand proposal,
+      long began,
+      @Nullable Reply reply,
+      @Nullable Throwable error) {
+    Throwable failure = unwrap(error);
+    if (reply != null) {
+      EntryTimes times = proposal.times(batch.get(0).begun());
+      succeeded(began, times);
+      CallThreads.together(() -> answer(batch, reply, times));
+      if (times != null) {
+        observer.accept(times);
+      }
+    } else if (proposal.passed()) {
+      batch.forEach(member -> member.lost(failure));
+    } else if (failure instanceof RaftGroup.CommandRefusedException && batch.size() > 1) {
+      // The state machine refuses one of the commands; the others must not fail with it.
+      synchronized (this) {
+        outstanding += batch.size();
+        commandsUnderWay += batch.size();
+      }
+      batch.forEach(member -> propose(List.of(member)));
+    } else {
+      batch.forEach(member -> member.refused(failure));
+    }
+  }
+
+  private static void answer(List<Member> batch, Reply reply, @Nullable EntryTimes times) {
+    if (batch.size() == 1) {
+      batch.get(0).applied(reply, times);
+      return;
+    }
+    List<Outcome> outcomes = reply.outcomes();
+    for (int i = 0; i < batch.size(); i++) {
+      List<Outcome> own = i < outcomes.size() ? outcomes.subList(i, i + 1) : List.of();
+      batch.get(i).applied(new Reply(reply.position(), reply.alreadyApplied(), own), times);
+    }
+  }
+
+  private static @Nullable Throwable unwrap(@Nullable Throwable error) {
+    return error == null ? null : CompletionCause.of(error);
+  }
+}

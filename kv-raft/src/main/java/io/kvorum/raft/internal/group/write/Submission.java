@@ -1,0 +1,437 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.write;
+
+import io.kvorum.api.DiskFullException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.OpenCalls;
+import io.kvorum.raft.observe.EntryTimes;
+import io.kvorum.store.Platform;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One command on its way into the log. {@link SubmissionState} knows its progress.
+ *
+ * <p>Invariants: (1) only the end of the current attempt leads to the next attempt; an earlier
+ * attempt that was given up can still bring the outcome; (2) the result is UnavailableException, or
+ * a refusal before the log, only if the command is in no log and never will be; (3) a command that
+ * may be in a log is tried again only with its number, or if it does no harm twice; (4) the command
+ * counts as in flight until it is settled and no attempt is under way.
+ */
+final class Submission extends OpenCalls.Call implements PendingWrite {
+
+  /** The kind of a submitted command. */
+  enum Kind {
+    /** A request that gets a number here, and is tried again with it until its deadline. */
+    NUMBERED,
+    /** A command that may be tried again as it is. */
+    REPEATABLE,
+    /** A repeatable command that passes while the disk is low. */
+    URGENT,
+    /** A command from another replica, which tries again itself: proposed here, at most once. */
+    FORWARDED,
+    /** A forwarded command that passes while the disk is low. */
+    FORWARDED_URGENT;
+
+    boolean isForwarded() {
+      return this == FORWARDED || this == FORWARDED_URGENT;
+    }
+
+    boolean isUrgent() {
+      return this == URGENT || this == FORWARDED_URGENT;
+    }
+  }
+
+  private final Submitter submitter;
+  private final Kind kind;
+  private final ByteString content;
+  private final Deadline deadline;
+  private final Runnable left;
+  private final SubmissionState progress = new SubmissionState();
+  private final CompletableFuture<Reply> result = new CompletableFuture<>();
+  private final AtomicInteger holds = new AtomicInteger(1);
+  private final @Nullable WriteEvent event =
+      Platform.HAS_FLIGHT_RECORDER ? WriteEvent.begun() : null;
+  private final long begun;
+  private volatile @Nullable CompletableFuture<Boolean> callInDoubt;
+  private @Nullable EntryTimes entry; // of the thread that settles it
+
+  /**
+   * @param content a request if it is to be numbered, else a command
+   * @param left called once, when the command is not in flight any more
+   */
+  Submission(Submitter submitter, Kind kind, ByteString content, Deadline deadline, Runnable left) {
+    this.submitter = submitter;
+    this.kind = kind;
+    this.content = content;
+    this.deadline = deadline;
+    this.left = left;
+    this.begun = submitter.scheduler().nanos();
+  }
+
+  @Override
+  public CompletableFuture<Reply> reply() {
+    return result;
+  }
+
+  @Override
+  public void keepOutcome(CompletableFuture<Boolean> inDoubt) {
+    callInDoubt = inDoubt;
+  }
+
+  void start() {
+    submitter.open().add(this, deadline.remainingNanos());
+    attempt();
+  }
+
+  // ---- the next attempt ----------------------------------------------------------------------
+
+  private void attempt() {
+    if (progress.isSettled()) {
+      return;
+    }
+    if (deadline.hasPassed()) { // the alarm is late, or was: a new attempt could not end in time
+      expire();
+      return;
+    }
+    Optional<KvException> denial = submitter.route().denial();
+    if (denial.isPresent()) {
+      refuse(denial.get());
+      return;
+    }
+    CommandPart command = command();
+    if (command == null) {
+      return; // it has asked for a number, or needs none any more
+    }
+    try {
+      submitter.reserve().check(kind, content); // again: an earlier attempt may be long ago
+    } catch (DiskFullException e) {
+      refuse(e);
+      return;
+    }
+    LeaderRoute route = submitter.route();
+    Optional<String> leader = route.leader();
+    if (route.isElected()) {
+      Attempt here = Attempt.here(this, command, begun);
+      if (becomes(here)) {
+        submitter.groups().add(here);
+      }
+    } else if (kind.isForwarded()) {
+      refuse(
+          new NotLeaderHereException(
+              "this replica does not lead; "
+                  + leader.map(id -> id + " does").orElse("no leader is known")));
+    } else if (leader.isEmpty() || leader.get().equals(route.self())) {
+      tryLater("no leader is known");
+    } else {
+      forward(command, leader.get());
+    }
+  }
+
+  private void forward(CommandPart command, String leader) {
+    Attempt attempt = Attempt.through(this, command, leader);
+    if (leaderMillis() == 0 || !becomes(attempt)) {
+      return;
+    } else if (mayTravelWithOthers()) {
+      submitter.forwarderTo(leader).add(attempt);
+    } else {
+      submitter.forwarderTo(leader).sendPast(attempt);
+    }
+  }
+
+  /** The leader gets a little less time, so that its own verdict still arrives here in time. */
+  long leaderMillis() {
+    return deadline.remainingMillis() * 9 / 10;
+  }
+
+  /* A lease has a stream of its own. An urgent command passes a pause that holds the others up. */
+  private boolean mayTravelWithOthers() {
+    return kind == Kind.NUMBERED
+        || !(kind.isUrgent() || Commands.isLease(content) || Urgency.is(content, request -> true));
+  }
+
+  private boolean becomes(Attempt attempt) {
+    holds.incrementAndGet();
+    boolean current = progress.next(attempt);
+    if (!current) {
+      release();
+    }
+    return current;
+  }
+
+  private void tryLater(String why) {
+    long pause = Math.min(progress.pauseFor(why, submitter.scheduler()), deadline.remainingNanos());
+    submitter.scheduler().later(pause, this::attempt);
+  }
+
+  /** Checks whether the current attempt hangs at a replica that does not lead any more. */
+  void poll(Optional<String> leader) {
+    if (progress.leave(leader)) {
+      attempt();
+    }
+  }
+
+  // ---- the number ----------------------------------------------------------------------------
+
+  /* The command; null if the submission has no number. */
+  private @Nullable CommandPart command() {
+    if (kind != Kind.NUMBERED) {
+      return CommandPart.of(content);
+    }
+    SequenceNumber ticket = ticket();
+    return ticket == null
+        ? null
+        : CommandPart.once(
+            content, ticket.session().id(), ticket.sequence(), ticket.acknowledgedBelow());
+  }
+
+  private @Nullable SequenceNumber ticket() {
+    SequenceNumber ticket = progress.ticket();
+    if (ticket != null) {
+      return ticket;
+    }
+    ticket = submitter.sessions().poll();
+    if (ticket == null) {
+      askForNumber();
+      return null;
+    }
+    return take(ticket) ? ticket : null;
+  }
+
+  /* False if the submission is settled, and needs no number any more. */
+  private boolean take(SequenceNumber ticket) {
+    boolean needed = progress.take(ticket);
+    if (!needed) {
+      ticket.session().neverProposed(ticket);
+    }
+    return needed;
+  }
+
+  private void askForNumber() {
+    CompletableFuture<Void> unused =
+        submitter
+            .sessions()
+            .ticket()
+            .handle(
+                (ticket, error) -> {
+                  if (ticket == null) {
+                    notNumbered(error);
+                  } else if (take(ticket)) {
+                    attempt();
+                  }
+                  return null;
+                });
+  }
+
+  private void notNumbered(@Nullable Throwable error) {
+    Throwable cause = error == null ? null : CompletionCause.of(error);
+    if (cause instanceof DiskFullException
+        || cause instanceof OverloadedException
+        || cause instanceof InvalidArgumentException) { // the access rule
+      refuse((RuntimeException) cause);
+    } else {
+      tryLater(cause == null ? "no session could be opened" : String.valueOf(cause.getMessage()));
+    }
+  }
+
+  /* The session refused this attempt, so it has no effect; the session refuses every later attempt
+   * too. */
+  private void expired(Attempt attempt) {
+    SequenceNumber ticket = progress.ticket();
+    if (ticket != null) {
+      submitter.sessions().expired(ticket.session());
+    }
+    if (progress.forgetNumber(attempt)) {
+      attempt();
+    } else {
+      unknown("the session expired before the outcome was known", null);
+    }
+  }
+
+  // ---- how an attempt ends -------------------------------------------------------------------
+
+  /**
+   * The attempt is about to be proposed or sent: from now on it may be in the log.
+   *
+   * @return false: the attempt was given up meanwhile
+   */
+  boolean begins(Attempt attempt) {
+    return progress.begin(attempt);
+  }
+
+  /** An attempt was given up before it began. */
+  void dropped() {
+    release();
+  }
+
+  void applied(Attempt attempt, Reply reply) {
+    release(); // first: a caller that is answered may send its next write at once
+    Outcome outcome = reply.outcomes().get(0);
+    if (kind == Kind.NUMBERED && outcome instanceof Outcome.SessionUnknown) {
+      expired(attempt);
+    } else if (kind == Kind.NUMBERED && outcome instanceof Outcome.SequenceForgotten) {
+      unknown("the session does not remember the write any more", null);
+    } else if (progress.settle()) {
+      entry = attempt.entry();
+      settle(
+          kind == Kind.NUMBERED && outcome instanceof Outcome.Duplicate duplicate
+              ? new Reply(duplicate.position(), false, List.of(duplicate.earlier()))
+              : reply,
+          null);
+    }
+  }
+
+  /**
+   * The attempt is in no log and never will be.
+   *
+   * @param refusal the exception for the caller; null if another attempt may be made
+   */
+  void refused(Attempt attempt, @Nullable RuntimeException refusal, String why) {
+    release();
+    if (!progress.end(attempt, false)) {
+      return;
+    } else if (refusal != null) {
+      refuse(refusal);
+    } else {
+      tryLater(why);
+    }
+  }
+
+  /** The attempt may be in the log, and may commit. */
+  void lost(Attempt attempt, String why, @Nullable Throwable cause) {
+    release();
+    if (!progress.end(attempt, true)) {
+      return;
+    } else if (kind.isForwarded()) {
+      unknown(why, cause);
+    } else {
+      tryLater(why);
+    }
+  }
+
+  // ---- how the call ends ---------------------------------------------------------------------
+
+  /** Ends the call because the node has stopped. */
+  void stop(KvException reason) {
+    KvException unused = end(reason, "the node stopped while the write ran", reason);
+  }
+
+  @Override
+  public KvException giveUp(String why, @Nullable Throwable cause) {
+    return end(new UnavailableException(why + "; the write was not proposed", cause), why, cause);
+  }
+
+  @Override
+  protected void expire() {
+    LeaderRoute route = submitter.route();
+    String cause =
+        route
+            .absence()
+            .orElse(route.leader().isEmpty() ? "no leader is known" : progress.problem());
+    KvException unused =
+        end(
+            new UnavailableException(
+                cause + "; the write was not proposed before its deadline", null),
+            cause + "; the deadline passed after the write was proposed, and it may still commit",
+            null);
+  }
+
+  /* Ends the call as never proposed if that is certain, else with an unknown outcome. */
+  private KvException end(KvException ifNowhere, String why, @Nullable Throwable cause) {
+    boolean first = progress.settle(); // first: no attempt can begin afterwards
+    KvException error = progress.mayBeInLog() ? unknownOutcome(why, cause) : ifNowhere;
+    if (first) {
+      settle(null, error);
+    }
+    return error;
+  }
+
+  private void unknown(String why, @Nullable Throwable cause) {
+    if (progress.settle()) {
+      settle(null, unknownOutcome(why, cause));
+    }
+  }
+
+  private OutcomeUnknownException unknownOutcome(String why, @Nullable Throwable cause) {
+    SequenceNumber ticket = progress.ticket();
+    return ticket == null
+        ? new OutcomeUnknownException(why, cause)
+        : new OutcomeUnknownException(why, ticket.id(), cause);
+  }
+
+  /* A refusal before the log: final only if no earlier attempt can contradict it. */
+  private void refuse(RuntimeException refusal) {
+    if (progress.settleUnlessInDoubt()) {
+      settle(null, refusal);
+    } else {
+      tryLater(String.valueOf(refusal.getMessage()));
+    }
+  }
+
+  private void settle(@Nullable Reply reply, @Nullable RuntimeException error) {
+
+    SequenceNumber ticket = progress.ticket();
+    if (ticket == null) {
+      // Nothing to give back.
+    } else if (reply != null) {
+      answered(ticket);
+    } else if (error instanceof OutcomeUnknownException) {
+      ticket.session().inDoubt(ticket);
+    } else {
+      ticket.session().neverProposed(ticket);
+    }
+    submitter.open().remove(this);
+    release();
+    if (event != null) {
+      event.ended(
+          submitter.route().self(),
+          content.size(),
+          submitter.scheduler().nanos() - begun,
+          entry,
+          error);
+    }
+    if (error != null) {
+      result.completeExceptionally(error);
+    } else if (reply != null) {
+      result.complete(reply);
+    }
+  }
+
+  private void answered(SequenceNumber ticket) {
+    CompletableFuture<Boolean> call = callInDoubt;
+    if (call == null) {
+      ticket.session().answered(ticket);
+      return;
+    }
+    CompletableFuture<Void> unused =
+        call.thenAccept(
+            isInDoubt -> {
+              if (isInDoubt) {
+                ticket.session().inDoubt(ticket);
+              } else {
+                ticket.session().answered(ticket);
+              }
+            });
+  }
+
+  private void release() {
+    if (holds.decrementAndGet() == 0) {
+      left.run();
+    }
+  }
+}

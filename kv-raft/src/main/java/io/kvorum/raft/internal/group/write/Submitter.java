@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.write;
+
+import io.kvorum.api.DiskFullException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.OpenCalls;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.observe.EntryTimes;
+import io.kvorum.raft.observe.NodeStatistics;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings commands into the log, wherever the leader is. Thread-safe; never blocks for long.
+ *
+ * <p>A submission ends, on a thread that must not be held up, with the state machine's reply, or
+ * with one of: UnavailableException (never proposed), OutcomeUnknownException (perhaps proposed),
+ * InvalidArgumentException, DiskFullException when it is the leader's disk, OverloadedException
+ * when it is the leader's load, or the exception that was given to {@link #stop}.
+ */
+public final class Submitter {
+
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final LeaderRoute route;
+  private final Scheduler scheduler;
+  private final InFlight inFlight;
+  private final InFlight delayed;
+  private final ReserveGate reserve;
+  private final ProposalBatcher groups;
+  private final Map<String, Forwarder> forwarders = new ConcurrentHashMap<>(); // by leader
+  private final WriteSessions sessions;
+  private final KeyWaitQueue turns;
+  private final int maxCommandBytes;
+  private final OpenCalls<Submission> open;
+
+  private final AtomicBoolean polls = new AtomicBoolean();
+
+  private volatile @Nullable Supplier<KvException> stopped;
+
+  /**
+   * @param budget limits the commands under way
+   * @param maxCommandBytes the longest command
+   * @param sessionTimeToLive how long a session lives without a sign of life
+   * @param observer is called with the times of each entry that this replica brings through the log
+   */
+  public Submitter(
+      LeaderRoute route,
+      Scheduler scheduler,
+      ReserveGate reserve,
+      WriteBudget budget,
+      int maxCommandBytes,
+      Duration sessionTimeToLive,
+      Consumer<EntryTimes> observer) {
+    this.route = route;
+    this.scheduler = scheduler;
+    this.open = new OpenCalls<>(scheduler);
+    this.reserve = reserve;
+    this.inFlight = new InFlight(budget.inFlight);
+    this.delayed = new InFlight(budget.delayed);
+    this.groups =
+        new ProposalBatcher(route::propose, scheduler, ProposalBatcher.BATCH_BYTES, observer);
+    this.sessions = new WriteSessions(this::beside, scheduler, sessionTimeToLive, scheduler::nanos);
+    this.turns = new KeyWaitQueue(route, scheduler);
+    this.maxCommandBytes = maxCommandBytes;
+  }
+
+  /**
+   * Submits a request that takes effect at most once: it gets a number, and is tried again with it
+   * until its deadline. The reply holds its first outcome, at the position of the entry that
+   * carried it then.
+   *
+   * @param request as {@link io.kvorum.fsm.wire.Commands#request} makes it
+   * @throws InvalidArgumentException if it is too long
+   * @throws io.kvorum.api.DiskFullException if this disk has no room, see {@link ReserveGate}
+   * @throws io.kvorum.api.OverloadedException if too much is under way
+   */
+  public PendingWrite write(ByteString request, Deadline deadline) {
+    return admit(
+        Submission.Kind.NUMBERED, request, request.size() + CommandPart.NUMBER_BYTES, deadline);
+  }
+
+  /**
+   * As {@link #write}, once a condition holds. Waiting writes have the same limits as writes in
+   * flight, but are counted apart: they must not keep out the writes that need not wait.
+   *
+   * @param condition asked only if the write may wait; must end by the deadline, and not throw
+   * @throws OverloadedException if too much is waiting
+   */
+  public PendingWrite writeAfter(
+      Supplier<CompletableFuture<Void>> condition, ByteString request, Deadline deadline) {
+    return writeAfter(
+        request.size(), () -> condition.get().thenApply(nothing -> request), deadline);
+  }
+
+  /**
+   * Submits a write later, with a request that is known only after the wait.
+   *
+   * @param heldBytes of memory that the write takes while it waits
+   */
+  public PendingWrite writeAfter(
+      long heldBytes, Supplier<CompletableFuture<ByteString>> request, Deadline deadline) {
+    delayed.enter(heldBytes);
+    CompletableFuture<ByteString> known =
+        request.get().whenComplete((bytes, error) -> delayed.leave(heldBytes));
+    return new DelayedWrite(known.thenAccept(bytes -> {}), () -> write(known.join(), deadline));
+  }
+
+  /**
+   * Checks the length of a command.
+   *
+   * @throws InvalidArgumentException if it is too long
+   */
+  public static void checkLength(int commandBytes, int maxCommandBytes) {
+    if (commandBytes > maxCommandBytes) {
+      throw new InvalidArgumentException(
+          "the write is "
+              + commandBytes
+              + " bytes long as a log entry, allowed are "
+              + maxCommandBytes
+              + "; split it, or raise maxValueBytes on every replica");
+    }
+  }
+
+  /**
+   * Submits a command that does no harm when it is carried out twice, and throws as {@link #write}.
+   */
+  public CompletableFuture<Reply> submit(ByteString command, Deadline deadline) {
+    return admit(Submission.Kind.REPEATABLE, command, command.size(), deadline).reply();
+  }
+
+  /**
+   * Submits a command for another replica, if this replica leads; at most once. Throws as {@link
+   * #write}.
+   */
+  public CompletableFuture<Reply> submitHere(ByteString command, Deadline deadline) {
+    try {
+      return admit(Submission.Kind.FORWARDED, command, command.size(), deadline).reply();
+    } catch (OverloadedException | DiskFullException e) {
+      if (Urgency.is(command, request -> true)) {
+        return urgentHere(command, deadline);
+      } else if (e instanceof OverloadedException && Commands.isLease(command)) {
+        return beside(Submission.Kind.FORWARDED, command, deadline);
+      }
+      throw e;
+    }
+  }
+
+  /** Runs code that submits several commands. If this replica leads, they share an entry. */
+  public <T> T together(Supplier<T> submitting) {
+    return groups.together(submitting);
+  }
+
+  /**
+   * Submits a batch of a lease. The batch is accepted even beyond the in-flight limits: a lease has
+   * one batch under way at a time, and loses its locks if that waits.
+   */
+  public CompletableFuture<Reply> lease(ByteString command, Deadline deadline) {
+    return beside(command, deadline);
+  }
+
+  /**
+   * Submits a short command that others wait for, see {@link Urgency}. The command is accepted even
+   * beyond the in-flight limits, and while the disk is low.
+   */
+  public CompletableFuture<Reply> urgent(ByteString command, Deadline deadline) {
+    return beside(Submission.Kind.URGENT, command, deadline);
+  }
+
+  /** As {@link #urgent}, but only if this replica leads, and at most once. */
+  public CompletableFuture<Reply> urgentHere(ByteString command, Deadline deadline) {
+    return beside(Submission.Kind.FORWARDED_URGENT, command, deadline);
+  }
+
+  private Submission admit(
+      Submission.Kind kind, ByteString content, int commandBytes, Deadline deadline) {
+    checkLength(commandBytes, maxCommandBytes);
+    Supplier<KvException> reason = stopped;
+    if (reason != null) {
+      throw reason.get();
+    }
+    reserve.check(kind, content);
+    inFlight.enter(commandBytes);
+    return start(new Submission(this, kind, content, deadline, () -> inFlight.leave(commandBytes)));
+  }
+
+  /* The few commands of the sessions themselves: writes wait for them, so they cannot wait too. */
+  private CompletableFuture<Reply> beside(ByteString command, Deadline deadline) {
+    return beside(Submission.Kind.REPEATABLE, command, deadline);
+  }
+
+  private CompletableFuture<Reply> beside(
+      Submission.Kind kind, ByteString command, Deadline deadline) {
+    return start(new Submission(this, kind, command, deadline, () -> {})).reply();
+  }
+
+  private Submission start(Submission submission) {
+    submission.start();
+    pollLater();
+    Supplier<KvException> reason = stopped;
+    if (reason != null) {
+      submission.stop(reason.get());
+    }
+    return submission;
+  }
+
+  /* Only while something is under way. */
+  private void pollLater() {
+    if (!polls.get() && !polls.getAndSet(true)) {
+      scheduler.later(POLL_NANOS, this::poll);
+    }
+  }
+
+  private void poll() {
+    Optional<String> leader = route.leader();
+    open.all().forEach(submission -> submission.poll(leader));
+    polls.set(false); // first: a later submission schedules its own check
+    if (!open.isEmpty()) {
+      pollLater();
+    }
+  }
+
+  /**
+   * Holds up the commands that this replica would propose as the leader, until {@link #resume}.
+   *
+   * @param passes tells which urgent requests are proposed all the same
+   * @return completes when nothing is under way any more
+   */
+  public CompletableFuture<@Nullable Void> pause(Predicate<Request> passes) {
+    return groups.pause(command -> Urgency.is(command, passes));
+  }
+
+  /** Ends one pause. */
+  public void resume() {
+    groups.resume();
+  }
+
+  /** Refuses everything from now on, and settles the pending submissions. */
+  public void stop(Supplier<KvException> reason) {
+    stopped = reason;
+    open.all().forEach(submission -> submission.stop(reason.get()));
+    turns.stop();
+  }
+
+  /** The requests and bytes in flight, and their limits. */
+  public NodeStatistics.InFlight inFlight() {
+    return inFlight.now();
+  }
+
+  /** The sessions of this node. */
+  public WriteSessions sessions() {
+    return sessions;
+  }
+
+  /** The turns of this node's transactions. */
+  public KeyWaitQueue turns() {
+    return turns;
+  }
+
+  LeaderRoute route() {
+    return route;
+  }
+
+  ProposalBatcher groups() {
+    return groups;
+  }
+
+  Forwarder forwarderTo(String leader) {
+    return forwarders.computeIfAbsent(leader, id -> new Forwarder(route, id, scheduler));
+  }
+
+  ReserveGate reserve() {
+    return reserve;
+  }
+
+  public Scheduler scheduler() {
+    return scheduler;
+  }
+
+  OpenCalls<Submission> open() {
+    return open;
+  }
+}

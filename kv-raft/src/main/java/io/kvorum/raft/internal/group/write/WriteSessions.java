@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.write;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/*
+ * Implementation notes. A node has one session for new writes. The session is opened by the first
+ * write, and kept alive until no write came for its time to live; the next write then opens another
+ * session. A session with an outcome in doubt is kept alive for as long as the node runs. A
+ * session's window is used up when one number, under way or in doubt, has more than a window of
+ * later numbers: then the session is retired and another session is opened, at the price of two
+ * entries for thousands of writes. So there is no bound on the writes of a node but InFlight, and
+ * an outcome in doubt stays until its session expires or RETIRED later sessions were retired.
+ *
+ * Times here are this host's; the session expires by the time of the log. Where they disagree, a
+ * session is given up too early, which costs an entry, or its requests are answered SessionUnknown,
+ * which Submission deals with.
+ */
+
+/**
+ * The sessions of this node in the log: every write gets its number from here. Thread-safe.
+ *
+ * <p>Invariants: (1) at most one session is being opened at a time; (2) at most {@value #RETIRED}
+ * retired sessions that have no write under way are kept.
+ */
+public final class WriteSessions {
+
+  static final int RETIRED = 16;
+
+  private static final Logger LOG = LoggerFactory.getLogger(WriteSessions.class);
+  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration SOON = Duration.ofSeconds(1);
+  private static final Duration END_TIMEOUT = Duration.ofSeconds(10);
+
+  // Immutable after construction.
+  private final BiFunction<ByteString, Deadline, CompletableFuture<Reply>> log;
+  private final Scheduler scheduler;
+  private final Duration timeToLive;
+  private final LongSupplier nanoTime;
+
+  // guarded by this
+  private final Deque<ClientSession> retired = new ArrayDeque<>();
+  private @Nullable ClientSession current;
+  private @Nullable CompletableFuture<Void> opening;
+  private boolean ticking;
+  private @Nullable Supplier<KvException> closed;
+
+  /**
+   * @param log brings a command into the log
+   * @param timeToLive of a session without a sign of life
+   * @param nanoTime as System.nanoTime
+   */
+  WriteSessions(
+      BiFunction<ByteString, Deadline, CompletableFuture<Reply>> log,
+      Scheduler scheduler,
+      Duration timeToLive,
+      LongSupplier nanoTime) {
+    this.log = log;
+    this.scheduler = scheduler;
+    this.timeToLive = timeToLive;
+    this.nanoTime = nanoTime;
+  }
+
+  // ---- numbers -------------------------------------------------------------------------------
+
+  /** A number for a write; null if no session is open, and {@link #ticket} opens one. */
+  @Nullable SequenceNumber poll() {
+    List<ClientSession> ends = new ArrayList<>();
+    SequenceNumber ticket;
+    synchronized (this) {
+      ticket = closed == null ? take(nanoTime.getAsLong(), ends) : null;
+    }
+    ends.forEach(this::end);
+    return ticket;
+  }
+
+  /**
+   * A number for a write, at once while a session is open. The future fails with the error of
+   * opening a session, or when the sessions are closed.
+   */
+  CompletableFuture<SequenceNumber> ticket() {
+    SequenceNumber ticket = poll();
+    if (ticket != null) {
+      return CompletableFuture.completedFuture(ticket);
+    }
+    CompletableFuture<Void> open;
+    boolean mine = false;
+    synchronized (this) {
+      Supplier<KvException> reason = closed;
+      if (reason != null) {
+        return CompletableFuture.failedFuture(reason.get());
+      }
+      if (current != null) {
+        open = CompletableFuture.completedFuture(null); // meanwhile
+      } else if (opening != null) {
+        open = opening;
+      } else {
+        open = new CompletableFuture<>();
+        opening = open;
+        mine = true;
+      }
+    }
+    CompletableFuture<SequenceNumber> later = open.thenCompose(opened -> ticket());
+    if (mine) {
+      open(open);
+    }
+    return later;
+  }
+
+  private @Nullable SequenceNumber take(long now, List<ClientSession> ends) {
+    ClientSession session = current;
+    if (session == null) {
+      return null;
+    }
+    if (session.nanosSinceSign(now) >= timeToLive.toNanos()) {
+      current = null;
+      if (!session.isSettled()) { // after an outage the leader has renewed it
+        retired.add(session);
+        collectEnds(ends);
+      }
+      return null;
+    }
+    SequenceNumber ticket = session.take(now);
+    if (ticket == null) {
+      current = null;
+      retired.add(session);
+      collectEnds(ends);
+    }
+    return ticket;
+  }
+
+  private void open(CompletableFuture<Void> open) {
+    long sent = nanoTime.getAsLong();
+    CompletableFuture<Void> unused =
+        submit(new Request.OpenSession(timeToLive.toMillis()), OPEN_TIMEOUT)
+            .handle(
+                (outcome, error) -> {
+                  opened(outcome, sent);
+                  if (outcome instanceof Outcome.Committed) {
+                    open.complete(null);
+                  } else { // as a rule: too many are open
+                    open.completeExceptionally(
+                        error != null
+                            ? error
+                            : new OverloadedException(String.valueOf(outcome), SOON));
+                  }
+                  return null;
+                });
+  }
+
+  private synchronized void opened(@Nullable Outcome outcome, long sent) {
+    opening = null;
+    if (outcome instanceof Outcome.Committed committed) {
+      current = new ClientSession(committed.commitTs(), sent);
+      if (!ticking) {
+        ticking = true;
+        tickLater();
+      }
+    }
+  }
+
+  /** The state machine does not know this session: no write shall use it any more. */
+  synchronized void expired(ClientSession session) {
+    if (current == session) {
+      current = null;
+    }
+    retired.remove(session);
+  }
+
+  // ---- signs of life -------------------------------------------------------------------------
+
+  private void tickLater() {
+    scheduler.later(timeToLive.toNanos() / 8, this::tick);
+  }
+
+  /** Sends the signs of life that are needed now. The timer calls it, from the first session on. */
+  void tick() {
+    List<ClientSession> ends = new ArrayList<>();
+    List<ClientSession> keep = new ArrayList<>();
+    synchronized (this) {
+      if (closed != null) {
+        return;
+      }
+      long now = nanoTime.getAsLong();
+      ClientSession session = current;
+      if (session != null
+          && session.isSettled()
+          && session.nanosSinceUse(now) > timeToLive.toNanos()) {
+        current = null; // idle: it expires by itself
+      } else if (session != null) {
+        keep.add(session);
+      }
+      retired.stream().filter(one -> !one.isSettled()).forEach(keep::add);
+      keep.removeIf(one -> one.nanosSinceSign(now) < timeToLive.toNanos() / 3);
+      collectEnds(ends);
+    }
+    ends.forEach(this::end);
+    keep.forEach(this::keepAlive);
+    tickLater();
+  }
+
+  private void keepAlive(ClientSession session) {
+    long sent = nanoTime.getAsLong();
+    Duration timeout = timeToLive.dividedBy(3);
+    CompletableFuture<Void> unused =
+        submit(new Request.KeepAlive(session.id()), min(timeout, OPEN_TIMEOUT))
+            .handle(
+                (outcome, error) -> {
+                  if (outcome instanceof Outcome.Committed) {
+                    session.sign(sent);
+                  } else if (outcome instanceof Outcome.SessionUnknown) {
+                    expired(session);
+                  }
+                  return null; // else the next tick tries again
+                });
+  }
+
+  private static Duration min(Duration a, Duration b) {
+    return a.compareTo(b) < 0 ? a : b;
+  }
+
+  // ---- ends ----------------------------------------------------------------------------------
+
+  /* Retired sessions that no caller needs, and the oldest of those in doubt if there are too many.
+   * */
+  private void collectEnds(List<ClientSession> ends) {
+    retired.stream().filter(ClientSession::isSettled).forEach(ends::add);
+    retired.removeAll(ends);
+    long idle = retired.stream().filter(session -> !session.isBusy()).count();
+    for (ClientSession session : List.copyOf(retired)) {
+      if (idle > RETIRED && !session.isBusy()) {
+        retired.remove(session);
+        ends.add(session);
+        idle--;
+      }
+    }
+  }
+
+  /* A session that is not ended this way expires. */
+  private void end(ClientSession session) {
+    CompletableFuture<Outcome> unused = submit(new Request.CloseSession(session.id()), END_TIMEOUT);
+  }
+
+  /**
+   * Gives out no number any more, and ends the sessions in the log that owe no caller an answer;
+   * the others expire by themselves.
+   *
+   * @param reason the exception for later callers that ask for a number
+   * @param maxWait how long to wait for that
+   */
+  public void close(Supplier<KvException> reason, Duration maxWait) {
+    List<ClientSession> ends = new ArrayList<>();
+    synchronized (this) {
+      closed = reason;
+      if (current != null) {
+        retired.add(current);
+        current = null;
+      }
+      retired.stream().filter(ClientSession::isSettled).forEach(ends::add);
+      retired.clear();
+    }
+    CompletableFuture<?>[] all =
+        ends.stream()
+            .map(session -> submit(new Request.CloseSession(session.id()), maxWait))
+            .toArray(CompletableFuture<?>[]::new);
+    try {
+      CompletableFuture.allOf(all).get(maxWait.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.debug("a session was not closed, and will expire", e);
+    }
+  }
+
+  private CompletableFuture<Outcome> submit(Request request, Duration timeout) {
+    return log.apply(Commands.of(request), scheduler.deadline(timeout))
+        .thenApply(reply -> reply.outcomes().get(0));
+  }
+}

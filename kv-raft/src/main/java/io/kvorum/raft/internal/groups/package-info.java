@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * Builds sharding, placement and backups on a {@link io.kvorum.raft.internal.hosting.Node}, and
- * carries out the calls of the public classes that need several of them.
- */
-@NullMarked
-package io.kvorum.raft.internal.groups;
-
-import org.jspecify.annotations.NullMarked;

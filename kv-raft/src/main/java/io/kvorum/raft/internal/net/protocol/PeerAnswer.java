@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.net.protocol;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/** The answer of one replica to another. */
+public sealed interface PeerAnswer {
+
+  /** The command was applied, with this reply of the state machine. */
+  record Applied(ByteString reply) implements PeerAnswer {}
+
+  /**
+   * The answers to several commands, in their order.
+   *
+   * @param each {@link Applied} or {@link Refused}
+   */
+  record Answers(List<PeerAnswer> each) implements PeerAnswer {
+    public Answers {
+      each = List.copyOf(each);
+    }
+
+    /** What an answer says of each of so many commands; a refusal of them all counts for each. */
+    public static List<Response<Applied>> toEach(int commands, PeerAnswer answer) {
+      return answer instanceof Answers all && all.each.size() == commands
+          ? all.each.stream().map(one -> Response.of(Applied.class, one)).toList()
+          : Collections.nCopies(commands, Response.of(Applied.class, answer));
+    }
+
+    /** Whether a message of several commands was refused unread, as a release before 0.4 does. */
+    public static boolean areUnknownTo(PeerAnswer answer) {
+      return Response.of(Answers.class, answer).isInvalid();
+    }
+  }
+
+  /**
+   * The term of the answering replica.
+   *
+   * @param promiseMillis how long from now on it will support no other leader than the asker
+   */
+  record Term(long term, long promiseMillis) implements PeerAnswer {}
+
+  /** A read may be served once this log index is applied. */
+  record Index(long index) implements PeerAnswer {}
+
+  /** The request was not carried out, or its outcome is unknown. */
+  record Refused(StatusProto status) implements PeerAnswer {
+
+    /** A refusal with the usual exception of this kind. */
+    public Refused(Refusal refusal, String why) {
+      this(Status.of(refusal, why));
+    }
+
+    /** A refusal because of this exception. */
+    public static Refused of(Throwable error) {
+      return new Refused(Status.of(error));
+    }
+
+    /** What the asker may conclude. */
+    public Refusal refusal() {
+      return Status.refusal(status);
+    }
+
+    /** The reason, for people. */
+    public String why() {
+      return status.getMessage();
+    }
+
+    /** A new exception with the type and the fields of the original exception. */
+    public RuntimeException exception() {
+      return Status.exception(status);
+    }
+
+    @Override
+    public String toString() {
+      return "Refused[refusal=" + refusal() + ", why=" + why() + "]";
+    }
+  }
+
+  /** Nothing was done: the node has another history than the asker. */
+  record OtherHistory() implements PeerAnswer {}
+
+  /** The request was meant for another node than the one at this address, which did nothing. */
+  record OtherNode(String id) implements PeerAnswer {}
+
+  /** The request was carried out. */
+  record Done() implements PeerAnswer {}
+
+  /**
+   * The answering replica's standing in its group.
+   *
+   * @param term the highest term that the replica knows of
+   * @param isAdmitted whether its directory holds all that it has promised
+   * @param outdatesAsker whether it has seen a later start of the asker
+   * @param beganWithAsker whether the asker's directory started for the first time with its own
+   * @param isAfterRemoval whether its node has deleted its earlier data of the group
+   * @param epochMillis the clock of its host, in milliseconds since 1970
+   */
+  record HandshakeResponse(
+      long term,
+      boolean isAdmitted,
+      boolean outdatesAsker,
+      boolean beganWithAsker,
+      boolean isAfterRemoval,
+      long epochMillis)
+      implements PeerAnswer {
+
+    /** In the place of a clock that the replica has not told. */
+    public static final long NO_CLOCK = Long.MIN_VALUE;
+  }
+
+  /**
+   * The clock and the feature level of the answering replica.
+   *
+   * @param epochMillis the clock, in milliseconds since 1970
+   * @param level the highest feature level to which the replica lets its group rise, see {@code
+   *     io.kvorum.fsm.interpret.FeatureLevel}
+   */
+  record Clock(long epochMillis, int level) implements PeerAnswer {}
+
+  /**
+   * The members of the group, as the answering replica sees them.
+   *
+   * @param group id of the Raft group, which follows from the name of the cluster
+   * @param self the answering replica
+   * @param level as in {@link Clock}
+   * @param members by name
+   * @param start of the answering replica, as in {@link PeerRequest.HandshakeRequest}; empty if it
+   *     is of release 0.3 or older
+   */
+  record Members(
+      UUID group, String self, int level, SortedMap<String, GroupMember> members, String start)
+      implements PeerAnswer {
+
+    /** Without a start. */
+    public Members(UUID group, String self, int level, SortedMap<String, GroupMember> members) {
+      this(group, self, level, members, "");
+    }
+
+    /** {@code host:port} of each voter, by name. */
+    public SortedMap<String, String> addresses() {
+      SortedMap<String, String> addresses = new TreeMap<>();
+      members.forEach(
+          (id, member) -> {
+            if (member.role() == GroupMember.Role.VOTER) {
+              addresses.put(id, member.address());
+            }
+          });
+      return addresses;
+    }
+  }
+
+  /**
+   * The status of the answering replica.
+   *
+   * @param facts the status as release 0.3 reads it, and the facts of a node that forms a cluster.
+   *     The asker ignores names that it does not know.
+   */
+  record NodeStatus(NodeStatusProto status, Map<String, String> facts) implements PeerAnswer {
+
+    /** The name of the fact {@link #behind}. */
+    public static final String BEHIND = "behind";
+
+    /** The name of the fact {@link #unfit}. */
+    public static final String UNFIT = "unfit";
+
+    public NodeStatus {
+      facts = Map.copyOf(facts);
+    }
+
+    /** With the facts that follow from the status. */
+    public NodeStatus(NodeStatusProto status) {
+      this(status, StatusFacts.write(status));
+    }
+
+    /** With the status that follows from the facts. */
+    public NodeStatus(Map<String, String> facts) {
+      this(StatusFacts.read(facts), facts);
+    }
+
+    /** Why the replica has not caught up; empty if it has. */
+    public Optional<String> behind() {
+      return status.hasBehind() ? Optional.of(status.getBehind()) : Optional.empty();
+    }
+
+    /** Why its node has not caught up in a further group; reported by the first group alone. */
+    public Optional<String> groupsBehind() {
+      return status.hasGroupsBehind() ? Optional.of(status.getGroupsBehind()) : Optional.empty();
+    }
+
+    /** Why the replica should not lead; empty if it may. */
+    public Optional<String> unfit() {
+      return status.hasUnfit() ? Optional.of(status.getUnfit()) : Optional.empty();
+    }
+
+    /** The fact of this name. */
+    public Optional<String> fact(String name) {
+      return Optional.ofNullable(facts.get(name));
+    }
+  }
+
+  /** The checksum of a part of the log. */
+  record Digest(long checksum) implements PeerAnswer {}
+
+  /**
+   * The writes of the group are held up.
+   *
+   * @param number of this pause
+   * @param lastCommitTs of all that was written before
+   * @param prepared transactions that other groups decide, and whose parts here have not ended
+   */
+  record Paused(long number, long lastCommitTs, List<TransactionId> prepared)
+      implements PeerAnswer {
+    public Paused {
+      prepared = List.copyOf(prepared);
+    }
+  }
+
+  /**
+   * No entry changes a key, or which keys the group holds, above one timestamp and up to another.
+   * That stays true for ever.
+   *
+   * @param lastCommitTs the timestamp that the log has reached
+   */
+  record Closed(long lastCommitTs, long closedTs) implements PeerAnswer {
+
+    /** The timestamp that a reader has reached once it has read all commits up to a timestamp. */
+    public long extend(long readTs) {
+      return readTs < lastCommitTs ? readTs : Math.max(readTs, closedTs);
+    }
+  }
+
+  /**
+   * The reply of each group to its heartbeat, in the same order.
+   *
+   * @param replies each as Ratis writes it; empty when there is none
+   */
+  record Heartbeats(List<ByteString> replies) implements PeerAnswer {
+    public Heartbeats {
+      replies = List.copyOf(replies);
+    }
+  }
+
+  /**
+   * A blob of a large value is stored durably.
+   *
+   * @param busy whether the replica has users to serve besides
+   */
+  record BlobStored(boolean busy) implements PeerAnswer {}
+
+  /**
+   * The bytes of a blob of a large value, as they were read: the asker verifies them. None: the
+   * blob is not here, or damaged.
+   */
+  record BlobIs(ByteString content) implements PeerAnswer {}
+
+  /** The result of a call; {@code node.proto} names the fields of each kind. */
+  record Result(ResultProto result) implements PeerAnswer {}
+}

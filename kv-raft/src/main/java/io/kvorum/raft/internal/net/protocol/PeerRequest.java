@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.net.protocol;
+
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import java.lang.reflect.ParameterizedType;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.SortedSet;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/** A request of one replica to another. */
+public sealed interface PeerRequest {
+
+  /** A request with the type of its answer. The peer may refuse any request instead. */
+  sealed interface Expects<A extends PeerAnswer> extends PeerRequest {
+
+    /** The type that the request's declaration names. */
+    @SuppressWarnings("unchecked")
+    default Class<A> answerType() {
+      ParameterizedType declared = (ParameterizedType) getClass().getGenericInterfaces()[0];
+      return (Class<A>) declared.getActualTypeArguments()[0];
+    }
+  }
+
+  /**
+   * Propose this command.
+   *
+   * @param timeoutMillis how long the asker will wait
+   * @param mayForward whether a follower passes it on to the leader, perhaps more than once. If
+   *     not, only a leader proposes it, at most once
+   */
+  record Submit(ByteString command, long timeoutMillis, boolean mayForward)
+      implements Expects<PeerAnswer.Applied> {
+
+    /** For the leader alone. */
+    public Submit(ByteString command, long timeoutMillis) {
+      this(command, timeoutMillis, false);
+    }
+  }
+
+  /**
+   * Several {@link Submit}s in one message. Releases before 0.4 refuse it as {@link
+   * Refusal#INVALID}, and do nothing.
+   */
+  record SubmitAll(List<ByteString> commands, long timeoutMillis, boolean mayForward)
+      implements Expects<PeerAnswer.Answers> {
+
+    /** The most commands in one message. */
+    public static final int MOST = 256;
+
+    public SubmitAll {
+      commands = List.copyOf(commands);
+    }
+
+    /** The requests that this one stands for. */
+    public List<Submit> each() {
+      return commands.stream().map(one -> new Submit(one, timeoutMillis, mayForward)).toList();
+    }
+  }
+
+  /**
+   * What is your term, and for how long do you support me?
+   *
+   * @param asker who asks, as the leader
+   */
+  record TermProbe(String asker) implements Expects<PeerAnswer.Term> {}
+
+  /**
+   * Up to where must a read that begins now have applied the log?
+   *
+   * @param asker the asking replica, which is sent the commit index at once
+   * @param timeoutMillis how long the asker will wait
+   * @param byLease whether the leader's lease is enough of a confirmation
+   * @param term what the asker would answer to a {@link TermProbe}, which it may spare; version 0.1
+   *     refuses a question with a term as {@link Refusal#INVALID}
+   */
+  record ReadIndex(String asker, long timeoutMillis, boolean byLease, OptionalLong term)
+      implements Expects<PeerAnswer.Index> {
+
+    /** Without a term. */
+    public ReadIndex(String asker, long timeoutMillis, boolean byLease) {
+      this(asker, timeoutMillis, byLease, OptionalLong.empty());
+    }
+  }
+
+  /**
+   * You lead: hand leadership over to this replica.
+   *
+   * @param timeoutMillis how long the asker will wait
+   */
+  record Transfer(String to, long timeoutMillis) implements Expects<PeerAnswer.Done> {}
+
+  /**
+   * I have started: do you know a later start of mine, and what is your term? Answered with {@link
+   * PeerAnswer.HandshakeResponse}, by version 0.1 with {@link Refusal#INVALID}.
+   *
+   * @param start as {@code io.kvorum.raft.internal.group.member.Incarnation} writes it
+   * @param isAdmitted whether the asker believes that its directory holds all its promises
+   * @param members names of the members of the asker's group
+   * @param address where the asker is reached
+   * @param earlier starts of the asker's directory before this start; releases before 0.4 send none
+   */
+  record HandshakeRequest(
+      String asker,
+      String start,
+      boolean isAdmitted,
+      SortedSet<String> members,
+      String address,
+      List<String> earlier)
+      implements Expects<PeerAnswer.HandshakeResponse> {
+
+    /** Without earlier starts. */
+    public HandshakeRequest(
+        String asker, String start, boolean isAdmitted, SortedSet<String> members, String address) {
+      this(asker, start, isAdmitted, members, address, List.of());
+    }
+  }
+
+  /**
+   * What does the clock of your host say, and what can your release do? Answered with {@link
+   * PeerAnswer.Clock}, by version 0.1 with {@link Refusal#INVALID}.
+   */
+  record Clock() implements Expects<PeerAnswer.Clock> {}
+
+  /**
+   * Who are the members of your group? Answered with {@link PeerAnswer.Members}, by version 0.1
+   * with {@link Refusal#INVALID}, as the next two.
+   */
+  record AskMembers() implements Expects<PeerAnswer.Members> {}
+
+  /**
+   * Have you caught up, and are you fit to lead? Answered from memory with {@link
+   * PeerAnswer.NodeStatus}, by versions 0.1 and 0.2 with {@link Refusal#INVALID}.
+   */
+  record AskNodeStatus() implements Expects<PeerAnswer.NodeStatus> {}
+
+  /**
+   * You lead: take this replica into the group. Answered with {@link PeerAnswer.Done} when it is a
+   * member, or {@link PeerAnswer.Refused}.
+   *
+   * @param timeoutMillis how long the asker will wait
+   * @param asLearner whether it may stay a learner; a leader that places no replicas ignores this
+   */
+  record AddMember(String id, String address, long timeoutMillis, boolean asLearner)
+      implements Expects<PeerAnswer.Done> {
+
+    /** As a voter. */
+    public AddMember(String id, String address, long timeoutMillis) {
+      this(id, address, timeoutMillis, false);
+    }
+  }
+
+  /**
+   * You lead: remove this replica from the group. Answered as {@link AddMember}.
+   *
+   * @param timeoutMillis how long the asker will wait
+   */
+  record RemoveMember(String id, long timeoutMillis) implements Expects<PeerAnswer.Done> {}
+
+  /**
+   * What is the checksum of this part of the log that you have applied? Answered with {@link
+   * PeerAnswer.Digest}, or a refusal by a replica that does not know it.
+   *
+   * @param window which part, see {@code io.kvorum.fsm.LogDigests}
+   */
+  record Digest(long window) implements Expects<PeerAnswer.Digest> {}
+
+  /**
+   * You lead: hold up the writes of the group for a moment.
+   *
+   * @param silenceMillis for how long, if I say nothing more; 0: as long as is usual
+   */
+  record Pause(long silenceMillis) implements Expects<PeerAnswer.Paused> {
+    /** Of the usual length. */
+    public Pause() {
+      this(0);
+    }
+  }
+
+  /**
+   * Go on with the writes that you hold up for me, or bring the log to a timestamp before. Answered
+   * with {@link PeerAnswer.Done} if nothing was written until now, or {@link PeerAnswer.Refused}.
+   *
+   * @param number as in {@link PeerAnswer.Paused}
+   * @param after all later commits get higher timestamps, and the writes are held up further; 0: go
+   *     on
+   */
+  record Resume(long number, long after) implements Expects<PeerAnswer.Done> {}
+
+  /** You lead: up to which timestamp will nothing more commit? */
+  record CloseTimestamp() implements Expects<PeerAnswer.Closed> {}
+
+  /**
+   * About turns of transactions on a contended key. Answered with {@link PeerAnswer.Done}, by
+   * versions 0.1 and 0.2 with {@link Refusal#INVALID}.
+   *
+   * @param number names the turn; drawn at random by the node that takes it
+   * @param ageNanos for {@link Step#TAKE}: how long ago the oldest call began that waits for the
+   *     turn
+   */
+  record Turn(Step step, long number, ByteString key, long ageNanos)
+      implements Expects<PeerAnswer.Done> {
+
+    /** Without an age. */
+    public Turn(Step step, long number, ByteString key) {
+      this(step, number, key, 0);
+    }
+
+    /** The kind of message. */
+    public enum Step {
+      /** You lead: answer when it is my turn. */
+      TAKE(0),
+      /** My turn has ended, or I wait for it no more. */
+      END(1),
+      /** You lead: I have lost in my turn, so tell the voters that the key is contended. */
+      LOST(2),
+      /** Have your callers take turns on the key for a while. */
+      CONTENDED(3);
+
+      final byte code;
+
+      Step(int code) {
+        this.code = (byte) code;
+      }
+    }
+  }
+
+  /** Store a blob of a large value. */
+  record StoreBlob(Blob blob, ByteString content) implements Expects<PeerAnswer.BlobStored> {}
+
+  /**
+   * Give me a blob of a large value. Answered with {@link PeerAnswer.BlobIs}, or {@link
+   * PeerAnswer.Refused} if that cannot be told now.
+   */
+  record FetchBlob(Blob blob) implements Expects<PeerAnswer.BlobIs> {}
+
+  /**
+   * Do you hold every blob of a large value that your store refers to, when you have applied this
+   * entry of the log?
+   *
+   * @param upload asks for the blobs of this upload only; 0: for all
+   */
+  record HoldsBlobs(long index, long upload) implements Expects<PeerAnswer.Done> {}
+
+  /**
+   * Heartbeats of Raft for several groups of your node, one for each. Answered with {@link
+   * PeerAnswer.Heartbeats}, or a refusal by a node that does not know them. The request is for no
+   * group.
+   *
+   * @param beats each a request to append nothing, as Ratis writes it
+   */
+  record Heartbeats(List<ByteString> beats) implements Expects<PeerAnswer.Heartbeats> {
+    public Heartbeats {
+      beats = List.copyOf(beats);
+    }
+  }
+
+  /** A call of a client. */
+  record Call(CallProto call) implements Expects<PeerAnswer.Result> {}
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.net.protocol;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+
+/**
+ * A group was asked for keys that it does not hold, or is about to hand over; nothing was done.
+ * This exception is the cause of the exception that the caller gets.
+ */
+public final class WrongShardException extends KvException {
+
+  private static final long serialVersionUID = 1L;
+
+  WrongShardException() {
+    super("the keys are in another group, or on the way there");
+  }
+
+  /** For a caller who asked the group alone. */
+  public static UnavailableException forCaller() {
+    return new UnavailableException(
+        "the group does not hold these keys: it holds a part of a store over several groups; use"
+            + " KvGroups.sharded()",
+        new WrongShardException());
+  }
+
+  /** Whether a call has failed for this reason. */
+  public static boolean isReasonOf(Throwable error) {
+    return CompletionCause.of(error).getCause() instanceof WrongShardException;
+  }
+}

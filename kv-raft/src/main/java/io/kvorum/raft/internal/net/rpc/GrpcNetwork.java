@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.net.rpc;
+
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Context;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.jspecify.annotations.Nullable;
+
+/** Connections over gRPC, each with streams of its own for quick, long and bulky requests. */
+public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
+
+  private static final int CONNECT_MILLIS = 3_000;
+
+  /** On the clock of this host. */
+  public GrpcNetwork(Dialling dialling) {
+    this(dialling, Ticker.SYSTEM);
+  }
+
+  /**
+   * A connection to a replica; it is made when it is first used.
+   *
+   * @param longestMessage of an answer, in bytes
+   * @param tls null for plain text
+   */
+  public static ManagedChannel channel(
+      String address, int longestMessage, @Nullable SslContext tls) {
+    return Dialling.begin(NettyChannelBuilder.forTarget(HostNames.target(address)), tls)
+        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+        .proxyDetector(target -> null) // no web proxy of the environment
+        .maxInboundMessageSize(longestMessage)
+        .build();
+  }
+
+  @Override
+  public Connection dial(String address, int longestMessage, Consumer<Throwable> ended) {
+    return new Streams(dialling, address, longestMessage, ended);
+  }
+
+  @Override
+  public void poll() {
+    dialling.poll();
+  }
+
+  @Override
+  public boolean isPlain() {
+    return dialling == Dialling.PLAIN;
+  }
+
+  private static final class Streams implements Connection {
+    private final Dialling dialling;
+    private final String address;
+    private final Consumer<Throwable> ended;
+    private final @Nullable SslContext tls;
+    private final ManagedChannel channel;
+    private final PeerStream quick;
+    private final PeerStream work;
+    private @Nullable PeerStream bulk; // guarded by this; version 0.1 does not know it
+    private @Nullable PeerStream leases; // guarded by this
+
+    Streams(Dialling dialling, String address, int longestMessage, Consumer<Throwable> ended) {
+      this.dialling = dialling;
+      this.address = address;
+      this.ended = ended;
+      this.tls = dialling.to(address);
+      this.channel = channel(address, longestMessage, tls);
+      // The network's own thread handles the answers of the quick stream.
+      this.quick = open(PeerProtocol.QUICK, CallOptions.DEFAULT.withExecutor(Runnable::run));
+      this.work = open(PeerProtocol.WORK);
+    }
+
+    private PeerStream open(MethodDescriptor<Envelope, Envelope> method) {
+      return open(method, CallOptions.DEFAULT);
+    }
+
+    /* gRPC would end the stream with the incoming call on whose thread it was opened. */
+    private PeerStream open(MethodDescriptor<Envelope, Envelope> method, CallOptions options) {
+      Context ofCaller = Context.ROOT.attach();
+      try {
+        return new PeerStream(dialling.calls(channel).newCall(method, options), ended);
+      } finally {
+        Context.ROOT.detach(ofCaller);
+      }
+    }
+
+    @Override
+    public CompletableFuture<ByteString> ask(PeerRequest request, ByteString encoded) {
+      return streamFor(request).ask(encoded);
+    }
+
+    private PeerStream streamFor(PeerRequest request) {
+      MethodDescriptor<Envelope, Envelope> method = PeerProtocol.methodFor(request);
+      if (method == PeerProtocol.BULK) {
+        return bulk();
+      } else if (request instanceof PeerRequest.Submit submit
+          && Commands.isLease(submit.command())) {
+        return leases();
+      }
+      return method == PeerProtocol.QUICK ? quick : work;
+    }
+
+    private synchronized PeerStream bulk() {
+      bulk = bulk == null ? open(PeerProtocol.BULK) : bulk;
+      return bulk;
+    }
+
+    /* In a stream of their own, renewals do not wait behind thousands of forwarded writes. */
+    private synchronized PeerStream leases() {
+      leases = leases == null ? open(PeerProtocol.WORK) : leases;
+      return leases;
+    }
+
+    @Override
+    public void fail(Throwable why) {
+      dialling.ended(address, tls != null, why);
+      close(why);
+    }
+
+    @Override
+    public void close(Throwable why) {
+      quick.end(why);
+      work.end(why);
+      synchronized (this) {
+        if (bulk != null) {
+          bulk.end(why);
+        }
+        if (leases != null) {
+          leases.end(why);
+        }
+      }
+      channel.shutdownNow(); // last: it ends them with a reason of its own
+    }
+  }
+}

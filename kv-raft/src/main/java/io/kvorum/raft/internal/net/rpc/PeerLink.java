@@ -1,0 +1,344 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.net.rpc;
+
+import io.kvorum.raft.internal.net.legacy.LegacyClient;
+import io.kvorum.raft.internal.net.protocol.Addressed;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Wire;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.nio.channels.UnresolvedAddressException;
+import java.security.cert.CertificateException;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLHandshakeException;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.StatusException;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.thirdparty.io.netty.channel.ConnectTimeoutException;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.NotSslRecordException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connection to one peer.
+ *
+ * <p>Thread-safe; never blocks on the network.
+ */
+final class PeerLink {
+
+  /*
+   * A stream that has failed stays failed, so the whole connection is replaced by a new one. After
+   * a failure no new connection is tried for a moment: a dead peer then costs a field read instead
+   * of a connection attempt a call.
+   */
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /* A failure this old says nothing: no caller may have asked since, and the peer may be back. */
+  private static final long OLD_NEWS_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final String WAY_BACK =
+      "; stop the side that is not wanted, move its data directories away, and let it join";
+
+  private final String peer;
+  private final String address;
+  private final String host;
+  private final Network network;
+  private final int longestMessage;
+  private final long timeoutMillis;
+  private final PeerRequest probe;
+  private final long silenceMillis;
+  private final Ticker ticker;
+  private final Object lock = new Object();
+
+  // guarded by lock
+  private @Nullable Connection current;
+  private long retryAtNanos;
+  private @Nullable String problem;
+  private @Nullable String end;
+
+  /**
+   * @param longestMessage of an answer, in bytes
+   * @param timeoutMillis after which a request that has no answer ends the connection
+   * @param probe a request that every living peer answers at once
+   * @param silenceMillis after which a probe without an answer ends the connection; a peer that
+   *     owes answers is probed after a quarter of this time
+   */
+  PeerLink(
+      String peer,
+      String address,
+      Network network,
+      int longestMessage,
+      long timeoutMillis,
+      PeerRequest probe,
+      long silenceMillis) {
+    this.peer = peer;
+    this.address = address;
+    this.host = address.substring(0, address.lastIndexOf(':'));
+    this.network = network;
+    this.longestMessage = longestMessage;
+    this.timeoutMillis = timeoutMillis;
+    this.probe = probe;
+    this.silenceMillis = silenceMillis;
+    this.ticker = network.ticker();
+  }
+
+  /* Compared by identity. */
+  private final class Connection {
+    final Network.Connection line = network.dial(address, longestMessage, end -> failed(this, end));
+    final AtomicInteger owed = new AtomicInteger();
+    final AtomicBoolean probed = new AtomicBoolean();
+    volatile boolean isLegacy; // the peer has answered in version 1
+    volatile long heardNanos; // of an answer, or when the first one became due
+
+    CompletableFuture<ByteString> ask(PeerRequest request, ByteString encoded) {
+      if (owed.getAndIncrement() == 0) {
+        heardNanos = ticker.nanos();
+      }
+      return line.ask(request, encoded);
+    }
+
+    void answered() {
+      heardNanos = ticker.nanos();
+      owed.decrementAndGet();
+    }
+
+    boolean isSilent() {
+      return owed.get() > 0
+          && ticker.nanos() - heardNanos > TimeUnit.MILLISECONDS.toNanos(silenceMillis / 4);
+    }
+  }
+
+  /**
+   * Asks the peer as a node of a history, if known, and a member of a group; null for the first.
+   */
+  CompletableFuture<PeerAnswer> ask(
+      @Nullable UUID history, @Nullable UUID group, PeerRequest request) {
+    Connection connection;
+    try {
+      connection = connection();
+    } catch (NeverSentException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    // A copy: a caller that gives up completes the copy, and the answer is still to be counted.
+    return ask(
+            connection,
+            new Addressed(history, group, peer.equals(address) ? "" : peer, request),
+            timeoutMillis)
+        .copy();
+  }
+
+  private CompletableFuture<PeerAnswer> ask(
+      Connection connection, Addressed addressed, long millis) {
+    PeerRequest request = addressed.request();
+    if (connection.isLegacy) {
+      return LegacyClient.ask(addressed, message -> exchange(connection, request, message, millis));
+    }
+    return exchange(connection, request, Wire.encode(addressed), millis)
+        .thenCompose(
+            answer -> {
+              if (Wire.isCurrent(answer)) {
+                return CompletableFuture.completedFuture(decode(answer));
+              }
+              connection.isLegacy = true; // the peer could not read it, and did nothing
+              return ask(connection, addressed, millis);
+            });
+  }
+
+  private CompletableFuture<ByteString> exchange(
+      Connection connection, PeerRequest request, ByteString message, long millis) {
+    return ticker
+        .orTimeout(connection.ask(request, message), millis, TimeUnit.MILLISECONDS)
+        .handle((answer, error) -> answer(connection, answer, error));
+  }
+
+  /**
+   * Checks whether the connection has died silently, as it does when a host loses its power or a
+   * device on the path drops the connection. To be called every now and then.
+   */
+  void poll() {
+    Connection connection;
+    synchronized (lock) {
+      connection = current;
+    }
+    if (connection != null && connection.isSilent() && !connection.probed.getAndSet(true)) {
+      CompletableFuture<PeerAnswer> unused =
+          ask(connection, new Addressed(null, null, probe), silenceMillis)
+              .whenComplete((answer, error) -> connection.probed.set(false));
+    }
+  }
+
+  /**
+   * Why the peer could not be reached when it was last asked; empty if it could, or if that was too
+   * long ago to tell.
+   */
+  Optional<String> problem() {
+    synchronized (lock) {
+      return ticker.nanos() - retryAtNanos < OLD_NEWS_NANOS
+          ? Optional.ofNullable(problem)
+          : Optional.empty();
+    }
+  }
+
+  /** See {@link PeerLinks#connectionTo}. */
+  Optional<Object> openConnection() {
+    synchronized (lock) {
+      return Optional.ofNullable(current);
+    }
+  }
+
+  /** Whether it is a connection to this address. */
+  boolean isTo(String other) {
+    return address.equals(other);
+  }
+
+  boolean isClosed() {
+    synchronized (lock) {
+      return end != null;
+    }
+  }
+
+  void close(String why) {
+    Connection last;
+    synchronized (lock) {
+      end = why;
+      last = current;
+      current = null;
+    }
+    if (last != null) {
+      last.line.close(new IOException(why));
+    }
+  }
+
+  private ByteString answer(
+      Connection connection, @Nullable ByteString answer, @Nullable Throwable error) {
+    connection.answered();
+    if (error != null || answer == null) {
+      Throwable cause = error == null ? new IOException("no answer") : CompletionCause.of(error);
+      failed(connection, cause);
+      throw new CompletionException(
+          hadNoConnection(cause)
+              ? new NeverSentException(peer + " could not be reached: " + reason(cause), cause)
+              : cause); // a NeverSentException too, of a stream that had ended
+    }
+    if (!Wire.isCurrent(answer)) {
+      noteError(null);
+    }
+    return answer;
+  }
+
+  private PeerAnswer decode(ByteString message) {
+    PeerAnswer answer;
+    try {
+      answer = Wire.decodeAnswer(message);
+    } catch (IOException e) {
+      throw new CompletionException(e);
+    }
+
+    String stranger =
+        answer instanceof PeerAnswer.OtherNode other
+            ? "node " + other.id() + " answers at its address " + address
+            : answer instanceof PeerAnswer.OtherHistory ? otherHistory() : null;
+    noteError(stranger);
+    if (stranger != null) {
+      String why = peer + " could not be reached: " + stranger;
+      throw new CompletionException(
+          answer instanceof PeerAnswer.OtherNode
+              ? new NeverSentException.OtherNode(why)
+              : new NeverSentException.OtherHistory(why));
+    }
+    return answer;
+  }
+
+  /* Only a replica probes for the term, and has a data directory. */
+  private String otherHistory() {
+    return PeerLinks.OTHER_HISTORY + (probe instanceof PeerRequest.TermProbe ? WAY_BACK : "");
+  }
+
+  private void noteError(@Nullable String why) {
+    synchronized (lock) {
+      problem = why;
+      if (why != null) {
+        retryAtNanos = ticker.nanos();
+      }
+    }
+  }
+
+  private Connection connection() throws NeverSentException {
+    synchronized (lock) {
+      if (end != null) {
+        throw new NeverSentException(end, null);
+      }
+      if (current == null) {
+        if (problem != null && ticker.nanos() - retryAtNanos < 0) {
+          throw new NeverSentException(peer + " could not be reached: " + problem, null);
+        }
+        current = new Connection();
+      }
+      return current;
+    }
+  }
+
+  private void failed(Connection connection, Throwable cause) {
+    synchronized (lock) {
+      if (current != connection) {
+        return;
+      }
+      current = null;
+      retryAtNanos = ticker.nanos() + PAUSE_NANOS;
+      problem = reason(cause);
+    }
+    connection.line.fail(cause);
+  }
+
+  private static boolean hadNoConnection(Throwable error) {
+    return find(error, ConnectException.class) != null
+        || find(error, NoRouteToHostException.class) != null
+        || find(error, UnresolvedAddressException.class) != null
+        || find(error, NotSslRecordException.class) != null
+        || find(error, SSLHandshakeException.class) != null;
+  }
+
+  /* The reason for people; equal errors give equal text. */
+  private String reason(Throwable error) {
+    CertificateException distrust = find(error, CertificateException.class);
+    if (distrust != null) {
+      return String.valueOf(distrust.getMessage());
+    } else if (find(error, UnresolvedAddressException.class) != null) {
+      return "unknown host " + host;
+    } else if (find(error, NoRouteToHostException.class) != null) {
+      return "no route to " + host;
+    } else if (find(error, ConnectTimeoutException.class) != null
+        || find(error, TimeoutException.class) != null) {
+      return "no answer";
+    } else if (find(error, ConnectException.class) != null) {
+      return "connection refused";
+    } else if (find(error, NotSslRecordException.class) != null) {
+      return "it does not speak TLS";
+    } else if (find(error, SSLHandshakeException.class) != null) {
+      return "it refuses the certificate of this replica, and its log says why";
+    } else if (find(error, StatusRuntimeException.class) != null
+        || find(error, StatusException.class) != null) {
+      return "connection lost";
+    }
+    return String.valueOf(error.getMessage());
+  }
+
+  private static <T extends Throwable> @Nullable T find(Throwable error, Class<T> kind) {
+    for (Throwable t = error; t != null; t = t.getCause()) {
+      if (kind.isInstance(t)) {
+        return kind.cast(t);
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import io.kvorum.raft.internal.client.KvClient;
+import io.kvorum.raft.internal.group.health.Callbacks;
+import io.kvorum.raft.internal.group.health.FurtherGroups;
+import io.kvorum.raft.internal.group.raft.GroupLevel;
+import io.kvorum.raft.internal.group.read.TimestampSource;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.node.bootstrap.Bootstrap;
+import io.kvorum.raft.internal.node.bootstrap.Closer;
+import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.bootstrap.RaftPort;
+import io.kvorum.raft.internal.node.replica.Replica;
+import io.kvorum.raft.internal.node.replica.ReplicaOwner;
+import io.kvorum.raft.internal.runtime.Lifecycle;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A running node: its port, the {@link Replicas registry} of its replicas, its meeting with the
+ * seeds, and its listener. All other services come as an extension. {@link NodeLifecycle} opens and
+ * closes a node. Thread-safe.
+ *
+ * @param <E> the type of the extension
+ */
+public final class Node<E extends NodeExtension> {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+  private static final long CALLBACK_SECONDS = 10;
+
+  private final NodeContext context;
+  private final Closer opened;
+  private final Replicas replicas;
+  private final E extension;
+  private final HostedReplica first;
+  private final Optional<SeedDiscovery> seeds;
+  private final Optional<Callbacks> callbacks;
+
+  /** Opens the port and the first group. {@code opened} gets all that is opened. */
+  Node(NodeContext context, Closer opened, BiFunction<NodeContext, Replicas, E> extend)
+      throws IOException {
+    this.context = context;
+    this.opened = opened;
+    Replica replica =
+        Replica.open(
+            context,
+            (itself, state, parts) -> RaftPort.open(itself, state, parts).first(),
+            new FirstOwner(),
+            new GroupLevel.Limit.Hold(context.settings().allowedLevel()),
+            opened);
+    AutoCloseable unused = opened.add(this::finishCallbacks);
+    this.replicas =
+        new Replicas(context, replica, FurtherOwner::new, further -> extension().attach(further));
+    this.extension = extend.apply(context, replicas);
+    this.first = HostedReplica.of(context.settings().cluster(), replica, extension.attach(replica));
+    this.seeds =
+        context.settings().bootstrap() == Bootstrap.SEEDS
+            ? Optional.of(opened.add(new SeedDiscovery(replica)))
+            : Optional.empty();
+    this.callbacks =
+        Optional.ofNullable(context.settings().listener())
+            .map(
+                listener ->
+                    opened.add(
+                        new Callbacks(
+                            context.id(),
+                            listener,
+                            replica.server()::leader,
+                            context.reserve(),
+                            replica.state().lifecycle()::failure,
+                            this::failures,
+                            this::leaders,
+                            context.scheduler())));
+  }
+
+  /** Starts the replicas in the directory, and the background work; once. */
+  void start() {
+    LOG.info(
+        "{}: started at {}, with its data in {}",
+        context.id(),
+        context.settings().self().address(),
+        context.directory().root());
+    replicas.first().start();
+    callbacks.ifPresent(Callbacks::start);
+    replicas.restart();
+    extension.start();
+    context.keeper().start();
+    seeds.ifPresent(SeedDiscovery::start);
+  }
+
+  public NodeContext context() {
+    return context;
+  }
+
+  public Replicas replicas() {
+    return replicas;
+  }
+
+  public E extension() {
+    return extension;
+  }
+
+  /** The entry of the first group. */
+  public HostedReplica first() {
+    return first;
+  }
+
+  /** The client of the node's store. */
+  public KvClient kv() {
+    return extension.kv(replicas.first());
+  }
+
+  /** Whether the node takes calls: it does as long as its first group does. */
+  Lifecycle lifecycle() {
+    return replicas.first().state().lifecycle();
+  }
+
+  /** Whether the calling thread runs code of a user, for which {@link #close} would wait. */
+  boolean isOwn() {
+    return context.threads().isOwn()
+        || replicas.first().isOwn()
+        || callbacks.filter(Callbacks::isOwn).isPresent();
+  }
+
+  /** Has {@link #close} run a step after the log has stopped, while the stores are still open. */
+  void beforeStoresClose(AutoCloseable step) {
+    AutoCloseable unused = opened.add(step);
+  }
+
+  /** Closes everything; once, in a thread that is never interrupted. */
+  void close() {
+    boolean unused = lifecycle().close();
+    callbacks.ifPresent(Callbacks::close); // the owner knows what happens now
+    seeds.ifPresent(SeedDiscovery::close);
+    extension.close(); // first: the last moment of a backup needs all groups
+    context.scheduler().beginStop(); // work for the node may meet a group that has closed
+    replicas.close();
+    first.closeNow();
+  }
+
+  /** Ends the threads of a node whose {@link #close} has failed. Its stores may stay open. */
+  void abandon(Throwable failure) {
+    Closer threads = new Closer();
+    AutoCloseable unused = threads.add(this::finishCallbacks);
+    unused = threads.add(context.answerers()::shutdownNow);
+    unused = threads.add(context.keeper());
+    threads.undo(failure);
+  }
+
+  /* What they read is still open; bounded, and the stores wait for a read that takes longer. */
+  private void finishCallbacks() throws InterruptedException {
+    if (!context.threads().end(CALLBACK_SECONDS)) {
+      LOG.warn(
+          "{}: callbacks of asynchronous calls still ran {} s after closing",
+          context.id(),
+          CALLBACK_SECONDS);
+    }
+  }
+
+  private Map<String, Throwable> failures() {
+    boolean isPlaced = context.settings().replicas() > 0; // then a removal is no failure
+    Map<String, Throwable> failures = new HashMap<>();
+    for (HostedReplica hosted : replicas.further().values()) {
+      hosted
+          .failure()
+          .filter(why -> !(isPlaced && hosted.isRemoved()))
+          .ifPresent(why -> failures.put(hosted.name(), why));
+    }
+    return failures;
+  }
+
+  private Map<String, String> leaders() {
+    Map<String, String> leaders = new HashMap<>();
+    for (HostedReplica hosted : replicas.further().values()) {
+      hosted.running().flatMap(Replica::leader).ifPresent(id -> leaders.put(hosted.name(), id));
+    }
+    return leaders;
+  }
+
+  /* The first group speaks for the node. It is opened before the extension exists. */
+  private final class FirstOwner implements ReplicaOwner {
+    @Override
+    public TimestampSource timestamps(ReadProto.Scope scope) {
+      return extension.timestamps(scope);
+    }
+
+    @Override
+    public ResultProto mark(ResultProto result) {
+      return extension.mark(result);
+    }
+
+    @Override
+    public CompletableFuture<Void> beforeRemoval(PeerRequest.RemoveMember remove) {
+      return extension.beforeRemoval(remove);
+    }
+
+    @Override
+    public Optional<FurtherGroups> furtherGroups() {
+      return extension.furtherGroups();
+    }
+
+    @Override
+    public Optional<String> unready() {
+      return seeds.flatMap(SeedDiscovery::unready).or(extension::unready);
+    }
+
+    @Override
+    public void catalogChanged() {
+      extension.catalogChanged();
+    }
+
+    @Override
+    public void statusChanged() {
+      callbacks.ifPresent(Callbacks::wake);
+    }
+  }
+
+  private final class FurtherOwner implements ReplicaOwner {
+    private final String group;
+
+    FurtherOwner(String group) {
+      this.group = group;
+    }
+
+    @Override
+    public TimestampSource timestamps(ReadProto.Scope scope) {
+      return extension.timestamps(group, scope);
+    }
+
+    @Override
+    public void statusChanged() {
+      callbacks.ifPresent(Callbacks::wake);
+    }
+  }
+}

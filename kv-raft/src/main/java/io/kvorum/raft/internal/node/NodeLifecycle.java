@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import io.kvorum.api.AddressInUseException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.raft.internal.node.bootstrap.Closer;
+import io.kvorum.raft.internal.node.bootstrap.DefaultId;
+import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
+import io.kvorum.raft.internal.node.bootstrap.ListenAddress;
+import io.kvorum.raft.internal.node.bootstrap.LoneStart;
+import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.bootstrap.NodeMemory;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.StartPlan;
+import io.kvorum.raft.internal.node.replica.LocalStoreView;
+import io.kvorum.raft.internal.node.replica.Replica;
+import io.kvorum.raft.internal.node.replica.SplitBrain;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.io.IOException;
+import java.net.BindException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts a {@link Node} by its {@link StartPlan}, and closes it. The node is replaced at most once:
+ * a lone founder without writes joins a group that calls it. Thread-safe.
+ *
+ * @param <E> the type of the node's extension
+ */
+public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(NodeLifecycle.class);
+  private static final int PORT_ATTEMPTS = 5;
+  private static final long CLOSE_SECONDS = 120;
+
+  private final BiFunction<NodeContext, Replicas, E> extend;
+  private final Scheduler scheduler;
+  private final AtomicBoolean isClosing = new AtomicBoolean();
+  private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
+
+  private final Object lock = new Object(); // held while the node is opened, replaced or closed
+  private boolean isOpen; // guarded by lock
+  private volatile @Nullable Node<E> node;
+  private volatile @Nullable LocalStoreView localStore;
+
+  private NodeLifecycle(BiFunction<NodeContext, Replicas, E> extend, Scheduler scheduler) {
+    this.extend = extend;
+    this.scheduler = scheduler;
+  }
+
+  /**
+   * Starts a node; when this throws, nothing is left open. The calling thread must never be
+   * interrupted. See {@link io.kvorum.raft.KvNode.Builder#start} for the errors.
+   *
+   * @param extend builds the extension, before any replica starts
+   */
+  public static <E extends NodeExtension> NodeLifecycle<E> start(
+      NodeSettings settings, BiFunction<NodeContext, Replicas, E> extend) {
+    NodeLifecycle<E> lifecycle = new NodeLifecycle<>(extend, settings.scheduler());
+    StartPlan plan = StartPlan.of(settings);
+    synchronized (lifecycle.lock) {
+      NodeContext context = lifecycle.open(plan.settings()).context();
+      lifecycle.localStore = new LocalStoreView(context.privateStore(), context.reserve());
+    }
+    if (plan.kind() == StartPlan.Kind.GROW) {
+      Closer running = new Closer();
+      AutoCloseable unused = running.add(lifecycle);
+      try {
+        DefaultId.checkAfterStart(settings);
+      } catch (RuntimeException | Error e) {
+        running.undo(e);
+        throw e;
+      }
+    }
+    return lifecycle;
+  }
+
+  /** The node, also after it was closed. */
+  public Node<E> node() {
+    return Objects.requireNonNull(node);
+  }
+
+  /** The node-local store. This view outlives a replacement of the node. */
+  public MvccStore localStore() {
+    return Objects.requireNonNull(localStore);
+  }
+
+  private Node<E> open(NodeSettings settings) {
+    if (settings.self().port() != 0 || !settings.join().isEmpty()) {
+      return openAtPort(settings);
+    }
+    // Between choosing a free port and listening on it another process may take it.
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return openAtPort(settings.withPort(ListenAddress.probe(settings.self())));
+      } catch (AddressInUseException e) {
+        if (attempt == PORT_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private Node<E> openAtPort(NodeSettings settings) {
+    NodeMemory memory = NodeMemory.of(settings);
+    Closer opened = new Closer();
+    try {
+      Node<E> opening = new Node<>(NodeContext.open(settings, memory, opened), opened, extend);
+      node = opening;
+      opening.start();
+      isOpen = true;
+      watchForCalls(opening); // last, because a call may close all of this again
+      return opening;
+    } catch (IOException | RuntimeException | Error e) {
+      isOpen = false;
+      opened.undo(e);
+      if (e instanceof KvException || e instanceof InvalidArgumentException) {
+        throw (RuntimeException) e;
+      } else if (e instanceof Error error) {
+        throw error;
+      }
+      throw explained(settings, e);
+    }
+  }
+
+  private void watchForCalls(Node<E> founder) {
+    NodeContext context = founder.context();
+    Replica first = founder.replicas().first();
+    SplitBrain splitBrain =
+        new SplitBrain(
+            first,
+            context.directory().identity(),
+            context.settings().bootstrap(),
+            () -> founder.replicas().further().isEmpty() && !founder.extension().dependsOnHistory(),
+            call -> scheduler.start("kvorum-" + context.id() + "-join", () -> join(founder, call)));
+    if (splitBrain.mayJoin()) {
+      founder.kv().prepareRedirect(() -> !isClosing.get());
+    }
+    splitBrain.watch(first.handle().port().calls());
+  }
+
+  /* A lone founder gives up its empty history, and starts again as a member of the caller's group. */
+  private void join(Node<E> founder, GroupCalls.Call call) {
+    NodeSettings settings = founder.context().settings();
+    Replica alone = founder.replicas().first();
+    try {
+      synchronized (lock) {
+        if (isClosing.get()) {
+          return;
+        }
+        // This check decides: the log has stopped by then, so no write can slip in behind it.
+        AtomicBoolean isEmpty = new AtomicBoolean();
+        founder.beforeStoresClose(
+            () -> isEmpty.set(!SplitBrain.holdsWrites(alone.state().store())));
+        closeNode();
+        LoneStart.giveUp(settings, call, isEmpty.get() && founder.replicas().further().isEmpty());
+        Node<E> member = open(StartPlan.of(settings).settings());
+        Objects.requireNonNull(localStore)
+            .redirect(member.context().privateStore(), member.context().reserve());
+        alone
+            .state()
+            .observation()
+            .times()
+            .addAllTo(member.replicas().first().state().observation().times());
+        founder.kv().redirect(member.kv());
+      }
+    } catch (RuntimeException | Error e) {
+      LOG.error("{}: the group of {} was not joined", settings.self().id(), call.caller(), e);
+      boolean unused = founder.lifecycle().fail(e);
+      boolean unusedToo = node().lifecycle().fail(e);
+      Optional.ofNullable(settings.listener()).ifPresent(listener -> listener.failed(e));
+    }
+  }
+
+  /** See {@link io.kvorum.raft.KvNode#close}. */
+  @Override
+  public void close() {
+    String id = node().context().id();
+    boolean isFirst = !isClosing.getAndSet(true);
+    boolean unusedFirst = node().lifecycle().close();
+    if (isFirst) {
+      scheduler.start("kvorum-" + id + "-close", this::shutDown);
+    }
+    if (node().isOwn()) {
+      return; // the close waits for this thread
+    }
+    if (!Waiting.untilDone(closed, CLOSE_SECONDS, scheduler)) {
+      throw new KvException("replica " + id + " has not closed within " + CLOSE_SECONDS + " s");
+    }
+    if (isFirst && closed.isCompletedExceptionally()) {
+      var unused = Waiting.until(scheduler.passed(), closed, KvException::new);
+    }
+  }
+
+  /* In a thread of its own, so that an interrupt of the caller's leaves nothing half closed. */
+  private void shutDown() {
+    try {
+      synchronized (lock) {
+        closeNode();
+      }
+      LOG.info("{}: closed", node().context().id());
+      closed.complete(null);
+    } catch (Throwable e) {
+      node().abandon(e);
+      closed.completeExceptionally(e);
+    }
+  }
+
+  private void closeNode() {
+    if (isOpen) {
+      isOpen = false;
+      node().close();
+    }
+  }
+
+  private static RuntimeException explained(NodeSettings settings, Throwable failure) {
+    for (Throwable t = failure; t != null && t != t.getCause(); t = t.getCause()) {
+      if (t instanceof KvException known) {
+        return known;
+      }
+      if (t instanceof BindException) {
+        return ListenAddress.taken(settings.bound(), t);
+      }
+    }
+    for (Throwable t = failure; t != null && t != t.getCause(); t = t.getCause()) {
+      String name = t.getClass().getSimpleName();
+      if (name.startsWith("Corrupt") || name.startsWith("Checksum")) {
+        return new StoreCorruptException(
+            "the Raft data of replica "
+                + settings.self().id()
+                + " in "
+                + settings.dataDir()
+                + " is damaged: "
+                + t.getMessage()
+                + "; move the data directory away and start the replica again: it gets a copy from"
+                + " the other replicas",
+            failure);
+      }
+    }
+    return new StoreFailedException(
+        "replica "
+            + settings.self().id()
+            + " in "
+            + settings.dataDir()
+            + " could not be started: "
+            + failure.getMessage()
+            + "; if its files are damaged, move the data directory away and start the replica"
+            + " again: it gets a copy from the other replicas",
+        failure);
+  }
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.replica;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.net.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.time.Duration;
+import java.util.Set;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Has this replica added to a group that does not know it yet. Confined to one thread.
+ *
+ * <p>Once the replica is a member, the others may need its vote at any moment. So it first finds
+ * out from when on it may vote: it asks the leader, which must not count it among the members, for
+ * the commit index. {@link io.kvorum.raft.internal.group.member} says why that is enough.
+ */
+final class Joiner {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Joiner.class);
+  private static final long QUESTION_MILLIS = 1_000;
+
+  private final RaftGroup server;
+  private final PeerLinks links;
+  private final Supplier<Set<String>> others;
+  private final boolean asLearner;
+  private final Ticker ticker;
+  private boolean knowsCommitted; // by the members without this replica
+
+  /**
+   * @param others names of the members, as far as this replica knows
+   * @param asLearner whether it may stay a learner
+   */
+  Joiner(
+      RaftGroup server,
+      PeerLinks links,
+      Supplier<Set<String>> others,
+      boolean asLearner,
+      Ticker ticker) {
+    this.asLearner = asLearner;
+    this.server = server;
+    this.links = links;
+    this.others = others;
+    this.ticker = ticker;
+  }
+
+  /**
+   * Asks the current leader, and returns when this replica is a member.
+   *
+   * @param committedBefore called with a leader, and the last index that it has committed without
+   *     this replica, before the leader is asked to add this replica; never called if the replica
+   *     was a member all along
+   * @throws UnavailableException if the replica is no member at the deadline; it may become one
+   *     later
+   */
+  void join(String address, Deadline deadline, ObjLongConsumer<String> committedBefore) {
+    String why = "no member was reached";
+    for (String peer : others.get()) {
+      try {
+        Response<?> response =
+            askToBeAdded(orNewerLeader(peer), address, deadline, committedBefore);
+        if (response.isAnswered()) {
+          return;
+        } else if (response.isInvalid()) {
+          throw new InvalidArgumentException(response.why());
+        }
+        why = response.why();
+      } catch (KvException e) {
+        why = String.valueOf(e.getMessage());
+      }
+    }
+    throw new UnavailableException("replica " + server.self() + " is no member yet: " + why, null);
+  }
+
+  /**
+   * Finds out from when on this replica may vote, as {@link #join} does, and does not ask to be
+   * added.
+   */
+  void prepare(ObjLongConsumer<String> committedBefore) {
+    if (!knowsCommitted && server.leader().isEmpty()) {
+      for (String peer : others.get()) {
+        try {
+          findCommitted(peer, committedBefore);
+        } catch (UnavailableException e) {
+          LOG.debug("{}: {} has not told what is committed", server.self(), peer, e);
+        }
+      }
+    }
+  }
+
+  private void findCommitted(String peer, ObjLongConsumer<String> committedBefore) {
+    if (!knowsCommitted && leadsWithoutSelf(peer)) {
+      committedBefore.accept(peer, committed(peer));
+      knowsCommitted = true;
+    }
+  }
+
+  /* The address of the leader, if the leader has joined since this replica was told the members. */
+  private String orNewerLeader(String peer) {
+    PeerAnswer.Members reply = ask(peer, new PeerRequest.AskMembers()).answer().orElse(null);
+    if (reply == null) {
+      return peer;
+    }
+    return reply.members().values().stream()
+        .filter(member -> member.leads() && !others.get().contains(member.id()))
+        .map(GroupMember::address)
+        .findFirst()
+        .orElse(peer);
+  }
+
+  private Response<?> askToBeAdded(
+      String peer, String address, Deadline deadline, ObjLongConsumer<String> committedBefore) {
+    findCommitted(peer, committedBefore);
+    long millis = Math.max(1, deadline.remainingMillis());
+    return ask(peer, new PeerRequest.AddMember(server.self(), address, millis, asLearner), millis);
+  }
+
+  private boolean leadsWithoutSelf(String peer) {
+    PeerAnswer.Members reply = ask(peer, new PeerRequest.AskMembers()).answer().orElse(null);
+    if (reply == null) {
+      return false;
+    }
+    GroupMember asked = reply.members().get(reply.self());
+    return asked != null && asked.leads() && !reply.addresses().containsKey(server.self());
+  }
+
+  private long committed(String leader) {
+    return ask(leader, new PeerRequest.ReadIndex(server.self(), QUESTION_MILLIS, false))
+        .orThrow(
+            refused ->
+                new UnavailableException(
+                    leader + " does not say what is committed: " + refused.why(), null))
+        .index();
+  }
+
+  private <A extends PeerAnswer> Response<A> ask(String peer, PeerRequest.Expects<A> question) {
+    return ask(peer, question, QUESTION_MILLIS);
+  }
+
+  /* Throws a KvException if neither an answer nor a refusal comes. */
+  private <A extends PeerAnswer> Response<A> ask(
+      String peer, PeerRequest.Expects<A> request, long millis) {
+    return Waiting.until(
+        ticker.deadline(Duration.ofMillis(millis)),
+        links.call(peer, request, ticker, millis).thenApply(Response::orFail),
+        UnavailableException::new);
+  }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.replica;
+
+import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Replies;
+import io.kvorum.raft.internal.group.blob.NodeBlobs;
+import io.kvorum.raft.internal.group.member.Handshake;
+import io.kvorum.raft.internal.group.member.Identities;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.read.ReadIndexes;
+import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Refusal;
+import io.kvorum.raft.internal.node.service.Dispatcher;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** A replica's handlers for the requests of other nodes. */
+record PeerHandlers(
+    Replica replica,
+    Submitter submitter,
+    ReadIndexes reads,
+    Handshake handshake,
+    Identities identities,
+    NodeBlobs blobs,
+    GroupBlobs groupBlobs) {
+
+  void register(Dispatcher dispatcher) {
+    RaftGroup server = replica.server();
+    Membership membership = replica.membership();
+    dispatcher.on(PeerRequest.Submit.class, this::submit);
+    dispatcher.onOwned(
+        PeerRequest.SubmitAll.class,
+        (all, caller) -> submitter.together(() -> dispatcher.answerEach(all, caller)));
+    dispatcher.on(PeerRequest.ReadIndex.class, this::readIndex);
+    dispatcher.onOwned(PeerRequest.Turn.class, submitter.turns()::answer);
+    dispatcher.on(PeerRequest.Pause.class, replica::keepBack);
+    dispatcher.on(PeerRequest.Resume.class, replica::keepBack);
+    dispatcher.on(PeerRequest.CloseTimestamp.class, replica::keepBack);
+    dispatcher.on(PeerRequest.StoreBlob.class, blobs::answer);
+    dispatcher.on(PeerRequest.FetchBlob.class, blobs::answer);
+    dispatcher.on(PeerRequest.HoldsBlobs.class, groupBlobs::answer);
+    dispatcher.on(PeerRequest.AddMember.class, add -> done(membership.changeHere(add)));
+    dispatcher.on(PeerRequest.RemoveMember.class, remove -> done(membership.changeHere(remove)));
+    dispatcher.on(
+        PeerRequest.Transfer.class,
+        to ->
+            done(
+                replica
+                    .leadership()
+                    .transferHere(
+                        to.to(), Dispatcher.deadline(to.timeoutMillis(), submitter.scheduler()))));
+    // The promise first: a promise of an earlier term comes with a later term, and counts for
+    // nothing.
+    dispatcher.atOnce(
+        PeerRequest.TermProbe.class,
+        (probe, sender) ->
+            handshake.term(probe.asker(), replica.handle().gate().promiseTo(probe.asker())));
+    IdGuard ids = new IdGuard(replica.context(), replica.handle(), handshake);
+    dispatcher.onFrom(
+        PeerRequest.HandshakeRequest.class,
+        (greeting, sender) ->
+            identities.isOutsider(greeting, sender)
+                ? CompletableFuture.completedFuture(handshake.answerOutsider())
+                : ids.answer(greeting));
+    dispatcher.atOnce(
+        PeerRequest.Clock.class,
+        (clock, sender) -> new PeerAnswer.Clock(handshake.ownMillis(), replica.level().allowed()));
+    dispatcher.atOnce(PeerRequest.Digest.class, (digest, sender) -> digest(digest.window()));
+    dispatcher.atOnce(
+        PeerRequest.AskNodeStatus.class, (ask, sender) -> replica.health().nodeStatus());
+    dispatcher.atOnce(
+        PeerRequest.AskMembers.class,
+        (ask, sender) ->
+            new PeerAnswer.Members(
+                server.group(),
+                server.self(),
+                FeatureLevel.NEWEST,
+                membership.memberView().seen(),
+                replica.context().directory().identity().start().toString()));
+  }
+
+  private static CompletableFuture<PeerAnswer> done(CompletableFuture<?> work) {
+    return work.thenApply(nothing -> new PeerAnswer.Done());
+  }
+
+  /* A client numbers its writes, so they may be passed on twice. A lease goes to the leader itself. */
+  private CompletableFuture<PeerAnswer> submit(PeerRequest.Submit submit) {
+    Deadline deadline = Dispatcher.deadline(submit.timeoutMillis(), submitter.scheduler());
+    boolean forwards =
+        submit.mayForward() && !replica.server().isElected() && !Commands.isLease(submit.command());
+    return (forwards
+            ? submitter.submit(submit.command(), deadline)
+            : submitter.submitHere(submit.command(), deadline))
+        .thenApply(reply -> new PeerAnswer.Applied(Replies.encode(reply)));
+  }
+
+  private CompletableFuture<PeerAnswer> readIndex(PeerRequest.ReadIndex read) {
+    return reads
+        .findFor(read, Dispatcher.deadline(read.timeoutMillis(), submitter.scheduler()))
+        .thenApply(
+            index -> {
+              replica.server().tellCommitIndex(read.asker());
+              return new PeerAnswer.Index(index);
+            });
+  }
+
+  private PeerAnswer digest(long window) {
+    OptionalLong known = replica.state().machine().digests().of(window);
+    return known.isPresent()
+        ? new PeerAnswer.Digest(known.getAsLong())
+        : new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this part of the log was not applied here");
+  }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.replica;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.rpc.Peers;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Finds out that this replica was removed from its group. A replica that has not heard of the
+ * change stands for election, and the leader's answer closes it. A replica whose log holds the
+ * change does not stand and hears from no leader, so it asks the leader.
+ */
+final class Removal {
+
+  private static final class Removed extends StoreFailedException {
+
+    private static final long serialVersionUID = 1L;
+
+    Removed(String howBack) {
+      super("this replica was removed from its group. To bring it back, " + howBack, null);
+    }
+  }
+
+  private final RaftGroup server;
+  private final String wayBack;
+  private final BooleanSupplier isAdmitted;
+  private final Supplier<Set<String>> others;
+  private final Peers peers;
+  private final Consumer<Throwable> failed;
+
+  /**
+   * @param wayBack how a removed replica comes back
+   * @param isAdmitted whether this replica was a member: a replica that joins is unknown at first
+   * @param others names of the other members
+   * @param peers asks one of these members
+   * @param failed called when this replica must stop
+   */
+  Removal(
+      RaftGroup server,
+      String wayBack,
+      BooleanSupplier isAdmitted,
+      Supplier<Set<String>> others,
+      Peers peers,
+      Consumer<Throwable> failed) {
+    this.server = server;
+    this.wayBack = wayBack;
+    this.isAdmitted = isAdmitted;
+    this.others = others;
+    this.peers = peers;
+    this.failed = failed;
+  }
+
+  /** Polls now and then, until the timer is closed. */
+  void begin(Scheduler scheduler) {
+    scheduler.every(TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()), this::poll);
+  }
+
+  private void poll() {
+    if (server.leader().isPresent()
+        || server.voters().current().contains(server.self())
+        || !isAdmitted.getAsBoolean()) {
+      return;
+    }
+    for (String peer : others.get()) {
+      CompletableFuture<Void> unused =
+          peers
+              .call(peer, new PeerRequest.AskMembers())
+              .thenAccept(
+                  response -> {
+                    if (response.answer().filter(this::isLeaderWithoutSelf).isPresent()) {
+                      failed.accept(removed(wayBack));
+                    }
+                  });
+    }
+  }
+
+  private boolean isLeaderWithoutSelf(PeerAnswer.Members reply) {
+    GroupMember asked = reply.members().get(reply.self());
+    return asked != null && asked.leads() && !reply.members().containsKey(server.self());
+  }
+
+  /** Tells the owner how the replica comes back. */
+  static StoreFailedException removed(String wayBack) {
+    return new Removed(wayBack);
+  }
+
+  /** Whether a replica has failed because it was removed. */
+  static boolean is(Throwable failure) {
+    return failure instanceof Removed;
+  }
+}

@@ -1,0 +1,789 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.replica;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.StoreReader;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.LogDigests;
+import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.client.BarrierCalls;
+import io.kvorum.raft.internal.client.GroupOutcomes;
+import io.kvorum.raft.internal.client.GroupReads;
+import io.kvorum.raft.internal.client.GroupWrites;
+import io.kvorum.raft.internal.client.KvClient;
+import io.kvorum.raft.internal.client.LargeReads;
+import io.kvorum.raft.internal.client.Router;
+import io.kvorum.raft.internal.client.txn.StoreId;
+import io.kvorum.raft.internal.group.blob.BlobReplicator;
+import io.kvorum.raft.internal.group.blob.BlobSource;
+import io.kvorum.raft.internal.group.disk.StoreUse;
+import io.kvorum.raft.internal.group.health.CaughtUp;
+import io.kvorum.raft.internal.group.health.DiskUse;
+import io.kvorum.raft.internal.group.health.Health;
+import io.kvorum.raft.internal.group.health.Statistics;
+import io.kvorum.raft.internal.group.maintenance.Maintenance;
+import io.kvorum.raft.internal.group.maintenance.OutageGate;
+import io.kvorum.raft.internal.group.member.AddressLookup;
+import io.kvorum.raft.internal.group.member.EligibilityCheck;
+import io.kvorum.raft.internal.group.member.Handshake;
+import io.kvorum.raft.internal.group.member.Identities;
+import io.kvorum.raft.internal.group.member.VotingEligibility;
+import io.kvorum.raft.internal.group.raft.FirstCommand;
+import io.kvorum.raft.internal.group.raft.GroupLevel;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.raft.UnreachableVoters;
+import io.kvorum.raft.internal.group.read.ForkCheck;
+import io.kvorum.raft.internal.group.read.ReadIndexes;
+import io.kvorum.raft.internal.group.read.ReadTimestamps;
+import io.kvorum.raft.internal.group.read.TimestampSource;
+import io.kvorum.raft.internal.group.watch.CommitSource;
+import io.kvorum.raft.internal.group.watch.Watches;
+import io.kvorum.raft.internal.group.write.LeaderRoute;
+import io.kvorum.raft.internal.group.write.ReserveGate;
+import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.rpc.PeerLinks;
+import io.kvorum.raft.internal.node.bootstrap.Closer;
+import io.kvorum.raft.internal.node.bootstrap.GroupHandle;
+import io.kvorum.raft.internal.node.bootstrap.HostedGroup;
+import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.service.Dispatcher;
+import io.kvorum.raft.internal.node.service.FeedCalls;
+import io.kvorum.raft.internal.node.service.ReadCalls;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Lifecycle;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.observe.NodeStatistics;
+import io.kvorum.store.MemoryBudget;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One replica of one group, with everything that works on its state. Every group of a node opens
+ * and closes here; see {@link io.kvorum.raft.internal.node.bootstrap.GroupProfile} for what sets
+ * them apart.
+ */
+public final class Replica {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+  private static final Duration HAND_OVER = Duration.ofSeconds(1);
+  private static final Duration LEVEL_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration SESSIONS_TIMEOUT = Duration.ofMillis(300);
+
+  private static final long SERVER_SECONDS = 60;
+  private static final long SUBSCRIBER_SECONDS = 10;
+
+  private final ReplicaState state;
+  private final RaftGroup server;
+  private final Submitter submitter;
+  private final ReadIndexes reads;
+  private final ReadTimestamps readTimestamps;
+  private final Watches watches;
+  private final Leadership leadership;
+  private final ReplicaDisk disk;
+  private final Membership membership;
+  private final GroupLevel level;
+  private final BlobSource blobSource;
+  private final GroupBlobs groupBlobs;
+  private final LargeReads largeReads;
+  private final GroupWrites writes;
+  private final GroupReads groupReads;
+  private final GroupOutcomes outcomes;
+  private final CommitSource commits;
+  private final Router router;
+  private final KvClient kv;
+  private final Dispatcher dispatcher;
+  private final ReadCalls readCalls;
+  private final GroupHandle handle;
+  private final ServerStop stop;
+  private final Closer opened;
+  private final WriteBarrier pauses;
+  private final ClosedTimestamps closed;
+  private final Maintenance maintenance;
+  private final VotingEligibility eligibility;
+  private final EligibilityCheck eligibilityCheck;
+  private final Removal removal;
+  private final AddressLookup lookup;
+  private final PeerLinks links;
+  private final Scheduler scheduler;
+  private final NodeContext context;
+  private final CaughtUp caughtUp;
+  private final Health health;
+  private final Statistics statistics;
+  private final ReplicaOwner owner;
+  private final AtomicReference<String> loggedLeader = new AtomicReference<>("");
+
+  /** Gives a group its place at the port of the node. */
+  public interface GroupRegistrar {
+    GroupHandle take(NodeContext context, HostedGroup group, Closer opened) throws IOException;
+  }
+
+  /** A service that is built on a replica from outside, and ends with it. */
+  public interface Attachment {
+    /** No service. */
+    Attachment NONE = new Attachment() {};
+
+    /** The replica begins to close; its log can still be read. */
+    default void beforeClose() {}
+
+    /** The calls of the replica are settled; its store is still open. */
+    default void close() {}
+  }
+
+  /**
+   * Opens the store and the log of a group. The replica answers no request before {@link #start}.
+   *
+   * @param limit bounds the feature level of the group
+   * @param opened gets what is opened; {@link #close} closes all of it, also what was there before
+   */
+  public static Replica open(
+      NodeContext context,
+      GroupRegistrar seating,
+      ReplicaOwner owner,
+      GroupLevel.Limit limit,
+      Closer opened)
+      throws IOException {
+    ReplicaState state = ReplicaState.open(context, opened);
+    Replica replica =
+        new Replica(context, state, seating.take(context, state, opened), owner, limit, opened);
+    Scheduler unused = opened.add(context.scheduler()); // so that no task begins on a closed store
+    return replica;
+  }
+
+  private Replica(
+      NodeContext context,
+      ReplicaState state,
+      GroupHandle handle,
+      ReplicaOwner owner,
+      GroupLevel.Limit limit,
+      Closer opened) {
+    this.handle = handle;
+    this.owner = owner;
+    this.opened = opened;
+    this.stop = new ServerStop(handle, state.machine(), context.scheduler());
+    NodeSettings settings = context.settings();
+    Lifecycle lifecycle = state.lifecycle();
+    this.state = state;
+    this.scheduler = context.scheduler();
+    this.context = context;
+    this.server = handle.server();
+    this.links = handle.links();
+    AutoCloseable unusedLog =
+        opened.add(context.logs().add(server, state.machine().checkpointer()));
+    this.closed = new ClosedTimestamps(server, state, this::urgentlyHere);
+    OutageGate log =
+        new OutageGate(
+            state.store(),
+            server::term,
+            state.clock()::millis,
+            closed::propose,
+            context.scheduler());
+    this.submitter =
+        new Submitter(
+            settings.route().apply(LeaderRoute.of(server, log::propose, links)),
+            scheduler,
+            new ReserveGate(context.reserve(), new StoreUse(state.store())::bytesOf),
+            context.writes(),
+            settings.maxCommandBytes(),
+            settings.sessionTimeToLive(),
+            state.observation().times()::applied);
+    Handshake handshake =
+        new Handshake(
+            context.directory().identity(),
+            context.directory().incarnations(),
+            handle.eligibility(),
+            handle.gate()::term,
+            handle.members()::addresses,
+            handle.members()::learners,
+            handle.port()::follow,
+            state.clock());
+    this.reads = new ReadIndexes(server, links, scheduler, handshake::knownTerm);
+    StoreReader served = ServedStore.of(state);
+    this.readTimestamps =
+        new ReadTimestamps(
+            reads, state.applied(), new ForkCheck(served), scheduler, lifecycle::refusal);
+    this.watches =
+        new Watches(context.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
+    this.leadership = new Leadership(server, links, reads, closed, context.scheduler());
+    this.disk = ReplicaDisk.of(context, state, handle, submitter, leadership);
+    this.membership =
+        new Membership(
+            server,
+            handle.members(),
+            handle.memberView(),
+            links,
+            leadership,
+            () -> FeatureLevel.of(state.store()),
+            this::ask,
+            scheduler,
+            settings.keepsLearners(),
+            owner::beforeRemoval);
+    this.level =
+        new GroupLevel(
+            context.id(),
+            () -> FeatureLevel.of(served),
+            limit,
+            this::othersAndLearners,
+            links,
+            server::isReadyLeader,
+            this::raiseLevel,
+            scheduler);
+    this.blobSource = new BlobSource(context.blobs(), true, membership::others, links);
+    this.groupBlobs =
+        new GroupBlobs(context, state, readTimestamps, blobSource, membership::others);
+    this.largeReads =
+        new LargeReads(state.store(), blobSource, context.blobs().readers(), context.scheduler());
+    this.writes = writes(context);
+    this.groupReads =
+        new GroupReads(
+            call -> ServedStore.withUserCursors(state),
+            largeReads,
+            readTimestamps,
+            context.threads().readers(),
+            lifecycle);
+    this.outcomes =
+        new GroupOutcomes(call -> served, submitter, readTimestamps, context.threads(), lifecycle);
+    this.commits = CommitSource.of(state.store());
+    this.router =
+        new Router(
+            context.id(),
+            new LocalGroup(this),
+            new StoreId(server.group(), context.directory().identity()::history),
+            scheduler,
+            context.threads(),
+            state.observation(),
+            settings.skipped());
+    this.kv = router.client(settings.requestTimeout());
+    this.pauses = new WriteBarrier(server, submitter, state.store(), state.applied(), scheduler);
+    this.maintenance =
+        new Maintenance(
+            server,
+            log,
+            links,
+            state.store(),
+            () -> state.applied().applied().index(),
+            state.clock(),
+            settings.retention(),
+            state.events()::broken,
+            context.scheduler());
+    Identities identities = handle.identities();
+    handle.port().connect(server.group(), handshake, identities);
+    this.eligibility = handle.eligibility();
+    this.eligibilityCheck =
+        new EligibilityCheck(
+            context.id(),
+            settings.self().address(),
+            context.directory().identity().members(),
+            !settings.join().isEmpty(),
+            context.directory().identity(),
+            context.directory().incarnations(),
+            handle.eligibility(),
+            links,
+            new NoOpBarrier(
+                submitter,
+                state.applied(),
+                membership,
+                settings.join().isEmpty() ? null : settings.self().address()),
+            state.clock(),
+            server::isElected,
+            state.events()::broken,
+            settings.electionMax(),
+            context.scheduler());
+    handle.port().checks().add(settings.cluster(), eligibilityCheck);
+    this.removal =
+        new Removal(
+            server,
+            settings.profile().wayBack(),
+            context.directory().identity()::isAdmitted,
+            membership::others,
+            links,
+            state.events()::broken);
+    this.lookup =
+        new AddressLookup(
+            context.id(),
+            settings.addresses(),
+            membership::others,
+            handle.port()::follow,
+            context.scheduler());
+    this.caughtUp =
+        new CaughtUp(
+            server,
+            state.applied(),
+            readTimestamps,
+            eligibility::isComplete,
+            groupBlobs,
+            () -> UnreachableVoters.of(server.voters(), links.unreachable()),
+            context.scheduler());
+    this.health =
+        new Health(
+            server,
+            caughtUp,
+            context.reserve(),
+            disk.fitness(),
+            lifecycle,
+            owner::furtherGroups,
+            owner::unready);
+    this.dispatcher = new Dispatcher(identities, handle.port().first().identities(), owner::mark);
+    this.readCalls =
+        new ReadCalls(
+            state.store(),
+            state.applied(),
+            this::timestamps,
+            new FeedCalls(
+                watches::feed,
+                state.applied(),
+                settings.retention(),
+                context.answerers(),
+                scheduler),
+            context.answerers(),
+            scheduler);
+    readCalls.register(dispatcher);
+    new PeerHandlers(this, submitter, reads, handshake, identities, context.blobs(), groupBlobs)
+        .register(dispatcher);
+    this.statistics = statistics(context);
+  }
+
+  private Statistics statistics(NodeContext context) {
+    Path log = context.directory().log(context.settings());
+    return new Statistics(
+        context.settings().cluster(),
+        server,
+        state.applied(),
+        submitter,
+        watches,
+        state.observation().counts(),
+        () ->
+            new NodeStatistics.Memory(
+                MemoryBudget.of(context.settings().storeOptions()),
+                new StoreUse(state.store()).memoryBytes(),
+                context.memory().store(),
+                new StoreUse(context.privateStore()).memoryBytes(),
+                context.memory().local()),
+        new DiskUse(
+            log,
+            log.resolveSibling("sm"),
+            context.directory().blobs(),
+            new StoreUse(state.store())::fileBytes,
+            context.reserve(),
+            scheduler),
+        context.settings().transport()::expires);
+  }
+
+  private GroupWrites writes(NodeContext context) {
+    return new GroupWrites(
+        submitter,
+        level,
+        () -> Math.max(LogTime.ofMillis(state.clock().millis()), state.applied().lastCommitTs()),
+        context.settings().writeLimits(context.writes()),
+        state.lifecycle(),
+        new BlobReplicator(
+            context.id(), context.blobs(), server::voters, this::ask, links::unreachable));
+  }
+
+  private TimestampSource timestamps(ReadProto.Scope scope) {
+    state.lifecycle().check();
+    if (getsData()) { // if it asked others, nodes could ask each other in a circle
+      throw new UnavailableException(
+          "replica " + context.id() + " of " + context.settings().cluster() + " cannot answer yet",
+          null);
+    }
+    return scope == ReadProto.Scope.GROUP ? readTimestamps : owner.timestamps(scope);
+  }
+
+  /** Begins what the replica does by itself, and answers others; once. */
+  public void start() {
+    state
+        .events()
+        .watchLeases(
+            lease -> {
+              if (server.isReadyLeader()) {
+                state.observation().lostLeases().expired(server.self(), lease);
+              }
+            });
+    state
+        .events()
+        .connect(
+            dispatcher,
+            () -> {
+              scheduler.start("kvorum-" + context.id() + "-failed", this::stopAfterFailure);
+              owner.statusChanged();
+            },
+            () -> {
+              logLeader();
+              owner.statusChanged();
+            },
+            owner::catalogChanged);
+    logLeader(); // a group of one may have elected it already
+    caughtUp.start(scheduler);
+    lookup.start();
+    eligibilityCheck.start();
+    LogDigests digests = state.machine().digests();
+    new LogComparison(
+            digests::newest, digests::of, membership::others, links, state.events()::broken)
+        .begin(scheduler);
+    if (context.settings().keepsLearners()) {
+      new Standby(context.settings(), handle).begin(scheduler);
+    } else {
+      removal.begin(scheduler);
+    }
+    maintenance.start();
+    disk.start(scheduler);
+    context.keeper().add(context.settings().cluster(), groupBlobs);
+    level.start();
+    new FailureDetector(server, links, scheduler).start();
+  }
+
+  private void logLeader() {
+    server
+        .leader()
+        .filter(leader -> !leader.equals(loggedLeader.getAndSet(leader)))
+        .ifPresent(
+            leader ->
+                LOG.info(
+                    "{}: the leader of {} is {}",
+                    context.id(),
+                    context.settings().cluster(),
+                    leader));
+  }
+
+  /* Any replica, this one included. */
+  private CompletableFuture<PeerAnswer> ask(String replica, PeerRequest request) {
+    if (replica.equals(server.self())) {
+      if (request instanceof PeerRequest.HoldsBlobs holds) {
+        return groupBlobs.answer(holds);
+      } else if (request instanceof PeerRequest.AskNodeStatus) {
+        return CompletableFuture.completedFuture(health.nodeStatus());
+      }
+    }
+    return links.ask(replica, request);
+  }
+
+  private Set<String> othersAndLearners() {
+    Set<String> others = new TreeSet<>(membership.all().keySet());
+    others.remove(server.self());
+    return others;
+  }
+
+  private CompletableFuture<?> raiseLevel(int to) {
+    Request raise =
+        to >= Request.HISTORY_LEVEL && !level.has(Request.HISTORY_LEVEL)
+            ? new Request.BeginHistory(scheduler.uuid(), 0, FirstCommand.time(server))
+            : new Request.RaiseLevel(to);
+    return submitter.submit(Commands.of(raise), scheduler.deadline(LEVEL_TIMEOUT));
+  }
+
+  // ---- its parts -----------------------------------------------------------------------------
+
+  /** The replicated store. */
+  public KvClient kv() {
+    return kv;
+  }
+
+  /** The group alone, for a client. */
+  public Router router() {
+    return router;
+  }
+
+  /** Takes the handlers of further calls, before {@link #start}. */
+  public Dispatcher dispatcher() {
+    return dispatcher;
+  }
+
+  public GroupHandle handle() {
+    return handle;
+  }
+
+  GroupReads reads() {
+    return groupReads;
+  }
+
+  GroupOutcomes outcomes() {
+    return outcomes;
+  }
+
+  CommitSource commits() {
+    return commits;
+  }
+
+  /** The way of its writes into the log. */
+  public GroupWrites writes() {
+    return writes;
+  }
+
+  /**
+   * Has the log let time pass, or end a transaction of several groups. That is taken whatever else
+   * is under way, and may be carried out twice.
+   */
+  public CompletableFuture<Reply> urgently(Request request, Deadline deadline) {
+    return submitter.urgent(Commands.of(request), deadline);
+  }
+
+  private CompletableFuture<Reply> urgentlyHere(Request request, Deadline deadline) {
+    return submitter.urgentHere(Commands.of(request), deadline);
+  }
+
+  /** Has the leader keep the writes of the group back, wherever it is. */
+  BarrierCalls barriers() {
+    return new BarrierCalls(
+        () -> server.leader().orElse(server.self()),
+        (leader, request) ->
+            leader.equals(server.self()) ? keepBack(request) : links.ask(leader, request),
+        scheduler);
+  }
+
+  /** Answers those calls as the leader. */
+  CompletableFuture<PeerAnswer> keepBack(PeerRequest request) {
+    return request instanceof PeerRequest.CloseTimestamp ? closed.answer() : pauses.answer(request);
+  }
+
+  /** The id of the leader that this replica knows; empty while it knows none. */
+  public Optional<String> leader() {
+    return state.lifecycle().isClosing() ? Optional.empty() : server.leader();
+  }
+
+  /** Waits until the group has a leader that a majority follows, and returns its id. */
+  public String awaitLeader(Duration timeout) {
+    Deadline deadline = scheduler.deadline(timeout);
+    while (true) {
+      state.lifecycle().check();
+      // What a linearizable read needs is just that; who leads may be known a little later.
+      long unused = readTimestamps.awaitNewest(deadline);
+      caughtUp.confirm();
+      Optional<String> leader = leader();
+      if (leader.isPresent()) {
+        return leader.get();
+      }
+    }
+  }
+
+  /** The state of this replica in its group. Never blocks. */
+  public ReplicaStatus status() {
+    Optional<Throwable> failure = state.lifecycle().failure();
+    if (failure.isPresent()) {
+      return Removal.is(failure.get()) ? ReplicaStatus.REMOVED : ReplicaStatus.FAILED;
+    } else if (state.lifecycle().isClosing()) {
+      return ReplicaStatus.CLOSED;
+    } else if (getsData()) {
+      return ReplicaStatus.JOINING;
+    } else if (!hasTakenPart() && !server.isElected()) {
+      return ReplicaStatus.FOUNDING;
+    }
+    return server.voters().current().contains(server.self())
+        ? ReplicaStatus.VOTER
+        : ReplicaStatus.LEARNER;
+  }
+
+  /** Whether the replica is {@link ReplicaStatus#JOINING}, or was when it stopped. */
+  public boolean getsData() {
+    boolean joins =
+        !context.settings().join().isEmpty() && !context.directory().identity().isAdmitted();
+    return (joins || eligibility.isLearning()) && !server.isElected();
+  }
+
+  /** Whether its directory has been that of a member. */
+  public boolean hasTakenPart() {
+    return context.directory().identity().isAdmitted();
+  }
+
+  /** Whether it has never taken part, and does not ask to be taken in. */
+  public boolean waitsToBeAdded() {
+    return context.settings().join().isEmpty() && !context.directory().identity().isAdmitted();
+  }
+
+  public ReplicaState state() {
+    return state;
+  }
+
+  public RaftGroup server() {
+    return server;
+  }
+
+  public ReadTimestamps readTimestamps() {
+    return readTimestamps;
+  }
+
+  public Leadership leadership() {
+    return leadership;
+  }
+
+  /** Greets the other replicas, and finds out whether this one may vote. */
+  public EligibilityCheck admission() {
+    return eligibilityCheck;
+  }
+
+  public Membership membership() {
+    return membership;
+  }
+
+  public GroupLevel level() {
+    return level;
+  }
+
+  /** The context in which the replica runs. */
+  public NodeContext context() {
+    return context;
+  }
+
+  /** Finds the bytes of large values, here or on other replicas. */
+  public BlobSource blobs() {
+    return blobSource;
+  }
+
+  public LargeReads largeReads() {
+    return largeReads;
+  }
+
+  public ReadCalls readCalls() {
+    return readCalls;
+  }
+
+  /** The replica's status for an operator, by the name of each fact. */
+  public Map<String, String> report() {
+    return new ReplicaReport(context, state, server, membership, health, level).lines();
+  }
+
+  public Watches watches() {
+    return watches;
+  }
+
+  public CaughtUp caughtUp() {
+    return caughtUp;
+  }
+
+  public Health health() {
+    return health;
+  }
+
+  public Statistics statistics() {
+    return statistics;
+  }
+
+  /** Whether the calling thread runs code of a user for this group. */
+  public boolean isOwn() {
+    return watches.isOwn();
+  }
+
+  // ---- its end -------------------------------------------------------------------------------
+
+  /* A failure is told by a thread of the replica, which cannot stop it. The files stay open. */
+  private void stopAfterFailure() {
+    settle();
+    var unused = stop.begin();
+  }
+
+  /**
+   * Ends the sessions of its writes, hands leadership over, settles the waiting calls, stops the
+   * Raft server, and only then closes what was opened. To be called once, after {@link
+   * Lifecycle#close}, in a thread that is never interrupted.
+   */
+  public void close() {
+    close(Attachment.NONE);
+  }
+
+  /** The same for a replica with services, which end with it. */
+  public void close(Attachment attached) {
+    attached.beforeClose();
+    leave();
+    scheduler.beginStop();
+    settle();
+    links.close(); // first: a thread may wait for an answer
+    endThreads();
+    attached.close();
+
+    CompletableFuture<?> end = stop.begin();
+    boolean hasEnded = Waiting.untilDone(end, SERVER_SECONDS, scheduler);
+    awaitSubscribers();
+    if (!hasEnded || end.isCompletedExceptionally()) {
+      scheduler.close();
+      // A store closed under a running apply thread would take the process down.
+      throw new KvException(
+          "replica "
+              + context.id()
+              + (hasEnded
+                  ? " could not be stopped"
+                  : " did not stop within " + SERVER_SECONDS + " s")
+              + "; its stores stay open and its directory locked until the process ends",
+          hasEnded ? end.<@Nullable Throwable>handle((nothing, error) -> error).join() : null);
+    }
+    opened.close();
+  }
+
+  private void awaitSubscribers() {
+    try {
+      if (!watches.awaitEnd(TimeUnit.SECONDS.toMillis(SUBSCRIBER_SECONDS))) {
+        LOG.warn(
+            "{}: a subscriber still held its watch {} s after closing",
+            context.id(),
+            SUBSCRIBER_SECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Ends the sessions of its writes, and then hands leadership over. Both are bounded, and left out
+   * when they are of no use. Here the entry that ends the sessions is the nearest; without a leader
+   * they just expire.
+   */
+  private void leave() {
+    Lifecycle lifecycle = state.lifecycle();
+    if (lifecycle.failure().isPresent()) {
+      return;
+    }
+    if (server.leader().isPresent()) {
+      submitter.sessions().close(lifecycle::refusal, SESSIONS_TIMEOUT);
+    }
+    if (membership.addresses().size() == 1 || !server.isReadyLeader()) {
+      return;
+    }
+    try {
+      Deadline deadline = scheduler.deadline(HAND_OVER);
+      Void unused =
+          Waiting.until(deadline, leadership.handOver(deadline), UnavailableException::new);
+    } catch (KvException e) {
+      // Then the others elect one when they miss this one.
+      LOG.info(
+          "{}: leadership was not handed over before closing: {}", server.self(), e.getMessage());
+    }
+  }
+
+  /** Refuses new calls, and settles those under way. */
+  private void settle() {
+    Supplier<KvException> reason = state.lifecycle()::refusal;
+    submitter.stop(reason);
+    reads.stop(reason);
+    watches.stop(reason);
+    state.applied().stop(reason);
+  }
+
+  /** Ends the threads that write by themselves. */
+  private void endThreads() {
+    context.keeper().remove(context.settings().cluster());
+    lookup.close();
+    eligibilityCheck.close();
+    maintenance.close();
+    disk.close();
+    readCalls.close();
+  }
+}

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.replica;
+
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.MvccStore;
+import io.kvorum.fsm.ReplicaListener;
+import io.kvorum.fsm.interpret.ExpiredLease;
+import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.health.Observation;
+import io.kvorum.raft.internal.group.read.AppliedWaiters;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Refusal;
+import io.kvorum.raft.internal.node.service.Caller;
+import io.kvorum.raft.internal.node.service.Dispatcher;
+import io.kvorum.raft.internal.runtime.Lifecycle;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Dispatches the state machine's events. This listener exists before the node does: until {@link
+ * #connect} other replicas are told that this replica is starting.
+ */
+final class ReplicaEvents implements ReplicaListener {
+
+  private final MvccStore store;
+  private final AppliedWaiters waiters;
+  private final Lifecycle lifecycle;
+  private final Runnable discardLog;
+  private final Runnable noteHistory;
+  private final Observation observation;
+  private final String wayBack;
+  private volatile @Nullable Dispatcher service;
+  private volatile @Nullable Runnable onFailure;
+  private volatile @Nullable Runnable onLeader;
+  private volatile Runnable onRoutes = () -> {};
+  private volatile Consumer<ExpiredLease> onExpiry = lease -> {};
+
+  /**
+   * @param discardLog removes the entries of the Raft log, which is not open
+   * @param noteHistory run after entries were applied, before a read can see them
+   * @param wayBack how a removed replica comes back
+   */
+  ReplicaEvents(
+      MvccStore store,
+      AppliedWaiters waiters,
+      Lifecycle lifecycle,
+      Runnable discardLog,
+      Runnable noteHistory,
+      Observation observation,
+      String wayBack) {
+    this.store = store;
+    this.waiters = waiters;
+    this.lifecycle = lifecycle;
+    this.discardLog = discardLog;
+    this.noteHistory = noteHistory;
+    this.observation = observation;
+    this.wayBack = wayBack;
+  }
+
+  /**
+   * Connects the node.
+   *
+   * @param whenFailed run once after a failure, from before or later
+   * @param whenLeaderChanged run whenever this replica has found a leader; must not block
+   * @param whenRoutesChanged run for each new catalog of routes; must not block
+   */
+  void connect(
+      Dispatcher dispatcher,
+      Runnable whenFailed,
+      Runnable whenLeaderChanged,
+      Runnable whenRoutesChanged) {
+    onRoutes = whenRoutesChanged;
+    onLeader = whenLeaderChanged;
+    service = dispatcher;
+    onFailure = whenFailed;
+    if (lifecycle.failure().isPresent()) {
+      whenFailed.run();
+    }
+  }
+
+  @Override
+  public void applied(LogPosition position) {
+    noteHistory.run();
+    waiters.advance(position, store.lastCommitTs());
+  }
+
+  /* Every write of the group passes through its leader, also the writes of nodes that have no
+   * replica. */
+  @Override
+  public void proposed(Command command) {
+    if (!command.requests().stream().allMatch(ReplicaEvents::isOfLargeValue)) {
+      lifecycle.seen();
+    }
+  }
+
+  private static boolean isOfLargeValue(Request request) {
+    return request instanceof Request.Once once
+        ? isOfLargeValue(once.request())
+        : request instanceof Request.UploadParts
+            || request instanceof Request.ReplaceUpload
+            || request instanceof Request.FinishUpload
+            || request instanceof Request.AbortUpload;
+  }
+
+  @Override
+  public void logFsynced(long nanos) {
+    observation.times().logFsynced(nanos);
+  }
+
+  @Override
+  public void leaderChanged() {
+    observation.counts().leaderFound();
+    Runnable action = onLeader;
+    if (action != null) {
+      action.run();
+    }
+  }
+
+  @Override
+  public void routesChanged() {
+    onRoutes.run();
+  }
+
+  void watchLeases(Consumer<ExpiredLease> watcher) {
+    onExpiry = watcher;
+  }
+
+  @Override
+  public void leaseExpired(ExpiredLease lease) {
+    onExpiry.accept(lease);
+  }
+
+  @Override
+  public void logIsSuperseded() {
+    discardLog.run();
+  }
+
+  @Override
+  public void failed(Throwable first) {
+    broken(first);
+  }
+
+  /** Something of the node has failed; of several failures the first counts. */
+  void broken(Throwable first) {
+    boolean isFirst = lifecycle.fail(first);
+    Runnable action = onFailure;
+    if (isFirst && action != null) {
+      action.run();
+    }
+  }
+
+  /** Only the owner may end a node unnoticed. */
+  @Override
+  public void closed() {
+    if (service != null && !lifecycle.isClosing() && lifecycle.failure().isEmpty()) {
+      failed(Removal.removed(wayBack));
+    }
+  }
+
+  /** Answers another replica; see {@link Dispatcher#answer}. */
+  CompletableFuture<PeerAnswer> answer(PeerRequest request, Caller caller) {
+    Dispatcher connected = service;
+    if (connected == null) {
+      return CompletableFuture.completedFuture(
+          new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting"));
+    }
+    return connected.answer(request, caller);
+  }
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/**
+ * One replica of one Raft group: its store and log, submission, reads, watches, maintenance, and
+ * its membership in the group. The shared resources are in {@code
+ * io.kvorum.raft.internal.node.bootstrap}.
+ *
+ * <p>Internal: may change in any release.
+ */
+@NullMarked
+package io.kvorum.raft.internal.node.replica;
+
+import org.jspecify.annotations.NullMarked;

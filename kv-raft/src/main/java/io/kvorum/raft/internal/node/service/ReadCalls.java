@@ -1,0 +1,377 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.service;
+
+import io.kvorum.api.CommitEvent;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.LargeReference;
+import io.kvorum.api.LargeValueException;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.RecordCursor;
+import io.kvorum.api.StoreReader;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.AnnouncedKeys;
+import io.kvorum.raft.internal.group.read.AppliedWaiters;
+import io.kvorum.raft.internal.group.read.TimestampSource;
+import io.kvorum.raft.internal.group.watch.CommitReader;
+import io.kvorum.raft.internal.group.watch.CommitSource;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto.KindCase;
+import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.EventProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto.Scope;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.Protos;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/** Answers the reads of clients from the store of this replica. Thread-safe; never blocks. */
+public final class ReadCalls implements AutoCloseable {
+
+  private static final int PAGE_BYTES = 1 << 20;
+  private static final int PAGE_ENTRIES = 10_000;
+  private static final long MAX_WAIT_MILLIS = 3_000;
+  private static final OpenForCallers.Limits CURSORS =
+      new OpenForCallers.Limits("cursors", 64, 256);
+
+  /** This many pages of commits outside of its range end a page of events. */
+  private static final int MAX_FRUITLESS = 64;
+
+  private final StoreReader store;
+  private final AppliedWaiters applied;
+  private final CommitSource commits;
+  private final Function<Scope, TimestampSource> timestamps;
+  private final Executor threads;
+  private final OpenForCallers cursors;
+  private final FeedCalls feeds;
+  private final Scheduler scheduler;
+
+  /**
+   * Creates the handlers of one replica.
+   *
+   * @param timestamps throws if the replica cannot answer now
+   * @param threads read the store; they must never wait for another node, or two nodes could wait
+   *     for each other
+   */
+  public ReadCalls(
+      StoreReader store,
+      AppliedWaiters applied,
+      Function<Scope, TimestampSource> timestamps,
+      FeedCalls feeds,
+      Executor threads,
+      Scheduler scheduler) {
+    this.feeds = feeds;
+    this.store = store;
+    this.applied = applied;
+    this.scheduler = scheduler;
+    this.commits = CommitSource.of(store);
+    this.timestamps = timestamps;
+    this.threads = threads;
+    this.cursors = new OpenForCallers(CURSORS, threads, scheduler);
+  }
+
+  /** Adds its handlers. */
+  public void register(Dispatcher dispatcher) {
+    dispatcher.onCall(
+        KindCase.TIMESTAMP,
+        call -> find(call.getTimestamp(), null).thenApply(ts -> at(ts).build()));
+    dispatcher.onCall(KindCase.GET, (call, caller) -> get(caller, call.getGet()));
+    dispatcher.onCall(
+        KindCase.SCAN,
+        (call, caller) -> read(caller, call.getScan(), null, (read, ts) -> scan(caller, read, ts)));
+    dispatcher.onCall(
+        KindCase.RECORD, (call, caller) -> read(caller, call.getRecord(), null, this::record));
+    dispatcher.onCall(
+        KindCase.RECORDS, (call, caller) -> read(caller, call.getRecords(), null, this::records));
+    dispatcher.onCall(
+        KindCase.EVENTS, (call, caller) -> read(caller, call.getEvents(), null, this::events));
+    dispatcher.onCall(
+        KindCase.TIME,
+        (call, caller) ->
+            call.getTime().hasFeed()
+                ? feeds.answer(caller, call.getTime())
+                : read(
+                    caller,
+                    call.getTime(),
+                    null,
+                    (read, ts) -> at(applied.lastCommitTs()).setOldest(store.minRetainedTs())));
+    dispatcher.onCall(
+        KindCase.KEEP,
+        (call, caller) -> use(caller, call.getKeep(), pages -> ResultProto.newBuilder()));
+    dispatcher.onCall(
+        KindCase.NEXT,
+        (call, caller) -> use(caller, call.getNext(), pages -> pages.next(PAGE_ENTRIES)));
+  }
+
+  private CompletableFuture<ResultProto> use(
+      Caller caller, long cursor, OpenForCallers.Use<Pages, ResultProto.Builder> use) {
+    return caller.read(threads, () -> cursors.use(caller, cursor, Pages.class, use).build());
+  }
+
+  /** Closes a cursor or a feed, if the handle belongs to one. May block. */
+  void close(Caller caller, long handle) {
+    cursors.close(caller, handle);
+    feeds.close(caller, handle);
+  }
+
+  @Override
+  public void close() {
+    cursors.close();
+    feeds.close();
+  }
+
+  private static ResultProto.Builder at(long ts) {
+    return ResultProto.newBuilder().setTimestamp(ts);
+  }
+
+  private CompletableFuture<ResultProto> read(
+      Caller caller,
+      ReadProto read,
+      byte @Nullable [] key,
+      BiFunction<ReadProto, Long, ResultProto.Builder> reading) {
+    return find(read, key)
+        .thenCompose(
+            ts -> {
+              Deadline deadline =
+                  Dispatcher.deadline(
+                      Math.max(read.getTimeoutMillis(), MAX_WAIT_MILLIS), scheduler);
+              return caller.read(
+                  threads,
+                  () -> {
+                    if (deadline.hasPassed()) { // the client has asked another member by now
+                      throw new UnavailableException(
+                          "the read has waited too long behind the other reads of its client",
+                          null);
+                    }
+                    return reading.apply(read, ts).build();
+                  });
+            });
+  }
+
+  private CompletableFuture<ResultProto> get(Caller caller, ReadProto read) {
+    return read.getKeyListCount() == 0
+        ? read(caller, read, read.getKey().toByteArray(), this::get)
+        : read(caller, read, null, this::getAll);
+  }
+
+  private CompletableFuture<Long> find(ReadProto read, byte @Nullable [] key) {
+    if (Protos.isApplied(read)) {
+      return reach(read);
+    }
+    TimestampSource source = timestamps.apply(read.getScope());
+    ReadOptions options = Protos.options(read);
+    Deadline deadline = Dispatcher.deadline(read.getTimeoutMillis(), scheduler);
+    if (key != null) {
+      return source.find(key, options, deadline);
+    } else if (read.getKeyListCount() > 0) {
+      return source.findAll(
+          read.getKeyListList().stream().map(ByteString::toByteArray).toList(), options, deadline);
+    } else if (read.getRangesCount() > 0) {
+      List<KeyRange> ranges = read.getRangesList().stream().map(Protos::range).toList();
+      return source.find(ranges, options, deadline);
+    }
+    return read.hasKeys()
+        ? source.find(Protos.range(read.getKeys()), options, deadline)
+        : source.find(options, deadline);
+  }
+
+  private CompletableFuture<Long> reach(ReadProto read) {
+    long ts = read.getValue();
+    if (applied.lastCommitTs() >= ts) {
+      return CompletableFuture.completedFuture(ts);
+    }
+    long millis =
+        read.getTimeoutMillis() <= 0
+            ? MAX_WAIT_MILLIS
+            : Math.min(read.getTimeoutMillis(), MAX_WAIT_MILLIS);
+    return scheduler
+        .completeOnTimeout(applied.awaitTimestamp(ts), 0L, millis, TimeUnit.MILLISECONDS)
+        .thenApply(
+            reached -> {
+              if (reached < ts && read.getConsistency() == ReadProto.Consistency.APPLIED) {
+                throw new UnavailableException(
+                    "the replica is behind: it has come to timestamp "
+                        + applied.lastCommitTs()
+                        + ", not to "
+                        + ts,
+                    null);
+              }
+              return ts;
+            });
+  }
+
+  private ResultProto.Builder get(ReadProto read, long ts) {
+    byte[] key = read.getKey().toByteArray();
+    try {
+      return found(store.getAt(key, ts)).setTimestamp(ts);
+    } catch (LargeValueException e) {
+      LargeReference large = Objects.requireNonNull(store.largeAt(key, ts));
+      return at(ts).addEntries(large(read.getKey(), large.length()).setLargeId(large.id()));
+    }
+  }
+
+  private ResultProto.Builder getAll(ReadProto read, long ts) {
+    ResultProto.Builder page = at(ts);
+    int keys = 0;
+    for (long bytes = 0; keys < read.getKeyListCount() && bytes < PAGE_BYTES; keys++) {
+      ByteString key = read.getKeyList(keys);
+      for (KeyValue found : store.getAllAt(List.of(key.toByteArray()), ts)) {
+        EntryProto entry =
+            (found.isLarge()
+                    ? large(key, found.valueLength())
+                    : EntryProto.newBuilder().setKey(key).setValue(Protos.bytes(found.value())))
+                .build();
+        bytes += entry.getSerializedSize();
+        page.addEntries(entry);
+      }
+    }
+    return page.setKeysRead(keys);
+  }
+
+  private ResultProto.Builder record(ReadProto read, long ts) {
+    return found(store.getRecord(read.getKey().toByteArray()));
+  }
+
+  private static ResultProto.Builder found(byte @Nullable [] value) {
+    ResultProto.Builder result = ResultProto.newBuilder();
+    return value == null
+        ? result
+        : result.addEntries(EntryProto.newBuilder().setValue(Protos.bytes(value)));
+  }
+
+  private static EntryProto.Builder large(ByteString key, long length) {
+    return EntryProto.newBuilder()
+        .setKind(EntryProto.Kind.LARGE_VALUE)
+        .setKey(key)
+        .setLargeLength(length);
+  }
+
+  private ResultProto.Builder records(ReadProto read, long ts) {
+    ResultProto.Builder page = ResultProto.newBuilder();
+    try (RecordCursor records = store.openRecords(Protos.range(read.getKeys()))) {
+      for (long bytes = 0; records.next(); ) {
+        if (page.getEntriesCount() >= Math.min(read.getLimit(), PAGE_ENTRIES)
+            || bytes >= PAGE_BYTES) {
+          return page.setMore(true);
+        }
+        EntryProto record =
+            EntryProto.newBuilder()
+                .setKey(Protos.bytes(records.key()))
+                .setValue(Protos.bytes(records.value()))
+                .build();
+        bytes += record.getSerializedSize();
+        page.addEntries(record);
+      }
+    }
+    return page;
+  }
+
+  /* A client can go on without a handle, unless it has asked for nothing else. */
+  private ResultProto.Builder scan(Caller caller, ReadProto read, long ts) {
+    KeyRange range = Protos.range(read.getKeys());
+    Pages pages = new Pages(store.openCursor(range, ts, read.getReverse()));
+    boolean isKept = false;
+    try {
+      pages.leased = read.getMarkLeased() ? new AnnouncedKeys(store, range) : null;
+      ResultProto.Builder page =
+          pages.next(Math.min(read.getLimit(), PAGE_ENTRIES)).setTimestamp(ts);
+      if (read.getPin() && (read.getLimit() == 0 || page.getMore())) {
+        try {
+          page.setHandle(cursors.add(caller, () -> pages));
+          isKept = true;
+        } catch (OverloadedException e) {
+          if (read.getLimit() == 0) {
+            throw e;
+          }
+        }
+      }
+      return page;
+    } finally {
+      if (!isKept) {
+        pages.close();
+      }
+    }
+  }
+
+  /** A cursor that stands on the first entry of its next page. One thread at a time. */
+  private static final class Pages implements AutoCloseable {
+
+    private final MvccCursor cursor;
+    @Nullable AnnouncedKeys leased;
+    private boolean isBegun;
+    private boolean stands;
+
+    Pages(MvccCursor cursor) {
+      this.cursor = cursor;
+    }
+
+    ResultProto.Builder next(int limit) {
+      if (!isBegun) {
+        isBegun = true;
+        stands = cursor.next();
+      }
+      ResultProto.Builder page = ResultProto.newBuilder();
+      for (long bytes = 0;
+          stands && page.getEntriesCount() < limit && bytes < PAGE_BYTES;
+          stands = cursor.next()) {
+        ByteString key = Protos.bytes(cursor.key());
+        EntryProto entry =
+            (cursor.isLarge()
+                    ? large(key, cursor.valueLength())
+                    : EntryProto.newBuilder().setKey(key).setValue(Protos.bytes(cursor.value())))
+                .setCommitTs(cursor.commitTs())
+                .setExpireAt(leased == null ? cursor.expireAt() : leased.expireAt(cursor))
+                .build();
+        bytes += entry.getSerializedSize();
+        page.addEntries(entry);
+      }
+      return page.setMore(stands);
+    }
+
+    @Override
+    public void close() {
+      cursor.close();
+    }
+  }
+
+  /* An event that would make a page too long begins the next page. */
+  private ResultProto.Builder events(ReadProto read, long ts) {
+    CommitReader reader =
+        commits.open(
+            Protos.range(read.getKeys()),
+            read.getAfterTs(),
+            read.getStartTs(),
+            applied::lastCommitTs);
+    int limit = Math.max(1, Math.min(read.getLimit(), PAGE_ENTRIES));
+    ResultProto.Builder page = at(read.getAfterTs()).setMore(true);
+    long bytes = 0;
+    for (int fruitless = 0;
+        page.getMore() && page.getEventsCount() < limit && fruitless < MAX_FRUITLESS; ) {
+      CommitEvent event = reader.next(limit - page.getEventsCount());
+      if (event == null) {
+        page.setMore(!reader.isAtEnd());
+        fruitless++;
+      } else {
+        EventProto proto = Protos.event(event);
+        bytes += proto.getSerializedSize();
+        if (bytes > PAGE_BYTES && page.getEventsCount() > 0) {
+          break;
+        }
+        page.addEvents(proto);
+      }
+      page.setTimestamp(reader.position());
+    }
+    return page;
+  }
+}

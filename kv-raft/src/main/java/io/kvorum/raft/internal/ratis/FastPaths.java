@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.raft.internal.group.raft.Voters;
+import java.util.List;
+import java.util.concurrent.AbstractExecutorService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.LogEntryHeader;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes changes of threads out of the way of an entry in one group. Each shortcut needs reflection,
+ * and the group works without it.
+ *
+ * <ul>
+ *   <li>On a follower, the thread that has fsynced an append answers it.
+ *   <li>On the leader, the thread that reads that answer commits the entry. Ratis's thread for
+ *       commits is woken only for what is left to it.
+ *   <li>Ratis's updater forgets no signal, so an idle one need not look ten times a second.
+ * </ul>
+ */
+final class FastPaths {
+
+  private final RatisGroup group;
+  private final RaftServer.Division division;
+  private final RaftLog log;
+  private final Followers followers;
+  private final KeptSignal updater;
+  private final boolean wakesUpdater;
+
+  /** Installs them in a server that has started. */
+  FastPaths(RatisGroup group, Followers followers) {
+    this.group = group;
+    this.division = group.division();
+    this.log = group.log();
+    this.followers = followers;
+    this.updater = new KeptSignal(division.getMemberId());
+    this.wakesUpdater = RatisInternals.replaceSignalOfUpdater(division, updater);
+    RatisInternals.wrapServerPool(division, AnswersAtOnce::new);
+    RatisInternals.filterCommitEvents(log, this::mayFsyncCommit);
+  }
+
+  /** The commit index was raised past Ratis's server. */
+  void wakeUpdater() {
+    updater.signal();
+  }
+
+  /*
+   * On the thread that writes the log, which must take none of its locks. An answer that comes at
+   * the same time sees the new flush index.
+   */
+  private boolean mayFsyncCommit() {
+    long[] matches = division.getInfo().getFollowerMatchIndices();
+    if (matches == null || group.voters().current().size() < 2) {
+      return true;
+    }
+    long committed = log.getLastCommittedIndex();
+    for (long match : matches) {
+      if (match > committed) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Commits the commands that a majority holds. It takes no monitor, so the network's thread may
+   * call it.
+   *
+   * @return false if that is left to Ratis: during a proposal, or a change of members or leader
+   */
+  boolean commit() {
+    try {
+      return wakesUpdater && tryCommit();
+    } catch (IllegalStateException e) {
+      return false; // the log has closed
+    }
+  }
+
+  private boolean tryCommit() {
+    long term = group.term();
+    RaftConfiguration members = division.getRaftConf();
+    Voters voters = group.voters();
+    long committed = log.getLastCommittedIndex();
+    if (!group.isElected()
+        || members.getLogEntryIndex() > committed
+        || !voters.previous().isEmpty()
+        || group.election().isTransferring()) {
+      return false;
+    }
+    long flushed = log.getFlushIndex();
+    long held =
+        Math.min(
+            flushed,
+            followers.heldByMajority(group.group(), voters.current(), group.self(), flushed));
+    // All that was read is of one leadership and one configuration.
+    if (!group.isElected() || group.term() != term || !members.equals(division.getRaftConf())) {
+      return false;
+    } else if (held <= committed) {
+      return true;
+    } else if (group.isProposing()) {
+      // Ratis notes who waits for an entry after the append, and would answer nobody before that.
+      return false;
+    } else if (!areCommands(log.getEntries(committed + 1, held + 1))) {
+      return false;
+    }
+    if (log.updateCommitIndex(held, term, true)) { // only with an entry of this term
+      updater.signal();
+      followers.notifyAppenders(group.group());
+    }
+    return true;
+  }
+
+  /* Ratis has more to do when it commits a configuration. */
+  private static boolean areCommands(LogEntryHeader @Nullable [] entries) {
+    if (entries == null) {
+      return false;
+    }
+    for (LogEntryHeader entry : entries) {
+      if (entry.getLogEntryBodyCase() != LogEntryProto.LogEntryBodyCase.STATEMACHINELOGENTRY) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /*
+   * Runs the end of an append on the calling thread: it is the only whenCompleteAsync in the
+   * server's pool. The other tasks stay there, as a transfer of leadership blocks in one.
+   */
+  private static final class AnswersAtOnce extends AbstractExecutorService {
+    private final ExecutorService pool;
+
+    AnswersAtOnce(ExecutorService pool) {
+      this.pool = pool;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      if (task.getClass().getName().endsWith("$UniWhenComplete")) {
+        task.run();
+      } else {
+        pool.execute(task);
+      }
+    }
+
+    @Override
+    public void shutdown() {
+      pool.shutdown();
+    }
+
+    @Override
+    public List<Runnable> shutdownNow() {
+      return pool.shutdownNow();
+    }
+
+    @Override
+    public boolean isShutdown() {
+      return pool.isShutdown();
+    }
+
+    @Override
+    public boolean isTerminated() {
+      return pool.isTerminated();
+    }
+
+    @Override
+    public boolean awaitTermination(long timeout, TimeUnit unit) throws InterruptedException {
+      return pool.awaitTermination(timeout, unit);
+    }
+  }
+}

@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.write;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.LeaseBatch;
+import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Replies;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.raft.UnreachableVoters;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Refusal;
+import io.kvorum.raft.internal.net.rpc.NeverSentException;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.Test;
+
+/** The messages of a follower to its leader, on a clock that the test moves. */
+final class ForwarderTest {
+
+  private static final int IN_FLIGHT = 300;
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration ALARM = Duration.ofNanos(Forwarder.ALARM_NANOS);
+
+  private final ManualClock clock = new ManualClock();
+  private final Scheduler scheduler = clock.scheduler();
+  private final List<Sent> sent = new ArrayList<>();
+  private final Submitter submitter =
+      new Submitter(
+          new Following(),
+          scheduler,
+          new ReserveGate(new DiskReserve("n1", 2, () -> 1L << 40, scheduler), keys -> 0),
+          new WriteBudget(IN_FLIGHT, 1 << 20),
+          1 << 20,
+          Duration.ofMinutes(1),
+          times -> {});
+  private String leader = "n2";
+  private int keys;
+
+  private record Sent(
+      String peer, List<PeerRequest.Submit> each, CompletableFuture<PeerAnswer> answer) {
+
+    int size() {
+      return each.size();
+    }
+  }
+
+  @Test
+  void aLoneWriterNeverWaits() {
+    for (int i = 0; i < 5; i++) {
+      CompletableFuture<Reply> write = put();
+      sent.get(i).answer().complete(applied(i));
+      assertThat(write).isCompletedWithValue(reply(i));
+    }
+  }
+
+  @Test
+  void writesThatComeTogetherShareAMessageAndKeepTheirOrder() {
+    puts(10);
+    assertThat(sizes()).containsExactly(1, 1);
+    clock.advance(ALARM);
+    assertThat(sizes()).containsExactly(1, 1, 8);
+    assertThat(sent.stream().flatMap(message -> message.each().stream()))
+        .extracting(PeerRequest.Submit::command)
+        .isEqualTo(IntStream.range(0, 10).mapToObj(key -> command(key, 1)).toList());
+  }
+
+  @Test
+  void theNextWriteOrAnAnswerSendsThemBeforeTheAlarm() {
+    puts(5);
+    sent.get(0).answer().complete(applied(0));
+    assertThat(sizes()).containsExactly(1, 1, 3);
+    puts(3);
+    clock.advance(Duration.ofNanos(Forwarder.DISTANCE_NANOS));
+    assertThat(sent).hasSize(3);
+    puts(1);
+    assertThat(sizes()).containsExactly(1, 1, 3, 4);
+  }
+
+  @Test
+  void eachWriteGetsItsOwnOutcomeOrRefusal() {
+    List<CompletableFuture<Reply>> writes = batchOf(5);
+    last()
+        .answer()
+        .complete(
+            new PeerAnswer.Answers(
+                List.of(
+                    applied(7),
+                    refused(Refusal.INVALID),
+                    refused(Refusal.OVERLOADED),
+                    refused(Refusal.NOT_LEADER),
+                    applied(8))));
+
+    assertThat(writes.get(0)).isCompletedWithValue(reply(7));
+    failed(writes.get(1), InvalidArgumentException.class);
+    failed(writes.get(2), OverloadedException.class);
+    assertThat(writes.get(4)).isCompletedWithValue(reply(8));
+    clock.advance(Duration.ofMillis(100));
+    assertThat(sizes()).containsExactly(1, 1, 5, 1);
+    last().answer().complete(applied(9));
+    assertThat(writes.get(3)).isCompletedWithValue(reply(9));
+  }
+
+  @Test
+  void anOldLeaderGetsOneWriteAfterAnotherForAWhile() {
+    List<CompletableFuture<Reply>> writes = batchOf(3);
+    last().answer().complete(refused(Refusal.INVALID));
+    puts(2);
+    assertThat(sizes()).containsExactly(1, 1, 3, 1, 1, 1, 1, 1);
+    for (int i = 0; i < 3; i++) {
+      sent.get(3 + i).answer().complete(applied(i));
+      assertThat(writes.get(i)).isCompletedWithValue(reply(i));
+    }
+
+    clock.advance(Duration.ofNanos(Forwarder.OLD_RELEASE_NANOS));
+    puts(4);
+    clock.advance(ALARM);
+    assertThat(last().size()).isEqualTo(3);
+  }
+
+  @Test
+  void aBrokenConnectionLeavesOnlyTheWritesInDoubtThatWereSent() {
+    List<CompletableFuture<Reply>> inDoubt = batchOf(2);
+    List<CompletableFuture<Reply>> neverSent = puts(2);
+    clock.advance(ALARM);
+    List<CompletableFuture<Reply>> waiting = puts(2);
+    sent.get(2).answer().completeExceptionally(new IOException("reset"));
+    sent.get(3).answer().completeExceptionally(new NeverSentException("refused", null));
+    submitter.stop(() -> new UnavailableException("closed", null));
+
+    inDoubt.forEach(write -> failed(write, OutcomeUnknownException.class));
+    neverSent.forEach(write -> failed(write, UnavailableException.class));
+    waiting.forEach(write -> failed(write, UnavailableException.class));
+    clock.advance(TIMEOUT);
+    assertThat(sizes()).as("none that was given up").containsExactly(1, 1, 2, 2);
+    assertThat(submitter.inFlight().writes()).as("the first two").isEqualTo(2);
+  }
+
+  @Test
+  void aWriteThatWaitsWhileTheLeaderChangesIsInNoLog() {
+    puts(1);
+    clock.advance(Duration.ofMillis(100).minusNanos(1)); // the next poll for the leader is near
+    CompletableFuture<Reply> waiting = puts(2).get(1);
+    leader = "n3";
+    clock.advance(ALARM.plusNanos(1));
+    assertThat(sent).extracting(Sent::peer).containsExactly("n2", "n2", "n3", "n3", "n3");
+    last().answer().complete(refused(Refusal.OVERLOADED));
+    failed(waiting, OverloadedException.class);
+  }
+
+  @Test
+  void anAnswerOfTheWrongLengthIsNobodysOutcome() {
+    List<CompletableFuture<Reply>> writes = batchOf(2);
+    last().answer().complete(new PeerAnswer.Answers(List.of(applied(1))));
+    submitter.stop(() -> new UnavailableException("closed", null));
+    writes.forEach(write -> failed(write, OutcomeUnknownException.class));
+  }
+
+  @Test
+  void eachWriteCountsAsInFlightAndAFullMessageDoesNotWait() {
+    puts(IN_FLIGHT);
+    assertThat(sizes()).containsExactly(1, 1, PeerRequest.SubmitAll.MOST);
+    assertThatThrownBy(this::put).isInstanceOf(OverloadedException.class);
+    last().answer().complete(refused(Refusal.DISK_FULL));
+    assertThat(submitter.inFlight().writes()).isEqualTo(IN_FLIGHT - PeerRequest.SubmitAll.MOST);
+  }
+
+  @Test
+  void aLongCommandGoesAloneAndAtOnce() {
+    puts(4);
+    assertThat(submitter.submit(command(0, Forwarder.BATCH_BYTES), deadline())).isNotDone();
+    assertThat(sizes()).containsExactly(1, 1, 2, 1);
+  }
+
+  @Test
+  void leasesAndUrgentCommandsPassThoseThatWait() {
+    puts(4);
+    ByteString urgent = Commands.of(new Request.Clock(7));
+    ByteString lease =
+        Commands.of(
+            new Request.Lease(new LeaseBatch(new UUID(1, 1), 1, 0, 5_000, "n", List.of(), false)));
+    assertThat(submitter.urgent(urgent, deadline())).isNotDone();
+    assertThat(submitter.submit(urgent, deadline())).isNotDone();
+    assertThat(submitter.lease(lease, deadline())).isNotDone();
+    assertThat(sent.subList(2, sent.size()))
+        .extracting(message -> message.each().get(0).command())
+        .containsExactly(urgent, urgent, lease);
+  }
+
+  @Test
+  void onlySimilarTimeoutsShareAMessageAndTheShortestHolds() {
+    puts(2);
+    for (int millis : List.of(10_001, 8_001, 101, 1)) {
+      assertThat(submitter.submit(command(0, 1), scheduler.deadline(Duration.ofMillis(millis + 1))))
+          .isNotDone();
+    }
+    clock.advance(ALARM);
+    assertThat(sizes()).as("no time is left for the last").containsExactly(1, 1, 2, 1);
+    assertThat(sent.subList(2, 4))
+        .extracting(message -> message.each().get(0).timeoutMillis())
+        .containsExactly(7_200L, 90L);
+  }
+
+  /* Behind two writes that stay unanswered. */
+  private List<CompletableFuture<Reply>> batchOf(int count) {
+    puts(Forwarder.UNANSWERED);
+    List<CompletableFuture<Reply>> writes = puts(count);
+    clock.advance(ALARM);
+    return writes;
+  }
+
+  private List<CompletableFuture<Reply>> puts(int count) {
+    return IntStream.range(0, count).mapToObj(i -> put()).toList();
+  }
+
+  private CompletableFuture<Reply> put() {
+    return submitter.submit(command(keys++, 1), deadline());
+  }
+
+  private static ByteString command(int key, int bytes) {
+    return Commands.write(List.of(Mutation.put(new byte[] {(byte) key}, new byte[bytes])));
+  }
+
+  private Deadline deadline() {
+    return scheduler.deadline(TIMEOUT);
+  }
+
+  private List<Integer> sizes() {
+    return sent.stream().map(Sent::size).toList();
+  }
+
+  private Sent last() {
+    return sent.get(sent.size() - 1);
+  }
+
+  private static Reply reply(long ts) {
+    return new Reply(new LogPosition(1, 2), false, List.of(new Outcome.Committed(ts + 1)));
+  }
+
+  private static PeerAnswer applied(long ts) {
+    return new PeerAnswer.Applied(Replies.encode(reply(ts)));
+  }
+
+  private static PeerAnswer refused(Refusal refusal) {
+    return new PeerAnswer.Refused(refusal, "no");
+  }
+
+  private static void failed(CompletableFuture<Reply> write, Class<? extends Throwable> type) {
+    assertThat(write).isCompletedExceptionally();
+    assertThatThrownBy(write::join).hasCauseExactlyInstanceOf(type);
+  }
+
+  private final class Following implements LeaderRoute {
+
+    @Override
+    public String self() {
+      return "n1";
+    }
+
+    @Override
+    public Optional<String> leader() {
+      return Optional.of(leader);
+    }
+
+    @Override
+    public boolean isElected() {
+      return false;
+    }
+
+    @Override
+    public CompletableFuture<Reply> propose(ProposalGate command) {
+      throw new AssertionError("only the leader proposes");
+    }
+
+    @Override
+    public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
+      List<PeerRequest.Submit> each =
+          request instanceof PeerRequest.SubmitAll all
+              ? all.each()
+              : List.of((PeerRequest.Submit) request);
+      sent.add(new Sent(peer, each, new CompletableFuture<>()));
+      return last().answer();
+    }
+
+    @Override
+    public UnreachableVoters absence() {
+      return new UnreachableVoters(new TreeMap<>(), false);
+    }
+  }
+}

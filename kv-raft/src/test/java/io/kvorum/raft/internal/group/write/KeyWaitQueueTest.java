@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.write;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.Mutation;
+import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.group.raft.UnreachableVoters;
+import io.kvorum.raft.internal.net.protocol.Addressed;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Refusal;
+import io.kvorum.raft.internal.net.tls.PeerIdentity;
+import io.kvorum.raft.internal.node.service.Caller;
+import io.kvorum.raft.internal.node.service.Callers;
+import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Owner;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Three nodes, of which n1 leads. Time stands still for them unless a test gives them a timer. */
+@Timeout(60)
+final class KeyWaitQueueTest {
+
+  private static final byte[] KEY = {1};
+  private static final long PATIENT = TimeUnit.HOURS.toNanos(1);
+  private static final CompletableFuture<String> DONE = CompletableFuture.completedFuture("");
+
+  private final ManualClock clock = new ManualClock();
+  private final Scheduler running = clock.scheduler();
+  private final Map<String, KeyWaitQueue> nodes = new ConcurrentHashMap<>();
+
+  @AfterEach
+  void close() {
+    running.close();
+  }
+
+  private KeyWaitQueue node(String id) {
+    Scheduler still = running.share();
+    still.close();
+    return node(id, still);
+  }
+
+  private KeyWaitQueue node(String id, Scheduler scheduler) {
+    KeyWaitQueue turns = new KeyWaitQueue(new Way(id), scheduler);
+    nodes.put(id, turns);
+    return turns;
+  }
+
+  private static KeyWaitQueue.Place join(KeyWaitQueue node, long since) {
+    return node.join(KEY, since, true, PATIENT);
+  }
+
+  @Test
+  void theNodeWithTheOldestCallGoesNextAndNothingIsLeftBehind() {
+    KeyWaitQueue leader = node("n1");
+    KeyWaitQueue.Place first = join(leader, 0);
+    KeyWaitQueue.Place atLeaderAgain = join(leader, 2 * PATIENT);
+    KeyWaitQueue.Place young = join(node("n3"), 3 * PATIENT);
+    KeyWaitQueue.Place old = join(node("n2"), PATIENT);
+    List<KeyWaitQueue.Place> order = List.of(first, old, atLeaderAgain, young);
+    for (int i = 0; i < order.size(); i++) {
+      assertThat(order.get(i).reached()).isDone();
+      CompletableFuture<String> outcome = new CompletableFuture<>();
+      order.get(i).leave(outcome, null);
+      assertThat(order.subList(i + 1, order.size())).noneMatch(later -> later.reached().isDone());
+      assertThat(leader.isContended(KEY)).isTrue();
+      assertThat(leader.isContended(new byte[] {2})).isFalse();
+      outcome.complete("");
+    }
+    assertThat(nodes.values()).allMatch(KeyWaitQueue::isQuiet);
+  }
+
+  @Test
+  void theOldestCallGoesFirstAndHandsOnItsWrites() {
+    KeyWaitQueue leader = node("n1");
+    KeyWaitQueue.Place before = join(leader, 0);
+    KeyWaitQueue.Place young = join(leader, 9);
+    KeyWaitQueue.Place old = join(leader, 5);
+    before.leave(DONE, null);
+    assertThat(old.reached()).isCompletedWithValue(null);
+    assertThat(young.reached()).isNotDone();
+    KeyWaitQueue.Pending pending = new KeyWaitQueue.Pending(7, List.of(Mutation.delete(KEY)));
+    old.leave(new CompletableFuture<>(), pending);
+    assertThat(young.reached()).isCompletedWithValue(pending);
+  }
+
+  @Test
+  void aCallerThatTakesNoPendingWritesWaitsForTheirOutcome() {
+    KeyWaitQueue leader = node("n1");
+    KeyWaitQueue.Place before = join(leader, 0);
+    KeyWaitQueue.Place writer = join(leader, 1);
+    KeyWaitQueue.Place careful = leader.join(KEY, 2, false, PATIENT);
+    before.leave(DONE, null);
+    CompletableFuture<String> outcome = new CompletableFuture<>();
+    writer.leave(outcome, new KeyWaitQueue.Pending(7, List.of(Mutation.delete(KEY))));
+    assertThat(careful.reached()).isNotDone();
+    outcome.completeExceptionally(new IllegalStateException("refused"));
+    assertThat(careful.reached()).isCompletedWithValue(null);
+  }
+
+  @Test
+  void aLossInTurnTellsAllVoters() {
+    List<KeyWaitQueue> all = List.of(node("n1"), node("n2"), node("n3"));
+    all.get(1).lostInTurn(KEY);
+    assertThat(all).allMatch(node -> node.isContended(KEY));
+  }
+
+  @Test
+  void underALeaderThatKnowsNoTurnsTheCallersOfANodeStillTakeThem() {
+    KeyWaitQueue follower = node("n2");
+    KeyWaitQueue.Place first = join(follower, 0);
+    KeyWaitQueue.Place second = join(follower, 1);
+    assertThat(first.reached()).isDone();
+    assertThat(second.reached()).isNotDone();
+    first.leave(DONE, null);
+    assertThat(second.reached()).isDone();
+  }
+
+  @Test
+  void theTurnOfANodeThatIsGoneEnds() {
+    KeyWaitQueue leader = node("n1", running);
+    assertThat(join(node("n2"), 0).reached()).isDone();
+    assertThat(leader.isQuiet()).isFalse();
+    clock.advance(Duration.ofNanos(2 * KeyWaitQueue.MAX_NANOS));
+    assertThat(leader.isQuiet()).isTrue();
+  }
+
+  /* Twenty clients whose calls are older than any other ask for the key. */
+  private static List<Caller> clientsThatWait(KeyWaitQueue leader) {
+    Callers callers =
+        new Callers((asked, caller) -> leader.answer((PeerRequest.Turn) asked.request(), caller));
+    List<Caller> clients = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      Caller client = callers.accept(PeerIdentity.TRUSTED);
+      var take =
+          new PeerRequest.Turn(PeerRequest.Turn.Step.TAKE, i, ByteString.copyFrom(KEY), PATIENT);
+      assertThat(client.answer(new Addressed(null, null, take)).isDone()).isEqualTo(i == 0);
+      clients.add(client);
+    }
+    return clients;
+  }
+
+  @Test
+  void theRequestsOfAClientEndWithItsConnection() {
+    KeyWaitQueue leader = node("n1");
+    List<Caller> clients = clientsThatWait(leader);
+    KeyWaitQueue.Place stays = join(leader, 0);
+    clients.subList(0, 19).forEach(Caller::end);
+    assertThat(stays.reached()).isNotDone();
+    clients.get(19).end();
+    assertThat(stays.reached()).isDone();
+  }
+
+  @Test
+  void silentClientsHoldAKeyUpForTheirPatienceOnly() {
+    KeyWaitQueue leader = node("n1", running);
+    assertThat(clientsThatWait(leader)).isNotEmpty();
+    clock.advance(Duration.ofNanos(3 * KeyWaitQueue.MAX_NANOS));
+    assertThat(leader.isQuiet()).isTrue();
+  }
+
+  @Test
+  void aCallerThatNeverLeavesIsPassed() {
+    KeyWaitQueue leader = node("n1", running);
+    assertThat(join(leader, 0).reached()).isDone();
+    KeyWaitQueue.Place next = join(leader, 1);
+    assertThat(next.reached()).isNotDone();
+    clock.advance(Duration.ofNanos(KeyWaitQueue.MAX_NANOS));
+    assertThat(next.reached()).isDone();
+  }
+
+  @Test
+  void aStopLetsAllCallersGoOn() {
+    KeyWaitQueue leader = node("n1");
+    assertThat(join(leader, 0).reached()).isDone();
+    KeyWaitQueue.Place waiting = join(leader, 1);
+    leader.stop();
+    assertThat(waiting.reached()).isDone();
+    assertThat(join(leader, 2).reached()).isDone();
+  }
+
+  private final class Way implements LeaderRoute {
+
+    private final String self;
+
+    Way(String self) {
+      this.self = self;
+    }
+
+    @Override
+    public String self() {
+      return self;
+    }
+
+    @Override
+    public Optional<String> leader() {
+      return Optional.of("n1");
+    }
+
+    @Override
+    public boolean isElected() {
+      return self.equals("n1");
+    }
+
+    @Override
+    public Set<String> others() {
+      return Set.of("n2", "n3");
+    }
+
+    @Override
+    public CompletableFuture<Reply> propose(ProposalGate command) {
+      throw new AssertionError("turns cost no entry");
+    }
+
+    @Override
+    public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
+      KeyWaitQueue other = nodes.get(peer);
+      return other == null
+          ? CompletableFuture.completedFuture(new PeerAnswer.Refused(Refusal.INVALID, "unknown"))
+          : other.answer((PeerRequest.Turn) request, Owner.PROCESS);
+    }
+
+    @Override
+    public UnreachableVoters absence() {
+      return new UnreachableVoters(new TreeMap<>(), false);
+    }
+  }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.net.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.InvalidArgumentException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Test;
+
+class ResponseTest {
+
+  @Test
+  void anAnswerOfTheRequestsTypeArrives() {
+    Response<PeerAnswer.Digest> response = of(new PeerAnswer.Digest(9));
+
+    assertThat(response.orThrow(PeerAnswer.Refused::exception).checksum()).isEqualTo(9);
+    assertThat(response.refusal()).isEmpty();
+    assertThat(response.failure()).isEmpty();
+  }
+
+  @Test
+  void aRefusalKeepsItsTypeAndIsNoFailure() {
+    Response<PeerAnswer.Digest> response = of(new PeerAnswer.Refused(Refusal.INVALID, "no"));
+
+    assertThat(response.orFail().isInvalid()).isTrue();
+    assertThat(response.why()).isEqualTo("no");
+    assertThatThrownBy(() -> response.orThrow(PeerAnswer.Refused::exception))
+        .isInstanceOf(InvalidArgumentException.class);
+    assertThat(of(new PeerAnswer.Refused(Refusal.STOPPED, "no")).isInvalid()).isFalse();
+  }
+
+  @Test
+  void anAnswerOfAnotherTypeIsAFailure() {
+    Response<PeerAnswer.Digest> response = of(new PeerAnswer.Done());
+
+    assertThat(response.answer()).isEmpty();
+    assertThat(response.failure()).isPresent();
+    assertThat(response.why()).contains("it has answered Done");
+  }
+
+  @Test
+  void aFailureArrivesUnwrapped() {
+    TimeoutException late = new TimeoutException();
+    Response<PeerAnswer.Digest> response =
+        of(CompletableFuture.failedFuture(new CompletionException(late)));
+
+    assertThat(response.failure()).containsSame(late);
+    assertThat(response.why()).isEqualTo("no answer");
+    assertThatThrownBy(response::orFail).hasCause(late);
+  }
+
+  private static Response<PeerAnswer.Digest> of(PeerAnswer answer) {
+    return of(CompletableFuture.completedFuture(answer));
+  }
+
+  private static Response<PeerAnswer.Digest> of(CompletableFuture<PeerAnswer> asked) {
+    return Response.to(new PeerRequest.Digest(1), asked).join();
+  }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.net.rpc.Network;
+import io.kvorum.raft.internal.node.bootstrap.Environment;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.nio.file.Path;
+
+/** Passes the seams to nodes, clients and tools, which users cannot. */
+public final class SimulatedStart {
+
+  private SimulatedStart() {}
+
+  /** A node with a disk that never fills. */
+  public static KvNode.Builder node(Scheduler scheduler, Environment environment) {
+    return new NodeBuilder().simulated(scheduler, environment).freeBytes(() -> 1L << 40);
+  }
+
+  public static KvorumClient.Builder client(Scheduler scheduler, Network network) {
+    return KvorumClient.builder().simulated(scheduler, network);
+  }
+
+  /** The Raft of the first group. */
+  public static RaftGroup raft(KvNode node) {
+    return node.groups().first().server();
+  }
+
+  public static Recovery recovery(Path dataDir, Scheduler scheduler, Environment environment) {
+    return Recovery.open(dataDir, null, scheduler, environment);
+  }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.simulation.world;
+
+import io.kvorum.api.LogPosition;
+import io.kvorum.raft.internal.group.log.StoredMembers;
+import io.kvorum.testkit.simulation.kernel.Kernel;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+
+/**
+ * Watches all replicas of a deployment, and fails the seed as soon as one of Raft's invariants is
+ * broken: a term has one leader, a leader holds all that was committed, and all replicas commit the
+ * same entry at an index. A second cluster of the same name breaks them, too.
+ */
+public final class Ledger {
+
+  private static final class Group {
+    final Map<Long, String> leaders = new HashMap<>();
+    final Map<Long, LogEntryProto> entries = new HashMap<>();
+    LogPosition newest = LogPosition.NONE;
+    long membersIndex = -1;
+    Set<String> voters = Set.of();
+  }
+
+  private final Map<String, Group> groups = new TreeMap<>();
+  private final boolean judges;
+
+  public Ledger() {
+    this(true);
+  }
+
+  /**
+   * @param judges false where a group may begin anew under its old name
+   */
+  public Ledger(boolean judges) {
+    this.judges = judges;
+  }
+
+  void elected(Endpoint where, String name, long term, SimReplica leader) {
+    if (where.isGone) {
+      return;
+    }
+    Group group = groups.computeIfAbsent(name, unused -> new Group());
+    String other = group.leaders.put(term, leader.self());
+    if (other != null) {
+      fail("term " + term + " of " + name + " is led by " + other + " and by " + leader.self());
+    } else if (term > group.newest.term() && leader.lastIndex() < group.newest.index()) {
+      fail(leader.self() + " leads " + name + " without the committed entry " + group.newest);
+    }
+  }
+
+  void committed(Endpoint where, String name, LogEntryProto entry) {
+    if (where.isGone) {
+      return;
+    }
+    Group group = groups.computeIfAbsent(name, unused -> new Group());
+    LogEntryProto other = group.entries.putIfAbsent(entry.getIndex(), entry);
+    if (other != null && !other.equals(entry)) {
+      fail(
+          "entry "
+              + entry.getIndex()
+              + " of "
+              + name
+              + " is committed in term "
+              + other.getTerm()
+              + ", and another one in term "
+              + entry.getTerm());
+    } else if (entry.getIndex() > group.newest.index()) {
+      group.newest = new LogPosition(entry.getTerm(), entry.getIndex());
+    }
+    if (entry.hasConfigurationEntry() && entry.getIndex() > group.membersIndex) {
+      group.membersIndex = entry.getIndex();
+      group.voters =
+          entry.getConfigurationEntry().getOldPeersCount() > 0
+              ? Set.of()
+              : StoredMembers.voters(entry).keySet();
+    }
+  }
+
+  /**
+   * The committed voters of each group, by the name of its cluster; none in the midst of a change.
+   */
+  public Map<String, Set<String>> voters() {
+    Map<String, Set<String>> voters = new TreeMap<>();
+    groups.forEach((name, group) -> voters.put(name, new TreeSet<>(group.voters)));
+    return voters;
+  }
+
+  private void fail(String what) {
+    if (judges) {
+      Kernel.current().fail(new AssertionError(what));
+    }
+  }
+}

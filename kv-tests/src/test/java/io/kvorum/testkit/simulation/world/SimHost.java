@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.simulation.world;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.SyncMode;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.raft.internal.net.rpc.Connection;
+import io.kvorum.raft.internal.net.rpc.Network;
+import io.kvorum.raft.internal.net.rpc.RpcServer;
+import io.kvorum.raft.internal.net.tls.PeerIdentity;
+import io.kvorum.raft.internal.net.tls.Transport;
+import io.kvorum.raft.internal.node.bootstrap.Environment;
+import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
+import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.store.DurableFiles;
+import io.kvorum.store.memory.InMemoryMvccStore;
+import io.kvorum.testkit.simulation.kernel.Kernel;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The environment of one life of a node: the simulated Raft and network, and stores in memory. A
+ * store leaves an image in its directory when it is closed, and begins with that image.
+ */
+public final class SimHost implements Environment {
+
+  private static final String IMAGE = "image";
+
+  private final Endpoint endpoint;
+  private final SimNetwork network;
+  private final Ledger ledger;
+  private final List<SimRaft> rafts = new ArrayList<>();
+  private final Map<Path, InMemoryMvccStore> stores = new TreeMap<>();
+  private long diskStalledUntil;
+
+  public SimHost(Endpoint endpoint, SimNetwork network, Ledger ledger) {
+    this.endpoint = endpoint;
+    this.network = network;
+    this.ledger = ledger;
+  }
+
+  @Override
+  public Network network(Transport transport) {
+    return network.of(endpoint);
+  }
+
+  @Override
+  public Raft raft(NodeContext host, Network unused, Inbox inbox) {
+    SimRaft raft = new SimRaft(this, host.settings(), inbox);
+    rafts.add(raft);
+    return raft;
+  }
+
+  @Override
+  public Listening listen(NodeSettings settings, GroupCalls calls, RpcServer.Handler requests) {
+    SimNetwork.Port port =
+        new SimNetwork.Port() {
+          @Override
+          public Endpoint endpoint() {
+            return endpoint;
+          }
+
+          @Override
+          public Connection accept() {
+            return request -> requests.answer(request, PeerIdentity.TRUSTED);
+          }
+
+          @Override
+          public void receive(RaftMessage message) {
+            boolean unused = SimRaft.isTaken(calls, message);
+          }
+        };
+    network.listen(settings.bound().address(), port);
+    return () -> network.close(settings.bound().address(), port);
+  }
+
+  @Override
+  public Stores stores(StoreOptions shared) {
+    return new Stores() {
+      @Override
+      public CheckpointableStore open(Path directory, StoreOptions options) {
+        return store(directory, options);
+      }
+
+      @Override
+      public Stores lean() {
+        return this;
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  @Override
+  public CheckpointableStore store(Path directory, StoreOptions options) {
+    InMemoryMvccStore store = InMemoryMvccStore.create(options);
+    if (Files.exists(directory.resolve(IMAGE))) {
+      store.installCheckpoint(directory.resolve(IMAGE));
+    } else {
+      save(directory, store);
+    }
+    stores.put(directory, store);
+    return (CheckpointableStore)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {CheckpointableStore.class},
+            (self, method, arguments) -> {
+              if (method.getName().equals("close")
+                  && stores.remove(directory, store)
+                  && !endpoint.isGone) {
+                save(directory, store);
+              }
+              try {
+                return method.invoke(store, arguments);
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
+  }
+
+  private static void save(Path directory, InMemoryMvccStore store) {
+    try {
+      DurableFiles.deleteTree(Files.createDirectories(directory).resolve(IMAGE));
+      LogPosition unused = store.checkpoint(directory.resolve(IMAGE));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Leaves in the directory what a crash leaves. A replicated store that does not fsync falls back
+   * to where it was opened, and its replica replays checkpoint and log.
+   */
+  public void crash() throws IOException {
+    for (SimRaft raft : rafts) {
+      raft.crash();
+    }
+    stores.forEach(
+        (directory, store) -> {
+          if (store.syncMode() == SyncMode.SYNC) {
+            save(directory, store);
+          }
+        });
+  }
+
+  /** The transactions that are prepared in any of its stores. */
+  public List<TransactionId> prepared() {
+    return stores.values().stream().flatMap(store -> StateReads.prepared(store).stream()).toList();
+  }
+
+  public boolean leadsAGroup() {
+    return rafts.stream().anyMatch(SimRaft::leadsAGroup);
+  }
+
+  /** No fsync of a log ends before this time has passed. */
+  public void stallDisk(long nanos) {
+    diskStalledUntil = Kernel.current().nanos() + nanos;
+  }
+
+  long diskStallNanos() {
+    return Math.max(0, diskStalledUntil - Kernel.current().nanos());
+  }
+
+  public Endpoint endpoint() {
+    return endpoint;
+  }
+
+  SimNetwork network() {
+    return network;
+  }
+
+  Ledger ledger() {
+    return ledger;
+  }
+}
