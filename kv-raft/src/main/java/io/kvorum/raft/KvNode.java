@@ -17,7 +17,7 @@ import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.backup.BackupArchiver;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
 import io.kvorum.raft.internal.node.NodeLifecycle;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
@@ -65,7 +65,7 @@ public final class KvNode implements AutoCloseable {
   private final NodeLifecycle<NodeServices> lifecycle;
   private final AtomicReference<@Nullable KvGroups> groups = new AtomicReference<>();
 
-  KvNode(NodeSettings settings) {
+  KvNode(GroupSettings settings) {
     this.lifecycle =
         NodeLifecycle.start(
             settings,

@@ -21,6 +21,7 @@ import io.kvorum.raft.internal.node.bootstrap.DataDirectory;
 import io.kvorum.raft.internal.node.bootstrap.DefaultId;
 import io.kvorum.raft.internal.node.bootstrap.Environment;
 import io.kvorum.raft.internal.node.bootstrap.GroupProfile;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.Member;
 import io.kvorum.raft.internal.node.bootstrap.MemberNames;
 import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
@@ -400,7 +401,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
 
   @Override
   public KvNode start() {
-    NodeSettings settings = settings();
+    GroupSettings settings = settings();
     MemberNames.check(settings);
     String id = settings.self().id();
     if (Thread.currentThread().isInterrupted()) {
@@ -415,7 +416,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   }
 
   /** Checks what only the whole description tells. */
-  NodeSettings settings() {
+  GroupSettings settings() {
     Path dir = dataDir;
     if (dir == null) {
       throw new InvalidArgumentException(
@@ -472,36 +473,41 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
     checkLoopback(bound);
     checkCertificate(self);
     StoreOptions options = syncMode == null ? storeOptions : storeOptions.withFsmSyncMode(syncMode);
-    return new NodeSettings(
+    NodeSettings node =
+        new NodeSettings(
+            self,
+            options,
+            requestTimeout,
+            electionMin,
+            electionMax,
+            new CheckpointSchedule(checkpointEvery, checkpointBytes),
+            maxRequests,
+            maxBytes,
+            diskReserveBytes != null ? diskReserveBytes : defaultReserve(options, maxBytes),
+            retention,
+            freeBytes != null
+                ? freeBytes
+                : dir.toAbsolutePath().normalize().toFile()::getUsableSpace,
+            sessionTimeToLive,
+            uploadTimeToLive,
+            epochMillis != null ? epochMillis : scheduler::epochMillis,
+            skipped,
+            scheduler,
+            environment,
+            route,
+            new Startup(bind == null ? null : bound, startTimeout, hostId),
+            listener,
+            transport,
+            addresses,
+            replicas,
+            heldLevel);
+    return new GroupSettings(
+        node,
         dir,
-        self,
-        List.copyOf(members.values()),
         cluster,
-        options,
-        requestTimeout,
-        electionMin,
-        electionMax,
-        new CheckpointSchedule(checkpointEvery, checkpointBytes),
-        maxRequests,
-        maxBytes,
-        diskReserveBytes != null ? diskReserveBytes : defaultReserve(options, maxBytes),
-        retention,
-        freeBytes != null ? freeBytes : dir.toAbsolutePath().normalize().toFile()::getUsableSpace,
-        sessionTimeToLive,
-        uploadTimeToLive,
-        epochMillis != null ? epochMillis : scheduler::epochMillis,
-        skipped,
-        scheduler,
-        environment,
-        route,
+        List.copyOf(members.values()),
         seeds.isEmpty() ? join : seeds,
         bootstrap(self, members.size()),
-        new Startup(bind == null ? null : bound, startTimeout, hostId),
-        listener,
-        transport,
-        addresses,
-        replicas,
-        heldLevel,
         GroupProfile.first(options));
   }
 

@@ -18,9 +18,9 @@ import io.kvorum.raft.internal.group.log.StoredLog;
 import io.kvorum.raft.internal.node.bootstrap.DataDirectory;
 import io.kvorum.raft.internal.node.bootstrap.Environment;
 import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.HistoryFork;
 import io.kvorum.raft.internal.node.bootstrap.Member;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
 import io.kvorum.raft.internal.node.bootstrap.StoppedReplica;
 import io.kvorum.raft.internal.ratis.RatisEnvironment;
@@ -116,7 +116,7 @@ public final class Recovery implements AutoCloseable {
     }
     StoppedReplica replica = StoppedReplica.read(folder.path(), environment);
     ReplicaIdentity identity = replica.identity();
-    String cluster = NodeSettings.clusterOf(node.cluster(), folder.name());
+    String cluster = GroupSettings.clusterOf(node.cluster(), folder.name());
     if (!node.isRecovering() && !cluster.equals(identity.cluster())) {
       throw new InvalidArgumentException(
           folder.path() + " holds the data of " + identity.cluster() + ", not of " + cluster);
@@ -324,7 +324,7 @@ public final class Recovery implements AutoCloseable {
       }
       commitDecided(cluster);
       for (Map.Entry<String, StoppedReplica> each : further.entrySet()) {
-        fork(each.getValue(), NodeSettings.clusterOf(cluster, each.getKey()), HistoryFork::begin);
+        fork(each.getValue(), GroupSettings.clusterOf(cluster, each.getKey()), HistoryFork::begin);
         endFurther(each.getKey(), each.getValue());
       }
       fork(lost, cluster, HistoryFork::begin);
@@ -351,7 +351,7 @@ public final class Recovery implements AutoCloseable {
       throw new InvalidArgumentException(
           "the first group goes on as a new cluster: call begin(cluster, address)");
     }
-    String cluster = NodeSettings.clusterOf(cluster(), group);
+    String cluster = GroupSettings.clusterOf(cluster(), group);
     try {
       lost.identity().beginRecovery(cluster, replica());
       fork(lost, cluster, HistoryFork::beginInCluster);
@@ -369,7 +369,7 @@ public final class Recovery implements AutoCloseable {
     for (Map.Entry<String, StoppedReplica> each : further.entrySet()) {
       each.getValue()
           .identity()
-          .beginRecovery(NodeSettings.clusterOf(cluster, each.getKey()), replica());
+          .beginRecovery(GroupSettings.clusterOf(cluster, each.getKey()), replica());
     }
     List<StoppedReplica> all = new ArrayList<>(further.values());
     all.add(lost); // it may have routes, too

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 
 /** The settings of a builder, for tests in other packages. */
 public final class BuiltSettings {
@@ -9,7 +9,7 @@ public final class BuiltSettings {
   private BuiltSettings() {}
 
   /** As a start would check and complete them. */
-  public static NodeSettings of(KvNode.Builder builder) {
+  public static GroupSettings of(KvNode.Builder builder) {
     return ((NodeBuilder) builder).settings();
   }
 }

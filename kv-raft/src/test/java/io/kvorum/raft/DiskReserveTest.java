@@ -177,7 +177,7 @@ class DiskReserveTest {
   void theReserveCoversWhatIsInFlight() {
     NodeBuilder builder = new NodeBuilder();
     builder.dataDir(dir).maxInFlight(10, 1 << 30);
-    assertThat(builder.settings().diskReserveBytes()).isGreaterThan(3L << 30);
+    assertThat(builder.settings().node().diskReserveBytes()).isGreaterThan(3L << 30);
     assertThatThrownBy(() -> builder.diskReserve(-1)).isInstanceOf(InvalidArgumentException.class);
   }
 

@@ -13,7 +13,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.cluster.shard.PieceUnderWay;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ class LostCoordinatorTest {
       Replica b = add(node, "b");
       assertThat(carryOut(node.groups().first(), PieceUnderWay.defined(ROUTES)))
           .isInstanceOf(Outcome.Committed.class);
-      prepare(a, FIRST, NodeSettings.groupId("kvorum", "lost").getMostSignificantBits());
+      prepare(a, FIRST, GroupSettings.groupId("kvorum", "lost").getMostSignificantBits());
       prepare(a, SECOND, b.server().group().getMostSignificantBits());
 
       Awaitility.await().atMost(BOUND).until(() -> !isLocked(a, SECOND));

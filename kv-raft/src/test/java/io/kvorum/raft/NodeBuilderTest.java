@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.Member;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -22,7 +22,7 @@ class NodeBuilderTest {
   void describesAGroupOfOneByDefault() {
     NodeBuilder builder = new NodeBuilder();
     builder.dataDir(Path.of("x"));
-    NodeSettings settings = builder.settings();
+    GroupSettings settings = builder.settings();
     assertThat(settings.members()).containsExactly(new Member("n1", "127.0.0.1", 0));
     assertThat(settings.withPort(7).self().address()).isEqualTo("127.0.0.1:7");
   }
@@ -34,7 +34,7 @@ class NodeBuilderTest {
         .dataDir(Path.of("x"))
         .fsmSyncMode(SyncMode.NOSYNC)
         .storeOptions(StoreOptions.defaults().withFsmSyncMode(SyncMode.SYNC));
-    assertThat(builder.settings().storeOptions().fsmSyncMode()).isEqualTo(SyncMode.NOSYNC);
+    assertThat(builder.settings().node().storeOptions().fsmSyncMode()).isEqualTo(SyncMode.NOSYNC);
   }
 
   @Test
@@ -43,8 +43,8 @@ class NodeBuilderTest {
     NodeBuilder other = new NodeBuilder();
     one.dataDir(Path.of("x")).cluster("one");
     other.dataDir(Path.of("x")).cluster("other");
-    assertThat(NodeSettings.idOf(one.settings().cluster()))
-        .isNotEqualTo(NodeSettings.idOf(other.settings().cluster()));
+    assertThat(GroupSettings.idOf(one.settings().cluster()))
+        .isNotEqualTo(GroupSettings.idOf(other.settings().cluster()));
   }
 
   @ParameterizedTest

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.NodeMemory;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +22,7 @@ class NodeMemoryTest {
 
   @TempDir Path dir;
 
-  private NodeSettings settings(long budget) {
+  private GroupSettings settings(long budget) {
     NodeBuilder builder = new NodeBuilder();
     builder
         .dataDir(dir.resolve("data"))
@@ -51,7 +51,7 @@ class NodeMemoryTest {
 
   @Test
   void aBudgetTooSmallForTheLimitsIsRefusedBeforeAnythingIsMade() {
-    NodeSettings settings = settings(200 * MIB);
+    GroupSettings settings = settings(200 * MIB);
     assertThatThrownBy(() -> new KvNode(settings))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining("memoryBudget is 209715200, at least ")

@@ -73,7 +73,7 @@ public final class ClusterMonitor implements FurtherGroups {
     this.isNew =
         context.settings().replicas() > 0
             && !first.hasTakenPart()
-            && context.settings().members().size() > 1;
+            && context.group().members().size() > 1;
     heard.add(context.id());
   }
 
@@ -107,7 +107,7 @@ public final class ClusterMonitor implements FurtherGroups {
 
   private void describeStarted(NodeStatusProto.Builder status) {
     status
-        .setCluster(context.settings().cluster())
+        .setCluster(context.group().cluster())
         .setId(context.id())
         .setReplicas(context.settings().replicas())
         .setActivity(activity)
@@ -249,7 +249,7 @@ public final class ClusterMonitor implements FurtherGroups {
     SortedMap<String, String> members = new TreeMap<>(first.membership().all());
     if (!first.hasTakenPart()) {
       context
-          .settings()
+          .group()
           .members()
           .forEach(member -> members.putIfAbsent(member.id(), member.address()));
     }
@@ -302,7 +302,7 @@ public final class ClusterMonitor implements FurtherGroups {
       hasHeardAll = nodes.stream().allMatch(view::hasAnswered);
       boolean areEnough =
           isMajority(nodes, view)
-              || (context.settings().keepsLearners()
+              || (context.group().keepsLearners()
                   && isMajority(view.group(Layout.FIRST).voters(), view));
       if (hasHeardAll || (areEnough && ++polls >= PATIENT_POLLS)) {
         hasHeardEnough = true;

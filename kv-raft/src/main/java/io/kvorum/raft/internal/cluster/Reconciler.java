@@ -565,7 +565,7 @@ public final class Reconciler {
   /* Completes when one of these members, the leader, has carried the request out. */
   private CompletableFuture<Void> ask(
       String group, Collection<String> members, PeerRequest.Expects<PeerAnswer.Done> request) {
-    UUID id = group.equals(Layout.FIRST) ? null : context.settings().groupId(group);
+    UUID id = group.equals(Layout.FIRST) ? null : context.group().groupId(group);
     Peers links = first.handle().links().inGroup(id, first.membership()::all);
     Map<String, String> refusals = new ConcurrentSkipListMap<>();
     CompletableFuture<Void> end = new CompletableFuture<>();

@@ -61,9 +61,9 @@ public final class Node<E extends NodeExtension> {
     this.replicas =
         new Replicas(context, replica, FurtherOwner::new, further -> extension().attach(further));
     this.extension = extend.apply(context, replicas);
-    this.first = HostedReplica.of(context.settings().cluster(), replica, extension.attach(replica));
+    this.first = HostedReplica.of(context.group().cluster(), replica, extension.attach(replica));
     this.seeds =
-        context.settings().bootstrap() == Bootstrap.SEEDS
+        context.group().bootstrap() == Bootstrap.SEEDS
             ? Optional.of(opened.add(new SeedDiscovery(replica)))
             : Optional.empty();
     this.callbacks =

@@ -10,11 +10,11 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.node.bootstrap.Closer;
 import io.kvorum.raft.internal.node.bootstrap.DefaultId;
 import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.ListenAddress;
 import io.kvorum.raft.internal.node.bootstrap.LoneStart;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.raft.internal.node.bootstrap.NodeMemory;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.raft.internal.node.bootstrap.StartPlan;
 import io.kvorum.raft.internal.node.replica.LocalStoreView;
 import io.kvorum.raft.internal.node.replica.Replica;
@@ -66,14 +66,14 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
    * @param extend builds the extension, before any replica starts
    */
   public static <E extends NodeExtension> NodeLifecycle<E> start(
-      NodeSettings settings, BiFunction<NodeContext, Replicas, E> extend) {
-    NodeLifecycle<E> lifecycle = new NodeLifecycle<>(extend, settings.scheduler());
+      GroupSettings settings, BiFunction<NodeContext, Replicas, E> extend) {
+    NodeLifecycle<E> lifecycle = new NodeLifecycle<>(extend, settings.node().scheduler());
     StartPlan plan = StartPlan.of(settings);
     synchronized (lifecycle.lock) {
       NodeContext context = lifecycle.open(plan.settings()).context();
       lifecycle.localStore = new LocalStoreView(context.privateStore(), context.reserve());
     }
-    if (plan.kind() == StartPlan.Kind.GROW) {
+    if (plan.grows()) {
       Closer running = new Closer();
       AutoCloseable unused = running.add(lifecycle);
       try {
@@ -96,7 +96,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
     return Objects.requireNonNull(localStore);
   }
 
-  private Node<E> open(NodeSettings settings) {
+  private Node<E> open(GroupSettings settings) {
     if (settings.self().port() != 0 || !settings.join().isEmpty()) {
       return openAtPort(settings);
     }
@@ -112,7 +112,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
     }
   }
 
-  private Node<E> openAtPort(NodeSettings settings) {
+  private Node<E> openAtPort(GroupSettings settings) {
     NodeMemory memory = NodeMemory.of(settings);
     Closer opened = new Closer();
     try {
@@ -141,7 +141,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
         new SplitBrain(
             first,
             context.directory().identity(),
-            context.settings().bootstrap(),
+            context.group().bootstrap(),
             () -> founder.replicas().further().isEmpty() && !founder.extension().dependsOnHistory(),
             call -> scheduler.start("kvorum-" + context.id() + "-join", () -> join(founder, call)));
     if (splitBrain.mayJoin()) {
@@ -152,7 +152,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
 
   /* A lone founder gives up its empty history, and starts again as a member of the caller's group. */
   private void join(Node<E> founder, GroupCalls.Call call) {
-    NodeSettings settings = founder.context().settings();
+    GroupSettings settings = founder.context().group();
     Replica alone = founder.replicas().first();
     try {
       synchronized (lock) {
@@ -179,7 +179,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       LOG.error("{}: the group of {} was not joined", settings.self().id(), call.caller(), e);
       boolean unused = founder.lifecycle().fail(e);
       boolean unusedToo = node().lifecycle().fail(e);
-      Optional.ofNullable(settings.listener()).ifPresent(listener -> listener.failed(e));
+      Optional.ofNullable(settings.node().listener()).ifPresent(listener -> listener.failed(e));
     }
   }
 
@@ -224,13 +224,13 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
     }
   }
 
-  private static RuntimeException explained(NodeSettings settings, Throwable failure) {
+  private static RuntimeException explained(GroupSettings settings, Throwable failure) {
     for (Throwable t = failure; t != null && t != t.getCause(); t = t.getCause()) {
       if (t instanceof KvException known) {
         return known;
       }
       if (t instanceof BindException) {
-        return ListenAddress.taken(settings.bound(), t);
+        return ListenAddress.taken(settings.node().bound(), t);
       }
     }
     for (Throwable t = failure; t != null && t != t.getCause(); t = t.getCause()) {

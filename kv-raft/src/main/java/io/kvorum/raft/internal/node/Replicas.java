@@ -11,9 +11,9 @@ import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.node.bootstrap.Closer;
 import io.kvorum.raft.internal.node.bootstrap.DeferredFork;
 import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.Member;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.raft.internal.node.bootstrap.StartPlan;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.replica.ReplicaOwner;
@@ -395,7 +395,7 @@ public final class Replicas {
   // ---- one start -----------------------------------------------------------------------------
 
   /* The note last: a replica that was not started does not start with the node, either. */
-  private HostedReplica start(GroupFolder folder, Supplier<NodeSettings> settings, FolderStep note)
+  private HostedReplica start(GroupFolder folder, Supplier<GroupSettings> settings, FolderStep note)
       throws IOException {
     checkOpen();
     HostedReplica known = further.get(folder.name());
@@ -421,7 +421,7 @@ public final class Replicas {
   }
 
   /* When this throws, nothing is left open. */
-  private HostedReplica open(GroupFolder folder, NodeSettings settings) throws IOException {
+  private HostedReplica open(GroupFolder folder, GroupSettings settings) throws IOException {
     String name = folder.name();
     folder.endDeletion();
     Closer opened = new Closer();
@@ -457,7 +457,7 @@ public final class Replicas {
   }
 
   /* With the current members; once the replica is a member, this sends no request. */
-  private NodeSettings joining(GroupFolder folder) {
+  private GroupSettings joining(GroupFolder folder) {
     List<String> nodes =
         first.membership().all().entrySet().stream()
             .filter(node -> !node.getKey().equals(context.id()))
@@ -469,7 +469,7 @@ public final class Replicas {
     return StartPlan.amongPeers(settings(folder, List.of(), nodes)).settings();
   }
 
-  private NodeSettings joining(GroupFolder folder, Map<String, String> addresses) {
+  private GroupSettings joining(GroupFolder folder, Map<String, String> addresses) {
     Map<String, Member> members = new TreeMap<>();
     addresses.forEach((id, address) -> members.put(id, Member.of(id, address)));
     members.put(context.id(), context.settings().self());
@@ -477,13 +477,13 @@ public final class Replicas {
   }
 
   /** The settings of a replica that a recovery or restore has left as the only member. */
-  public NodeSettings alone(GroupFolder folder) {
+  public GroupSettings alone(GroupFolder folder) {
     return settings(folder, List.of(context.settings().self()), List.of());
   }
 
-  private NodeSettings settings(
+  private GroupSettings settings(
       GroupFolder folder, Collection<Member> members, List<String> toJoin) {
-    return context.settings().ofGroup(folder.name(), folder.path(), members, toJoin);
+    return context.group().ofGroup(folder.name(), folder.path(), members, toJoin);
   }
 
   /** The failure of a change to a group's folder. */

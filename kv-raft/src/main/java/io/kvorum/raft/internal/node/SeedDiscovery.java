@@ -110,7 +110,7 @@ final class SeedDiscovery implements AutoCloseable {
   private void round() {
     closeUnusedLinks();
     Optional<String> before = histories.objection();
-    Set<String> seeds = Seeds.of(context.settings()).addresses();
+    Set<String> seeds = Seeds.of(context.group()).addresses();
     histories.keep(seeds);
     CompletableFuture<?>[] visits =
         seeds.stream().map(this::visitSeed).toArray(CompletableFuture<?>[]::new);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.NodeMemory;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,37 +29,38 @@ final class RaftSettings {
 
   private RaftSettings() {}
 
-  static RaftProperties of(NodeSettings node, NodeMemory memory, Path raftDir) {
+  static RaftProperties of(GroupSettings group, NodeMemory memory, Path raftDir) {
     RaftProperties raft = new RaftProperties();
     RaftConfigKeys.Rpc.setType(raft, new Appenders());
-    GrpcConfigKeys.Server.setHost(raft, node.bound().host());
-    GrpcConfigKeys.Server.setPort(raft, node.bound().port());
+    GrpcConfigKeys.Server.setHost(raft, group.node().bound().host());
+    GrpcConfigKeys.Server.setPort(raft, group.node().bound().port());
     RaftServerConfigKeys.setStorageDir(raft, List.<File>of(raftDir.toFile()));
-    times(raft, node);
-    log(raft, node, memory);
-    sizes(raft, node);
+    times(raft, group);
+    log(raft, group, memory);
+    sizes(raft, group);
     checkpoints(raft);
     return raft;
   }
 
-  private static void times(RaftProperties raft, NodeSettings node) {
+  private static void times(RaftProperties raft, GroupSettings group) {
     // Well above Ratis's 150 to 300 ms: a collector's pause is not an election. Not higher, because
     // a follower checks when it last heard from its leader only between two sleeps of this length,
     // so that fail-over takes one and a half sleeps as a rule and two at worst.
-    RaftServerConfigKeys.Rpc.setTimeoutMin(raft, time(node.electionMin()));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(raft, time(node.electionMax()));
+    RaftServerConfigKeys.Rpc.setTimeoutMin(raft, time(group.node().electionMin()));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(raft, time(group.node().electionMax()));
     // Before the first leader no pause of a leader can be mistaken for a failure, so be quick. A
     // replica that comes back into a running group asks for a pre-vote first, so it disturbs no
     // leader.
 
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
-        raft, time(node.electionMin().dividedBy(4)));
+        raft, time(group.node().electionMin().dividedBy(4)));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
-        raft, time(node.electionMax().dividedBy(4)));
+        raft, time(group.node().electionMax().dividedBy(4)));
 
     // A leader that has lost its majority steps down. For this time it does not stand again,
     // though often it alone can win: its log is the longest.
-    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(raft, time(node.electionMax()));
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
+        raft, time(group.node().electionMax()));
     // A long pause must not close the server.
     RaftServerConfigKeys.setCloseThreshold(raft, NEVER);
 
@@ -70,7 +71,7 @@ final class RaftSettings {
     RaftServerConfigKeys.RetryCache.setExpiryTime(raft, TimeDuration.valueOf(2, TimeUnit.SECONDS));
   }
 
-  private static void log(RaftProperties raft, NodeSettings node, NodeMemory memory) {
+  private static void log(RaftProperties raft, GroupSettings group, NodeMemory memory) {
     // An entry counts only when it is fsynced: said here, so that no default can change it.
     RaftServerConfigKeys.Log.setUseMemory(raft, false);
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(raft, false);
@@ -87,10 +88,10 @@ final class RaftSettings {
     // AppendSequencer does the work that this setting leaves undone.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(raft, false);
     RaftServerConfigKeys.Log.setSegmentSizeMax(
-        raft, SizeInBytes.valueOf(node.profile().segmentBytes()));
+        raft, SizeInBytes.valueOf(group.profile().segmentBytes()));
     // Smaller steps change neither speed nor bytes with many writers, and cost a lone writer more.
     RaftServerConfigKeys.Log.setPreallocatedSize(
-        raft, SizeInBytes.valueOf(node.profile().preallocatedBytes()));
+        raft, SizeInBytes.valueOf(group.profile().preallocatedBytes()));
     // The bounds of one group between two polls of LogCache, which bounds all groups together.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(raft, 8);
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
@@ -104,17 +105,18 @@ final class RaftSettings {
   }
 
   /* command limit < entry limit = appender limit < write buffer, entry limit < message size */
-  private static void sizes(RaftProperties raft, NodeSettings node) {
-    int entry = node.maxEntryBytes();
+  private static void sizes(RaftProperties raft, GroupSettings group) {
+    int entry = group.maxEntryBytes();
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(raft, SizeInBytes.valueOf(entry));
-    RaftServerConfigKeys.Log.setWriteBufferSize(raft, SizeInBytes.valueOf(node.logBufferBytes()));
+    RaftServerConfigKeys.Log.setWriteBufferSize(raft, SizeInBytes.valueOf(group.logBufferBytes()));
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
         raft, SizeInBytes.valueOf(SNAPSHOT_CHUNK_BYTES));
-    GrpcConfigKeys.setMessageSizeMax(raft, SizeInBytes.valueOf(node.messageBytes()));
+    GrpcConfigKeys.setMessageSizeMax(raft, SizeInBytes.valueOf(group.messageBytes()));
 
     // An append that finds the queue of the log's writer full waits with the log locked, and until
     // it is taken nothing is applied. So all appends fit: in bytes, and in any number.
-    long appends = Math.max(node.maxBytes(), (long) AppendWindow.OF_ANY_SIZE * entry) + 64L * MIB;
+    long appends =
+        Math.max(group.node().maxBytes(), (long) AppendWindow.OF_ANY_SIZE * entry) + 64L * MIB;
     RaftServerConfigKeys.Log.setQueueByteLimit(
         raft, SizeInBytes.valueOf(Math.min(appends, Integer.MAX_VALUE - MIB)));
     RaftServerConfigKeys.Log.setQueueElementLimit(raft, Integer.MAX_VALUE);

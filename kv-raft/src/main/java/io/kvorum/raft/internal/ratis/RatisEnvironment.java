@@ -9,10 +9,10 @@ import io.kvorum.raft.internal.net.rpc.RpcServer;
 import io.kvorum.raft.internal.net.tls.Transport;
 import io.kvorum.raft.internal.node.bootstrap.Environment;
 import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.ListenAddress;
 import io.kvorum.raft.internal.node.bootstrap.Member;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.db.BlockCache;
 import java.io.IOException;
@@ -92,8 +92,8 @@ public final class RatisEnvironment implements Environment {
   }
 
   @Override
-  public Listening listen(NodeSettings settings, GroupCalls calls, RpcServer.Handler requests) {
-    Member bound = settings.bound();
+  public Listening listen(GroupSettings settings, GroupCalls calls, RpcServer.Handler requests) {
+    Member bound = settings.node().bound();
     int unused = ListenAddress.probe(bound);
     int longest = settings.messageBytes();
     NettyServerBuilder builder =
@@ -112,7 +112,8 @@ public final class RatisEnvironment implements Environment {
             .intercept(new CallTap(calls));
     RpcServer endpoint = RpcServer.of(requests);
     try {
-      Server server = settings.transport().secure(endpoint.addTo(builder), longest).build().start();
+      Server server =
+          settings.node().transport().secure(endpoint.addTo(builder), longest).build().start();
       return () -> close(server);
     } catch (IOException e) {
       throw ListenAddress.taken(bound, e);

@@ -9,11 +9,11 @@ import io.kvorum.raft.internal.net.rpc.RpcServer;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.node.bootstrap.Environment;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.HostedGroup;
 import io.kvorum.raft.internal.node.bootstrap.ListenAddress;
 import io.kvorum.raft.internal.node.bootstrap.Member;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -76,8 +76,8 @@ final class RatisServer implements Environment.Raft {
 
   @Override
   public RatisGroup add(NodeContext context, HostedGroup group) throws IOException {
-    NodeSettings settings = context.settings();
-    RaftGroupId id = RaftGroupId.valueOf(NodeSettings.idOf(settings.cluster()));
+    GroupSettings settings = context.group();
+    RaftGroupId id = RaftGroupId.valueOf(settings.id());
     RaftGroup members =
         RaftGroup.valueOf(id, settings.members().stream().map(RatisServer::peer).toList());
     RaftProperties properties =
@@ -135,7 +135,7 @@ final class RatisServer implements Environment.Raft {
                             .intercept(new CallTap(inbox.calls()))
                             .intercept(new QuickAppends(this::takeAtOnce, threads)),
                         QuickAppends.METHOD),
-                    node.settings().messageBytes()));
+                    node.group().messageBytes()));
     ServerProperties properties =
         new ServerProperties(
             settings, () -> groups.values().stream().allMatch(group -> group.others().isEmpty()));

@@ -14,8 +14,8 @@ import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.net.tls.Transport;
 import io.kvorum.raft.internal.node.bootstrap.Environment;
 import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import io.kvorum.testkit.simulation.kernel.Kernel;
@@ -64,7 +64,7 @@ public final class SimHost implements Environment {
   }
 
   @Override
-  public Listening listen(NodeSettings settings, GroupCalls calls, RpcServer.Handler requests) {
+  public Listening listen(GroupSettings settings, GroupCalls calls, RpcServer.Handler requests) {
     SimNetwork.Port port =
         new SimNetwork.Port() {
           @Override
@@ -82,8 +82,8 @@ public final class SimHost implements Environment {
             boolean unused = SimRaft.isTaken(calls, message);
           }
         };
-    network.listen(settings.bound().address(), port);
-    return () -> network.close(settings.bound().address(), port);
+    network.listen(settings.node().bound().address(), port);
+    return () -> network.close(settings.node().bound().address(), port);
   }
 
   @Override

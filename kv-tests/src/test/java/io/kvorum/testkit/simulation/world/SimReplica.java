@@ -15,8 +15,8 @@ import io.kvorum.raft.internal.group.member.VoteGate;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.world.RaftMessage.Ack;
 import io.kvorum.testkit.simulation.world.RaftMessage.Append;
@@ -74,7 +74,7 @@ final class SimReplica implements RaftGroup, RaftVoter {
   long commitIndex = -1;
 
   private final Kernel kernel = Kernel.current();
-  private final NodeSettings settings;
+  private final GroupSettings settings;
   private final UUID id;
   private final ConcurrentMap<String, String> heldBack = new ConcurrentHashMap<>();
   private final Deque<Runnable> afterFsync = new ArrayDeque<>();
@@ -98,8 +98,8 @@ final class SimReplica implements RaftGroup, RaftVoter {
 
   SimReplica(SimRaft node, NodeContext host, KvStateMachine machine) throws IOException {
     this.node = node;
-    this.settings = host.settings();
-    this.id = NodeSettings.idOf(settings.cluster());
+    this.settings = host.group();
+    this.id = settings.id();
     Path directory = Files.createDirectories(host.directory().log(settings));
     this.applier =
         new Applier(machine, this, directory.resolveSibling(".").normalize(), this::purge);
@@ -769,12 +769,12 @@ final class SimReplica implements RaftGroup, RaftVoter {
 
   @Override
   public int electionMinMillis() {
-    return (int) settings.electionMin().toMillis();
+    return (int) settings.node().electionMin().toMillis();
   }
 
   @Override
   public int electionMaxMillis() {
-    return (int) settings.electionMax().toMillis();
+    return (int) settings.node().electionMax().toMillis();
   }
 
   @Override

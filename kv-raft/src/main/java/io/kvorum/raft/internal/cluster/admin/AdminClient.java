@@ -29,7 +29,7 @@ import io.kvorum.raft.internal.net.rpc.Keepalive;
 import io.kvorum.raft.internal.net.rpc.Network;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.tls.Dialling;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -341,7 +341,7 @@ public final class AdminClient implements AutoCloseable {
     } else if (further == null) {
       Map<String, String> report =
           RemoteReplica.reach(addresses, first.links, network, scheduler).status();
-      further = new View(NodeSettings.groupId(report.getOrDefault("cluster", ""), name), first);
+      further = new View(GroupSettings.groupId(report.getOrDefault("cluster", ""), name), first);
     }
     return further;
   }

@@ -28,6 +28,7 @@ import io.kvorum.raft.internal.net.rpc.Keepalive;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.raft.internal.node.bootstrap.GroupProfile;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -298,7 +299,7 @@ public final class RemoteCluster implements AutoCloseable {
       return new RemoteReplica(contact, links, scheduler);
     }
     PeerLinks ofGroup =
-        group == null ? links : links.inGroup(NodeSettings.groupId(cluster, group), Map::of);
+        group == null ? links : links.inGroup(GroupSettings.groupId(cluster, group), Map::of);
     return RemoteReplica.reach(settings.seeds(), ofGroup, settings.network(), scheduler);
   }
 
@@ -322,7 +323,7 @@ public final class RemoteCluster implements AutoCloseable {
           CatalogRoutes.ofClient(
               router(first(), null),
               this::further,
-              name -> NodeSettings.groupId(cluster, name).getMostSignificantBits(),
+              name -> GroupSettings.groupId(cluster, name).getMostSignificantBits(),
               context.subscriptions());
       routes = kept;
     }
@@ -356,8 +357,8 @@ public final class RemoteCluster implements AutoCloseable {
   private synchronized Router router(RemoteGroup remote, @Nullable String name) {
     StoreId store =
         name == null
-            ? new StoreId(NodeSettings.idOf(cluster), known::history)
-            : new StoreId(NodeSettings.groupId(cluster, name), () -> null);
+            ? new StoreId(GroupSettings.idOf(cluster), known::history)
+            : new StoreId(GroupSettings.groupId(cluster, name), () -> null);
     return routers.computeIfAbsent(
         remote,
         missing ->
@@ -368,7 +369,7 @@ public final class RemoteCluster implements AutoCloseable {
   private synchronized RemoteGroup first() {
     RemoteGroup group = first;
     if (group == null) {
-      group = open(NodeSettings.idOf(cluster), null);
+      group = open(GroupSettings.idOf(cluster), null);
       first = group;
     }
     return group;
@@ -376,7 +377,7 @@ public final class RemoteCluster implements AutoCloseable {
 
   private synchronized RemoteGroup further(String name) {
     RemoteGroup unused = first(); // it tells the nodes
-    UUID group = NodeSettings.groupId(cluster, name);
+    UUID group = GroupSettings.groupId(cluster, name);
     return further.computeIfAbsent(name, missing -> open(group, group));
   }
 

@@ -30,9 +30,9 @@ import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.NodeExtension;
 import io.kvorum.raft.internal.node.Replicas;
 import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.Member;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.store.ArgumentChecks;
@@ -84,7 +84,7 @@ public final class NodeServices implements NodeExtension {
             this::openSmall,
             name -> answering(name).map(own -> own.replica().router().group()),
             this::elsewhere,
-            name -> context.settings().groupId(name).getMostSignificantBits(),
+            name -> context.group().groupId(name).getMostSignificantBits(),
             context.scheduler(),
             context.threads(),
             context.settings().requestTimeout());
@@ -290,7 +290,7 @@ public final class NodeServices implements NodeExtension {
   }
 
   private RemoteGroup elsewhere(String name) {
-    NodeSettings settings = context.settings();
+    GroupSettings settings = context.group();
     ClientContext client =
         new ClientContext(
             context.id(),

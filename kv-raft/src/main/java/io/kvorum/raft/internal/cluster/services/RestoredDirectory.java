@@ -17,9 +17,9 @@ import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.raft.internal.group.blob.LocalBlobs;
 import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.HistoryFork;
 import io.kvorum.raft.internal.node.bootstrap.Member;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
 import io.kvorum.raft.internal.node.bootstrap.StoppedReplica;
 import io.kvorum.store.DirectoryLock;
@@ -46,10 +46,10 @@ public final class RestoredDirectory {
 
   private static final String SCRATCH = "restoring";
 
-  private final NodeSettings settings;
+  private final GroupSettings settings;
   private final Path root;
 
-  private RestoredDirectory(NodeSettings settings, Path root) {
+  private RestoredDirectory(GroupSettings settings, Path root) {
     this.settings = settings;
     this.root = root;
   }
@@ -62,7 +62,7 @@ public final class RestoredDirectory {
    * @throws InvalidArgumentException if the directory holds something, or the group is not of one;
    *     nothing was changed
    */
-  public static Commit fill(NodeSettings settings, Path source, long upTo) {
+  public static Commit fill(GroupSettings settings, Path source, long upTo) {
     if (!settings.mayFound()) {
       throw new InvalidArgumentException(
           "a backup is restored into a group of one: name this replica alone, start it, and let the"
@@ -83,7 +83,7 @@ public final class RestoredDirectory {
    * @return the last commit that was restored
    */
   public static Commit fillInCluster(
-      NodeSettings ofGroup,
+      GroupSettings ofGroup,
       LocalBlobs blobs,
       Path source,
       long forkedAt,
@@ -92,11 +92,12 @@ public final class RestoredDirectory {
     Path root = ofGroup.dataDir();
     DurableFiles.create(root);
     try (DirectoryLock lock = DirectoryLock.take(root);
-        CheckpointableStore store = StoppedReplica.openStore(root, ofGroup.environment())) {
+        CheckpointableStore store = StoppedReplica.openStore(root, ofGroup.node().environment())) {
       lock.mark();
       Commit last = Restore.fill(store, blobs, source, MvccStore.LATEST, root.resolve(SCRATCH));
       check.accept(store);
-      HistoryFork.beginInCluster(store, root, ofGroup.cluster(), forkedAt, ofGroup.scheduler());
+      HistoryFork.beginInCluster(
+          store, root, ofGroup.cluster(), forkedAt, ofGroup.node().scheduler());
       ReplicaIdentity.write(root, ofGroup);
       return last;
     }
@@ -128,8 +129,8 @@ public final class RestoredDirectory {
   private Commit write(Path source, long upTo) throws IOException {
     RestorePoint moment =
         RestorePoint.restoresAll(source, upTo) ? RestorePoint.newest(source, upTo) : null;
-    StoreOptions options = settings.storeOptions().withFsmSyncMode(SyncMode.SYNC);
-    try (MvccStore local = settings.environment().store(root.resolve("local"), options)) {
+    StoreOptions options = settings.node().storeOptions().withFsmSyncMode(SyncMode.SYNC);
+    try (MvccStore local = settings.node().environment().store(root.resolve("local"), options)) {
       long unused = local.lastCommitTs(); // it is there now, and empty
     }
     BlobStore blobs = BlobStore.open(root.resolve("parts"));
@@ -151,7 +152,7 @@ public final class RestoredDirectory {
   private void writeFurther(String name, BlobStore blobs, Path source, long upTo)
       throws IOException {
     GroupFolder folder = GroupFolder.of(root, name);
-    NodeSettings ofGroup =
+    GroupSettings ofGroup =
         settings.ofGroup(name, folder.path(), List.of(settings.self()), List.of());
     DurableFiles.create(folder.path());
     try (DirectoryLock lock = DirectoryLock.take(folder.path())) {
@@ -166,8 +167,9 @@ public final class RestoredDirectory {
 
   private Commit writeGroup(BlobStore blobs, Path source, long upTo, boolean isOfMany)
       throws IOException {
-    StoreOptions options = settings.storeOptions().withFsmSyncMode(SyncMode.SYNC);
-    try (CheckpointableStore store = settings.environment().store(root.resolve("store"), options)) {
+    StoreOptions options = settings.node().storeOptions().withFsmSyncMode(SyncMode.SYNC);
+    try (CheckpointableStore store =
+        settings.node().environment().store(root.resolve("store"), options)) {
       Commit last =
           isOfMany
               ? Restore.fillOneOfAll(store, blobs, source, upTo, root.resolve(SCRATCH))
@@ -178,7 +180,7 @@ public final class RestoredDirectory {
           settings.cluster(),
           isOfMany ? upTo : last.timestamp(),
           forgetPlacement(store),
-          settings.scheduler());
+          settings.node().scheduler());
       return last;
     }
   }

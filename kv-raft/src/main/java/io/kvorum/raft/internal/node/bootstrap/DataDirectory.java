@@ -54,7 +54,7 @@ public final class DataDirectory implements AutoCloseable {
    * @throws io.kvorum.api.StoreLockedException if it is open already, here or in another process
    * @throws StoreFailedException if it cannot be used
    */
-  static DataDirectory open(NodeSettings settings) {
+  static DataDirectory open(GroupSettings settings) {
     Path root = settings.dataDir().toAbsolutePath().normalize();
     try {
       DurableFiles.create(root);
@@ -83,7 +83,7 @@ public final class DataDirectory implements AutoCloseable {
    * founder begins anew. The store goes first: after a crash in between, the log still asks for
    * this step.
    */
-  private void setAsideIfAlone(NodeSettings settings) throws IOException {
+  private void setAsideIfAlone(GroupSettings settings) throws IOException {
     Path log = log(settings);
     if (!Files.exists(log)) {
       return;
@@ -116,7 +116,7 @@ public final class DataDirectory implements AutoCloseable {
    * @throws InvalidArgumentException if it holds a replica's data, a seed answers, or the settings
    *     name a group; nothing was changed
    */
-  public static void init(NodeSettings settings) {
+  public static void init(GroupSettings settings) {
     if (!settings.mayFound()) {
       throw new InvalidArgumentException(
           "a group is founded by one replica: give it seeds(...), and neither group nor join");
@@ -131,13 +131,13 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Where Ratis keeps the log of the group, in the data directory with that path. */
-  static Path log(Path root, NodeSettings settings) {
+  static Path log(Path root, GroupSettings settings) {
     return log(root, settings.cluster());
   }
 
   /** The log directory for the cluster with this name. */
   public static Path log(Path root, String cluster) {
-    String group = NodeSettings.idOf(cluster).toString();
+    String group = GroupSettings.idOf(cluster).toString();
     return root.resolve("raft").resolve(group).resolve("current");
   }
 
@@ -155,7 +155,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Where Ratis keeps the log of the group. */
-  public Path log(NodeSettings settings) {
+  public Path log(GroupSettings settings) {
     return log(root, settings);
   }
 

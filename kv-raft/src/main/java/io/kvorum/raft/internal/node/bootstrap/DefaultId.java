@@ -48,9 +48,9 @@ public final class DefaultId {
    *
    * @param members the address of each member of the cluster, by id
    */
-  static NodeSettings amongMembers(NodeSettings settings, Map<String, String> members) {
+  static GroupSettings amongMembers(GroupSettings settings, Map<String, String> members) {
     String address = settings.self().address();
-    if (settings.startup().hostId() == null
+    if (settings.node().startup().hostId() == null
         || members.containsKey(settings.self().id())
         || ReplicaIdentity.find(settings.dataDir()).isPresent()) {
       return settings;
@@ -64,8 +64,8 @@ public final class DefaultId {
   }
 
   /** Whether the node has its id by the first rule, and so must pass the two checks. */
-  static boolean isOfGroupOfOne(NodeSettings settings) {
-    String hostId = settings.startup().hostId();
+  static boolean isOfGroupOfOne(GroupSettings settings) {
+    String hostId = settings.node().startup().hostId();
     return hostId != null
         && !hostId.equals(settings.self().id())
         && ReplicaIdentity.find(settings.dataDir())
@@ -77,7 +77,7 @@ public final class DefaultId {
    * Refuses the start if a seed runs in a cluster that does not have this node as its member. The
    * directory remembers that, or a later try would succeed while that cluster is silent.
    */
-  static void checkBeforeStart(NodeSettings settings) {
+  static void checkBeforeStart(GroupSettings settings) {
     String id = settings.self().id();
     Path note = settings.dataDir().resolve(OUTGROWN);
     if (Files.exists(note)) {
@@ -108,7 +108,7 @@ public final class DefaultId {
    * nodes that start at the same time and have both passed the first check, at least one fails this
    * one.
    */
-  public static void checkAfterStart(NodeSettings settings) {
+  public static void checkAfterStart(GroupSettings settings) {
     String id = settings.self().id();
     refuse(
         settings,
@@ -116,12 +116,12 @@ public final class DefaultId {
             seed.self().equals(id) ? !listsSelf(settings, seed) : !seed.members().containsKey(id));
   }
 
-  private static boolean listsSelf(NodeSettings settings, PeerAnswer.Members seed) {
+  private static boolean listsSelf(GroupSettings settings, PeerAnswer.Members seed) {
     GroupMember listed = seed.members().get(settings.self().id());
     return listed != null && listed.address().equals(settings.self().address());
   }
 
-  private static void refuse(NodeSettings settings, Predicate<PeerAnswer.Members> isRival) {
+  private static void refuse(GroupSettings settings, Predicate<PeerAnswer.Members> isRival) {
     Joining.running(settings, Joining.addresses(settings))
         .forEach(
             (address, seed) -> {

@@ -53,12 +53,12 @@ public final class DeferredFork {
   private static final String RESTORED = "RESTORED";
   private static final String FORKING = "FORKING";
 
-  private final NodeSettings settings;
+  private final GroupSettings settings;
   private final Path root;
   private final Path log;
   private final boolean mayRise;
 
-  private DeferredFork(NodeSettings settings, int allowedLevel) {
+  private DeferredFork(GroupSettings settings, int allowedLevel) {
     this.settings = settings;
     this.root = settings.dataDir().toAbsolutePath().normalize();
     this.log = DataDirectory.log(root, settings);
@@ -77,7 +77,7 @@ public final class DeferredFork {
    * @param allowedLevel a store is not raised above it, and then goes on without a history
    * @throws InvalidArgumentException if release 0.2 has damaged the store; nothing was changed
    */
-  public static void finish(NodeSettings settings, int allowedLevel) {
+  public static void finish(GroupSettings settings, int allowedLevel) {
     DeferredFork fork = new DeferredFork(settings, allowedLevel);
     try {
       fork.finish();
@@ -144,7 +144,8 @@ public final class DeferredFork {
   private OptionalLong lackingFork() throws IOException {
     RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.MAX_ENTRY_BYTES);
     Optional<LogPosition> members = StoredMembers.position(log);
-    try (CheckpointableStore store = StoppedReplica.openStore(root, settings.environment())) {
+    try (CheckpointableStore store =
+        StoppedReplica.openStore(root, settings.node().environment())) {
       FeatureLevel.checkKnown(store);
       return members.isPresent() ? afterRecovery(store, members.get()) : afterRestore(store);
     }
@@ -205,8 +206,8 @@ public final class DeferredFork {
         settings.cluster(),
         (store, dir, cluster, scheduler) ->
             HistoryFork.beginAfter(store, dir, cluster, parentTs, scheduler),
-        settings.scheduler(),
-        settings.environment());
+        settings.node().scheduler(),
+        settings.node().environment());
     identity.endRecovery();
     LOG.info(
         "{}: {} was restored or recovered, and begins a new history", identity.replica(), root);

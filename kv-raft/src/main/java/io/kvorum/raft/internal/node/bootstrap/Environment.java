@@ -83,7 +83,7 @@ public interface Environment {
   Raft raft(NodeContext context, Network network, Inbox inbox);
 
   /** Listens for a node that has no group yet. Raft's messages get no answer. */
-  Listening listen(NodeSettings settings, GroupCalls calls, RpcServer.Handler requests);
+  Listening listen(GroupSettings settings, GroupCalls calls, RpcServer.Handler requests);
 
   /** Opens a store that shares nothing with others. */
   CheckpointableStore store(Path directory, StoreOptions options);

@@ -49,7 +49,7 @@ final class Formation {
   private static final String CLUSTER = "forming-cluster";
   private static final String VIEW = "forming-view";
 
-  private final NodeSettings settings;
+  private final GroupSettings settings;
   private final MemberNames.Names names;
   private final String start;
   private final Set<String> callers = ConcurrentHashMap.newKeySet(); // addresses of their group
@@ -59,10 +59,10 @@ final class Formation {
 
   private String obstacle = ""; // of the starting thread
 
-  Formation(NodeSettings settings, MemberNames.Names names) {
+  Formation(GroupSettings settings, MemberNames.Names names) {
     this.settings = settings;
     this.names = names;
-    this.start = settings.scheduler().uuid().toString();
+    this.start = settings.node().scheduler().uuid().toString();
     this.veto =
         ReplicaIdentity.find(settings.dataDir()).isPresent()
             ? "its directory has been used in a cluster"
@@ -76,18 +76,21 @@ final class Formation {
    * @throws InvalidArgumentException if a seed is of another cluster, or has this node's id
    */
   Map<String, String> members() {
-    Deadline deadline = settings.scheduler().deadline(settings.startup().timeout());
+    Deadline deadline = settings.node().scheduler().deadline(settings.node().startup().timeout());
     Deadline fresh = MemberNames.untilDnsIsFresh(settings);
     WaitingPort port = new WaitingPort(settings, this::called, this::nodeStatus);
     try (PeerLinks links =
         PeerLinks.ofClient(
             Map::of,
-            settings.network(),
+            settings.node().network(),
             Joining.MAX_ANSWER_BYTES,
             Duration.ofMillis(ANSWER_MILLIS))) {
       Deadline listened =
-          settings.scheduler().deadline(Duration.ofMillis(WaitingPort.listeningMillis(settings)));
-      Deadline nextLog = settings.scheduler().deadline(TELL_EVERY);
+          settings
+              .node()
+              .scheduler()
+              .deadline(Duration.ofMillis(WaitingPort.listeningMillis(settings)));
+      Deadline nextLog = settings.node().scheduler().deadline(TELL_EVERY);
       for (int rounds = 0; ; rounds++) {
         Map<String, String> members;
         try {
@@ -112,7 +115,7 @@ final class Formation {
               "replica "
                   + settings.self().id()
                   + " has neither found nor formed its cluster within "
-                  + settings.startup().timeout()
+                  + settings.node().startup().timeout()
                   + ": "
                   + obstacle,
               null);
@@ -121,9 +124,10 @@ final class Formation {
           LOG.warn("{}: waiting for the cluster: {}", settings.self().id(), obstacle);
         }
         settings
+            .node()
             .scheduler()
             .pause(
-                settings.scheduler().backoffNanos(PAUSES, rounds),
+                settings.node().scheduler().backoffNanos(PAUSES, rounds),
                 "while the cluster was looked for");
       }
     } finally {
@@ -138,7 +142,8 @@ final class Formation {
     Set<String> addresses = new LinkedHashSet<>(seeds.addresses());
     addresses.addAll(callers);
     Map<String, CompletableFuture<Responses>> answers = new LinkedHashMap<>();
-    addresses.forEach(address -> answers.put(address, ask(links, address, settings.scheduler())));
+    addresses.forEach(
+        address -> answers.put(address, ask(links, address, settings.node().scheduler())));
     SortedMap<String, Map<String, String>> empty = new TreeMap<>();
     SortedMap<String, String> others = new TreeMap<>();
     for (Map.Entry<String, CompletableFuture<Responses>> asked : answers.entrySet()) {
@@ -168,7 +173,7 @@ final class Formation {
       }
     }
     String known = veto;
-    int needed = seeds.isOpen() ? settings.replicas() : 1;
+    int needed = seeds.isOpen() ? settings.node().replicas() : 1;
     if (known != null) {
       return without("no member answers, and no new cluster is formed: " + known + "; " + others);
     } else if (!others.isEmpty()) {

@@ -30,10 +30,10 @@ public final class GroupCalls {
 
   private record Listener(BooleanSupplier isListening, BiPredicate<Call, PeerIdentity> takes) {}
 
-  private final NodeSettings settings;
+  private final GroupSettings settings;
   private volatile Listener listener = new Listener(() -> false, (call, sender) -> false);
 
-  GroupCalls(NodeSettings settings) {
+  GroupCalls(GroupSettings settings) {
     this.settings = settings;
   }
 
@@ -81,7 +81,7 @@ public final class GroupCalls {
   /** Hears a message of Raft for a replica of a group. Returns true if it must not reach Raft. */
   public boolean takes(UUID group, String replica, Call call, PeerIdentity sender) {
     return replica.equals(settings.self().id())
-        && group.equals(NodeSettings.idOf(settings.cluster()))
+        && group.equals(settings.id())
         && listener.takes().test(call, sender);
   }
 }

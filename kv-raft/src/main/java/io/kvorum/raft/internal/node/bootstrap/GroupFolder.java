@@ -92,7 +92,7 @@ public record GroupFolder(String name, Path path) {
     try {
       for (Path path : DurableFiles.list(node.root().resolve(GROUPS))) {
         if (Files.exists(path.resolve("store"))) {
-          found.add(NodeSettings.clusterOf(cluster, String.valueOf(path.getFileName())));
+          found.add(GroupSettings.clusterOf(cluster, String.valueOf(path.getFileName())));
         }
       }
       return found;
@@ -108,7 +108,7 @@ public record GroupFolder(String name, Path path) {
   }
 
   /** The members in the log of a replica that has ended joining, by name; else empty. */
-  public Map<String, Member> joinedMembers(NodeSettings ofGroup) throws IOException {
+  public Map<String, Member> joinedMembers(GroupSettings ofGroup) throws IOException {
     Map<String, String> stored = StoredMembers.read(DataDirectory.log(path, ofGroup));
     Map<String, Member> members = new LinkedHashMap<>();
     if (stored.containsKey(ofGroup.self().id()) && hasTakenPart()) {

@@ -13,7 +13,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /** Finds out the members of the group that a replica joins. */
@@ -33,13 +32,13 @@ final class Joining {
    * @throws UnavailableException if no member answers within the request timeout
    * @throws InvalidArgumentException if the group belongs to another cluster
    */
-  static Map<String, String> ask(NodeSettings settings) {
-    Deadline deadline = settings.scheduler().deadline(settings.requestTimeout());
+  static Map<String, String> ask(GroupSettings settings) {
+    Deadline deadline = settings.node().scheduler().deadline(settings.node().requestTimeout());
     Map<String, String> silent = new TreeMap<>();
     while (true) {
       Collection<String> addresses = addresses(settings);
       // A node that does not answer leaves time to ask the others, and all of them again.
-      long longest = settings.requestTimeout().toMillis() / (2L * addresses.size());
+      long longest = settings.node().requestTimeout().toMillis() / (2L * addresses.size());
       for (String address : addresses) {
         long millis = Math.max(1, deadline.atMost(longest).remainingMillis());
         Response<PeerAnswer.Members> response = askMembers(settings, address, millis);
@@ -65,7 +64,7 @@ final class Joining {
             "no member of the group that replica "
                 + settings.self().id()
                 + " is to join has answered within "
-                + settings.requestTimeout()
+                + settings.node().requestTimeout()
                 + ": "
                 + silent
                 + (settings.bootstrap() == Bootstrap.SEEDS
@@ -74,12 +73,12 @@ final class Joining {
                     : ""),
             null);
       }
-      settings.scheduler().pause(PAUSE_NANOS, "while a group was joined");
+      settings.node().scheduler().pause(PAUSE_NANOS, "while a group was joined");
     }
   }
 
   /** Refuses to found a group if one of the seeds is a member of it already. */
-  static void checkNoGroup(NodeSettings settings) {
+  static void checkNoGroup(GroupSettings settings) {
     running(settings, addresses(settings))
         .forEach(
             (address, members) -> {
@@ -96,8 +95,8 @@ final class Joining {
 
   /** The answers of the replicas that run at these addresses, within the request timeout. */
   static Map<String, PeerAnswer.Members> running(
-      NodeSettings settings, Collection<String> addresses) {
-    long millis = settings.requestTimeout().toMillis() / Math.max(1, addresses.size());
+      GroupSettings settings, Collection<String> addresses) {
+    long millis = settings.node().requestTimeout().toMillis() / Math.max(1, addresses.size());
     Map<String, PeerAnswer.Members> answers = new LinkedHashMap<>();
     for (String address : addresses) {
       askMembers(settings, address, millis)
@@ -107,38 +106,36 @@ final class Joining {
     return answers;
   }
 
-  static Collection<String> addresses(NodeSettings settings) {
+  static Collection<String> addresses(GroupSettings settings) {
     return settings.bootstrap() == Bootstrap.SEEDS
         ? Seeds.of(settings).addresses()
         : settings.join();
   }
 
   private static Response<PeerAnswer.Members> askMembers(
-      NodeSettings settings, String address, long millis) {
+      GroupSettings settings, String address, long millis) {
     try (PeerLinks links = link(settings, address)) {
-      return links.call(address, new PeerRequest.AskMembers(), settings.scheduler(), millis).join();
+      return links
+          .call(address, new PeerRequest.AskMembers(), settings.node().scheduler(), millis)
+          .join();
     }
   }
 
-  private static PeerLinks link(NodeSettings settings, String address) {
+  private static PeerLinks link(GroupSettings settings, String address) {
     return PeerLinks.to(
         address,
-        settings.profile().name() == null ? null : group(settings),
-        settings.network(),
+        settings.profile().name() == null ? null : settings.id(),
+        settings.node().network(),
         MAX_ANSWER_BYTES,
-        settings.requestTimeout());
+        settings.node().requestTimeout());
   }
 
-  private static UUID group(NodeSettings settings) {
-    return NodeSettings.idOf(settings.cluster());
-  }
-
-  static boolean isOfGroup(NodeSettings settings, PeerAnswer.Members members) {
-    return members.group().equals(group(settings));
+  static boolean isOfGroup(GroupSettings settings, PeerAnswer.Members members) {
+    return members.group().equals(settings.id());
   }
 
   /** Refuses a group of another name, and a group in which this replica's id is in use. */
-  static void check(NodeSettings settings, String address, PeerAnswer.Members members)
+  static void check(GroupSettings settings, String address, PeerAnswer.Members members)
       throws SameId {
     if (!isOfGroup(settings, members)) {
       throw ofAnotherCluster(settings, address);
@@ -153,7 +150,7 @@ final class Joining {
   }
 
   /* Whether a member still runs at an address that is not this replica's. */
-  private static boolean isHeld(NodeSettings settings, GroupMember listed) {
+  private static boolean isHeld(GroupSettings settings, GroupMember listed) {
     long millis = listed.reachable() ? SLOW_ANSWER_MILLIS : SILENCE_MILLIS;
     return !listed.address().equals(settings.self().address())
         && askMembers(settings, listed.address(), millis)
@@ -162,7 +159,7 @@ final class Joining {
             .isPresent();
   }
 
-  static InvalidArgumentException ofAnotherCluster(NodeSettings settings, String address) {
+  static InvalidArgumentException ofAnotherCluster(GroupSettings settings, String address) {
     return new InvalidArgumentException(
         "the replica at "
             + address

@@ -21,11 +21,11 @@ public final class LoneStart {
 
   private static final Logger LOG = LoggerFactory.getLogger(LoneStart.class);
 
-  private final NodeSettings settings;
+  private final GroupSettings settings;
   private final CompletableFuture<List<String>> members = new CompletableFuture<>();
   private volatile @Nullable String caller;
 
-  private LoneStart(NodeSettings settings) {
+  private LoneStart(GroupSettings settings) {
     this.settings = settings;
   }
 
@@ -35,7 +35,7 @@ public final class LoneStart {
    * @throws UnavailableException if a group calls, and does not tell where it is or may not be
    *     joined
    */
-  static NodeSettings resolve(NodeSettings settings) {
+  static GroupSettings resolve(GroupSettings settings) {
     List<String> group =
         ReplicaIdentity.find(settings.dataDir())
             .map(ReplicaIdentity::calledBy)
@@ -51,7 +51,7 @@ public final class LoneStart {
    * @throws io.kvorum.api.StoreFailedException if the founder has acknowledged a write; its data
    *     stay, and it starts no more
    */
-  public static void giveUp(NodeSettings settings, GroupCalls.Call call, boolean isEmpty) {
+  public static void giveUp(GroupSettings settings, GroupCalls.Call call, boolean isEmpty) {
     try (DataDirectory directory = DataDirectory.open(settings)) {
       directory.identity().fence(call.caller()); // half of a directory must not start either
       if (!isEmpty) {
@@ -77,7 +77,7 @@ public final class LoneStart {
     try {
       List<String> found = await(millis);
       if (found.isEmpty() && caller != null) {
-        found = await(Math.max(millis, settings.requestTimeout().toMillis()));
+        found = await(Math.max(millis, settings.node().requestTimeout().toMillis()));
         if (found.isEmpty()) {
           throw new UnavailableException(
               "replica "
@@ -96,6 +96,7 @@ public final class LoneStart {
 
   private List<String> await(long millis) {
     return settings
+        .node()
         .scheduler()
         .completeOnTimeout(members.copy(), List.of(), millis, TimeUnit.MILLISECONDS)
         .join();

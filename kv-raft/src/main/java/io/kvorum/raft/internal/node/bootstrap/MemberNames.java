@@ -125,18 +125,22 @@ public final class MemberNames {
    *
    * @throws InvalidArgumentException naming both
    */
-  public static void check(NodeSettings settings) {
+  public static void check(GroupSettings settings) {
     check(
         settings.self().id(),
         settings.members(),
         InetAddress::getAllByName,
         untilDnsIsFresh(settings),
-        settings.scheduler());
+        settings.node().scheduler());
   }
 
   /** Until when a start waits if stale DNS records could explain a conflict. */
-  static Deadline untilDnsIsFresh(NodeSettings settings) {
-    return settings.scheduler().deadline(settings.startup().timeout()).atMost(STALE_MILLIS);
+  static Deadline untilDnsIsFresh(GroupSettings settings) {
+    return settings
+        .node()
+        .scheduler()
+        .deadline(settings.node().startup().timeout())
+        .atMost(STALE_MILLIS);
   }
 
   /** Whether a host is reached by a DNS record, which may outlive the host's address. */

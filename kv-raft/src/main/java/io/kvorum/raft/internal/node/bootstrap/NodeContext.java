@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 /**
  * The node context: all resources that the groups of a node share, except the port.
  *
+ * @param group the settings of the group that uses this context
  * @param stores opens the replicated stores, which share their memory
  * @param privateStore the key space of this replica alone
  * @param scheduler for all timers
@@ -30,7 +31,7 @@ import java.util.concurrent.ExecutorService;
  * @param writes bounds the writes in flight of all groups
  */
 public record NodeContext(
-    NodeSettings settings,
+    GroupSettings group,
     NodeMemory memory,
     DataDirectory directory,
     Environment.Stores stores,
@@ -51,9 +52,10 @@ public record NodeContext(
   private static final int POLLS = 10;
 
   /** Opens the resources; {@code opened} closes them again when a later step of the start fails. */
-  public static NodeContext open(NodeSettings settings, NodeMemory memory, Closer opened) {
+  public static NodeContext open(GroupSettings first, NodeMemory memory, Closer opened) {
+    NodeSettings settings = first.node();
     String id = settings.self().id();
-    DataDirectory directory = opened.add(DataDirectory.open(settings));
+    DataDirectory directory = opened.add(DataDirectory.open(first));
     Environment.Stores stores =
         opened.add(
             settings
@@ -87,14 +89,14 @@ public record NodeContext(
                 id,
                 blobStore,
                 blobs.readers(),
-                () -> GroupFolder.withStore(directory, settings.cluster()),
+                () -> GroupFolder.withStore(directory, first.cluster()),
                 FETCH_EVERY,
                 deleteAfter,
                 scheduler));
     ExecutorService answerers = scheduler.pool("kvorum-" + id + "-asked", ANSWERERS);
     AutoCloseable unused = opened.add(answerers::shutdownNow);
     return new NodeContext(
-        settings,
+        first,
         memory,
         directory,
         stores,
@@ -114,7 +116,7 @@ public record NodeContext(
    * The context of a further group: a directory and a share of the timer of its own, and everything
    * else in common with the first group.
    */
-  public NodeContext forGroup(NodeSettings ofGroup, Closer opened) {
+  public NodeContext forGroup(GroupSettings ofGroup, Closer opened) {
     DataDirectory itsDirectory = opened.add(DataDirectory.open(ofGroup));
     return new NodeContext(
         ofGroup,
@@ -133,8 +135,13 @@ public record NodeContext(
         writes);
   }
 
+  /** The settings that all groups share. */
+  public NodeSettings settings() {
+    return group.node();
+  }
+
   /** The name of this replica. */
   public String id() {
-    return settings.self().id();
+    return group.self().id();
   }
 }

@@ -38,37 +38,43 @@ public record NodeMemory(
    *
    * @throws InvalidArgumentException if it is too little for the limits in the settings
    */
-  public static NodeMemory of(NodeSettings settings) {
-    long budget = MemoryBudget.of(settings.storeOptions());
+  public static NodeMemory of(GroupSettings settings) {
+    long budget = MemoryBudget.of(settings.node().storeOptions());
     int entry = settings.maxEntryBytes();
     long logBuffer = settings.logBufferBytes();
     long appendBuffers = (settings.members().size() - 1L) * entry;
     long share = budget / SMALL_SHARE;
     long cache = Math.max(MIN_SEGMENT_CACHE, Math.min(share, MAX_SEGMENT_CACHE));
-    long lowest = MemoryBudget.lowestForStore(settings.storeOptions().maxValueBytes());
+    long lowest = MemoryBudget.lowestForStore(settings.node().storeOptions().maxValueBytes());
     long local = Math.max(lowest, share);
-    long fixed = Math.addExact(logBuffer + appendBuffers, settings.maxBytes());
+    long fixed = Math.addExact(logBuffer + appendBuffers, settings.node().maxBytes());
     long store = budget - fixed - cache - local;
     if (store < lowest) {
       throw refused(settings, budget, fixed + cache + local + lowest);
     }
     long toGrow = Math.max(0, Math.min(2L * entry - appendBuffers, store - lowest));
     return new NodeMemory(
-        settings.maxBytes(), logBuffer, appendBuffers + toGrow, cache, local, store - toGrow);
+        settings.node().maxBytes(),
+        logBuffer,
+        appendBuffers + toGrow,
+        cache,
+        local,
+        store - toGrow);
   }
 
-  private static InvalidArgumentException refused(NodeSettings settings, long budget, long needed) {
+  private static InvalidArgumentException refused(
+      GroupSettings settings, long budget, long needed) {
     return new InvalidArgumentException(
         "memoryBudget is "
             + budget
             + ", at least "
             + needed
             + " are needed for maxInFlight "
-            + settings.maxBytes()
+            + settings.node().maxBytes()
             + " bytes, entries of "
             + settings.maxEntryBytes()
             + " bytes, maxValueBytes "
-            + settings.storeOptions().maxValueBytes()
+            + settings.node().storeOptions().maxValueBytes()
             + " and "
             + settings.members().size()
             + " members; raise the one or lower the others");

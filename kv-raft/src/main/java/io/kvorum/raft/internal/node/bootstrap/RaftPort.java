@@ -45,17 +45,18 @@ public final class RaftPort {
   private final GroupHandle first;
 
   private RaftPort(NodeContext context, HostedGroup group, Closer opened) throws IOException {
-    NodeSettings settings = context.settings();
+    GroupSettings settings = context.group();
     this.identity = context.directory().identity();
-    Network network = settings.network();
+    Network network = settings.node().network();
     this.self = context.id();
     this.gates = new Gates(self);
-    this.firstId = NodeSettings.idOf(settings.cluster());
+    this.firstId = settings.id();
     this.calls = new GroupCalls(settings);
-    this.releaseHost = settings.transport().serve(settings.self().host());
+    this.releaseHost = settings.node().transport().serve(settings.self().host());
     AutoCloseable unused = opened.add(releaseHost::run);
     this.raft =
         settings
+            .node()
             .environment()
             .raft(
                 context,
@@ -78,7 +79,7 @@ public final class RaftPort {
                           members::known,
                           network,
                           settings.messageBytes(),
-                          settings.linkTimeout()));
+                          settings.node().linkTimeout()));
               links.speakFor(identity::history);
               return links;
             });
@@ -96,7 +97,7 @@ public final class RaftPort {
 
   /** Adds another group. {@code opened} ends it when a later step of its start fails. */
   public GroupHandle add(NodeContext context, HostedGroup group, Closer opened) throws IOException {
-    UUID id = NodeSettings.idOf(context.settings().cluster());
+    UUID id = context.group().id();
     AutoCloseable unused = opened.add(() -> remove(id));
     return handle(context, group, members -> opened.add(first.links().inGroup(id, members::known)));
   }
@@ -104,8 +105,8 @@ public final class RaftPort {
   private GroupHandle handle(
       NodeContext context, HostedGroup group, Function<GroupMembers, PeerLinks> linksOf)
       throws IOException {
-    NodeSettings settings = context.settings();
-    UUID id = NodeSettings.idOf(settings.cluster());
+    GroupSettings settings = context.group();
+    UUID id = settings.id();
     groups.put(id, group);
     VotingEligibility eligibility = gates.begin(id, context.directory().identity()::history);
     if (settings.keepsLearners()) {
@@ -113,7 +114,8 @@ public final class RaftPort {
     }
     RaftGroup server = raft.add(context, group);
     VoteGate gate =
-        new VoteGate(server.voter(), eligibility, context.scheduler(), settings.electionMin());
+        new VoteGate(
+            server.voter(), eligibility, context.scheduler(), settings.node().electionMin());
     gates.open(id, gate);
     context.directory().incarnations().moved().forEach(raft::follow);
     GroupMembers members = new GroupMembers(server);

@@ -105,7 +105,7 @@ public final class ReplicaIdentity implements AdmissionState {
    * @throws StoreCorruptException if the directory has been in use and does not say whose it is, or
    *     lacks a part
    */
-  static ReplicaIdentity claim(Path directory, DirectoryLock lock, NodeSettings settings)
+  static ReplicaIdentity claim(Path directory, DirectoryLock lock, GroupSettings settings)
       throws IOException {
     Path file = directory.resolve(FILE);
     String replica = settings.self().id();
@@ -141,7 +141,7 @@ public final class ReplicaIdentity implements AdmissionState {
         properties.setProperty(CALLED_BY, String.join(" ", settings.join()));
       }
     }
-    String hostId = settings.startup().hostId();
+    String hostId = settings.node().startup().hostId();
     if (settings.bootstrap() == Bootstrap.SEEDS && hostId != null && !hostId.equals(replica)) {
       properties.setProperty(HOST, hostId);
     }
@@ -154,7 +154,7 @@ public final class ReplicaIdentity implements AdmissionState {
     ReplicaIdentity identity =
         new ReplicaIdentity(
             file, properties, Set.copyOf(stored.isEmpty() || isOutdated ? members : stored));
-    identity.countStart(settings.scheduler());
+    identity.countStart(settings.node().scheduler());
     identity.write();
     lock.mark(); // from now on a missing file is damage, not a start that a crash cut short
     return identity;
@@ -178,7 +178,7 @@ public final class ReplicaIdentity implements AdmissionState {
   }
 
   /** Says in a directory that was filled without a replica whose data it is, durably on return. */
-  public static void write(Path directory, NodeSettings settings) throws IOException {
+  public static void write(Path directory, GroupSettings settings) throws IOException {
     Properties properties = new Properties();
     properties.setProperty(CLUSTER, settings.cluster());
     properties.setProperty(REPLICA, settings.self().id());
@@ -243,11 +243,11 @@ public final class ReplicaIdentity implements AdmissionState {
    * @throws InvalidArgumentException with the names that the directory has
    * @throws StoreFailedException if the directory is {@link #fence fenced}
    */
-  void check(NodeSettings settings) {
+  void check(GroupSettings settings) {
     check(settings.dataDir(), settings);
   }
 
-  private void check(Path directory, NodeSettings settings) {
+  private void check(Path directory, GroupSettings settings) {
     if (isRecovering()) {
       throw new InvalidArgumentException(
           "the recovery of the replica in "
@@ -523,7 +523,7 @@ public final class ReplicaIdentity implements AdmissionState {
         : text.endsWith("\n");
   }
 
-  private void compare(Path directory, NodeSettings settings) {
+  private void compare(Path directory, GroupSettings settings) {
     boolean isOfCluster = cluster().equals(settings.cluster());
     if (!isOfCluster || !replica().equals(settings.self().id())) {
       throw new InvalidArgumentException(
@@ -539,8 +539,8 @@ public final class ReplicaIdentity implements AdmissionState {
     }
   }
 
-  private String adviceOnId(NodeSettings settings) {
-    return settings.startup().hostId() == null && (host() != null || holdsGroupOfOne())
+  private String adviceOnId(GroupSettings settings) {
+    return settings.node().startup().hostId() == null && (host() != null || holdsGroupOfOne())
         ? ". To go on with this directory, leave the id out, or set it to " + replica()
         : ". If this is that replica, perhaps under a new host name, set the id to "
             + replica()

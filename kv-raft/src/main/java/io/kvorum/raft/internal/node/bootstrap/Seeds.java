@@ -18,11 +18,11 @@ import org.apache.ratis.thirdparty.io.netty.util.NetUtil;
 public record Seeds(Set<String> addresses, boolean isOpen) {
 
   /** Looks the names up; waits for the name server. */
-  public static Seeds of(NodeSettings settings) {
+  public static Seeds of(GroupSettings settings) {
     return of(settings, InetAddress::getAllByName);
   }
 
-  static Seeds of(NodeSettings settings, MemberNames.Names names) {
+  static Seeds of(GroupSettings settings, MemberNames.Names names) {
     Set<String> addresses = new LinkedHashSet<>();
     boolean isOpen = false;
     for (String address : settings.join()) {
@@ -38,7 +38,7 @@ public record Seeds(Set<String> addresses, boolean isOpen) {
         for (InetAddress one : found) {
           // A certificate is for the name of an instance more often than for its address.
           String host =
-              settings.transport().tls() == null
+              settings.node().transport().tls() == null
                   ? one.getHostAddress()
                   : one.getCanonicalHostName();
           addresses.add(new Member(seed.id(), host, seed.port()).address());

@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.node.bootstrap;
 import io.kvorum.raft.internal.group.log.StoredMembers;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.file.Files;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -12,23 +11,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one decision of a start, which is made before the directory is opened.
+ * The group with which a replica starts. It is found before the directory is opened.
  *
  * @param settings name all members, as far as they are known
+ * @param grows whether a directory that ran alone now has seeds; see {@link
+ *     DefaultId#checkAfterStart}
  */
-public record StartPlan(Kind kind, NodeSettings settings) {
-
-  /** What the replica does. */
-  public enum Kind {
-    /** Goes on with the group that its directory knows. */
-    RESTART,
-    /** The same for a group of one that is to grow, and must not be a second cluster. */
-    GROW,
-    /** Begins a group on an empty directory, alone or with the members that the settings name. */
-    FOUND,
-    /** Becomes a member of a group that runs. */
-    JOIN
-  }
+public record StartPlan(GroupSettings settings, boolean grows) {
 
   /**
    * Decides for the first group of a node. A node that does not know its group waits for it here.
@@ -37,21 +26,20 @@ public record StartPlan(Kind kind, NodeSettings settings) {
    * @throws io.kvorum.api.InvalidArgumentException if the directory or the group does not fit the
    *     settings
    */
-  public static StartPlan of(NodeSettings given) {
-    DeferredFork.finish(given, given.allowedLevel());
-    NodeSettings settings = given.bootstrap() == Bootstrap.LONE ? LoneStart.resolve(given) : given;
+  public static StartPlan of(GroupSettings given) {
+    DeferredFork.finish(given, given.node().allowedLevel());
+    GroupSettings settings = given.bootstrap() == Bootstrap.LONE ? LoneStart.resolve(given) : given;
     if (!settings.join().isEmpty()) {
       return amongPeers(settings);
     }
-    boolean isUsed = Files.exists(settings.dataDir().resolve(ReplicaIdentity.FILE));
-    return new StartPlan(isUsed ? Kind.RESTART : Kind.FOUND, settings);
+    return new StartPlan(settings, false);
   }
 
   /**
    * Decides for a replica whose settings name addresses in place of members. The members come from
    * the directory, or else from a node at one of these addresses. Throws as {@link #of} does.
    */
-  public static StartPlan amongPeers(NodeSettings settings) {
+  public static StartPlan amongPeers(GroupSettings settings) {
     Optional<ReplicaIdentity> identity = ReplicaIdentity.find(settings.dataDir());
     identity.ifPresent(found -> found.check(settings));
     boolean grows = DefaultId.isOfGroupOfOne(settings);
@@ -60,17 +48,16 @@ public record StartPlan(Kind kind, NodeSettings settings) {
     }
     Map<String, String> stored = storedMembers(settings);
     if (knowsItsGroup(settings, identity.orElse(null), stored.keySet())) {
-      return with(grows ? Kind.GROW : Kind.RESTART, settings, stored);
+      return new StartPlan(withMembers(settings, stored), grows);
     }
     Map<String, String> found =
-        settings.bootstrap() == Bootstrap.SEEDS && settings.replicas() > 0
+        settings.bootstrap() == Bootstrap.SEEDS && settings.node().replicas() > 0
             ? new Formation(settings, InetAddress::getAllByName).members()
             : Joining.ask(settings);
-    return with(
-        found.isEmpty() ? Kind.FOUND : Kind.JOIN, DefaultId.amongMembers(settings, found), found);
+    return new StartPlan(withMembers(DefaultId.amongMembers(settings, found), found), false);
   }
 
-  private static Map<String, String> storedMembers(NodeSettings settings) {
+  private static Map<String, String> storedMembers(GroupSettings settings) {
     try {
       return StoredMembers.read(DataDirectory.log(settings.dataDir(), settings));
     } catch (IOException e) {
@@ -79,7 +66,7 @@ public record StartPlan(Kind kind, NodeSettings settings) {
   }
 
   private static boolean knowsItsGroup(
-      NodeSettings settings, @Nullable ReplicaIdentity identity, Set<String> stored) {
+      GroupSettings settings, @Nullable ReplicaIdentity identity, Set<String> stored) {
     boolean founds =
         identity != null && identity.isAlone() && settings.bootstrap() == Bootstrap.SEEDS;
     if (stored.equals(Set.of(settings.self().id()))) {
@@ -88,10 +75,10 @@ public record StartPlan(Kind kind, NodeSettings settings) {
     return stored.isEmpty() ? founds : stored.contains(settings.self().id());
   }
 
-  private static StartPlan with(Kind kind, NodeSettings settings, Map<String, String> addresses) {
+  private static GroupSettings withMembers(GroupSettings settings, Map<String, String> addresses) {
     Map<String, Member> members = new LinkedHashMap<>();
     addresses.forEach((id, address) -> members.put(id, Member.of(id, address)));
     members.put(settings.self().id(), settings.self());
-    return new StartPlan(kind, settings.withMembers(members.values()));
+    return settings.withMembers(members.values());
   }
 }

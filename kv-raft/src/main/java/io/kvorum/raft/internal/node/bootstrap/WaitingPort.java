@@ -22,7 +22,7 @@ final class WaitingPort {
   private static final long MAX_WAIT_MILLIS = 30_000;
   private static final int ELECTION_TIMEOUTS = 3;
 
-  private final NodeSettings settings;
+  private final GroupSettings settings;
   private final BiConsumer<String, List<String>> onCall;
   private final Supplier<PeerAnswer> nodeStatus;
   private final Environment.Listening server;
@@ -35,7 +35,7 @@ final class WaitingPort {
    * @param nodeStatus answers {@link PeerRequest.AskNodeStatus}
    */
   WaitingPort(
-      NodeSettings settings,
+      GroupSettings settings,
       BiConsumer<String, List<String>> onCall,
       Supplier<PeerAnswer> nodeStatus) {
     this.settings = settings;
@@ -45,9 +45,9 @@ final class WaitingPort {
   }
 
   /** How long a node listens before it concludes that no group misses it. */
-  static long listeningMillis(NodeSettings settings) {
+  static long listeningMillis(GroupSettings settings) {
     return Math.min(
-        Math.max(ELECTION_TIMEOUTS * settings.electionMax().toMillis(), MIN_WAIT_MILLIS),
+        Math.max(ELECTION_TIMEOUTS * settings.node().electionMax().toMillis(), MIN_WAIT_MILLIS),
         MAX_WAIT_MILLIS);
   }
 
@@ -64,7 +64,7 @@ final class WaitingPort {
           called(call.caller(), call.addresses(), sender);
           return true;
         });
-    return settings.environment().listen(settings, calls, this::answer);
+    return settings.node().environment().listen(settings, calls, this::answer);
   }
 
   /* A member that has just started greets before it asks for votes. Probes come sooner than Ratis's requests. */

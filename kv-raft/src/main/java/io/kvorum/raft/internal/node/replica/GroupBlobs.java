@@ -51,7 +51,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Blobs {
     this.context = context;
     this.backlog =
         new BlobBacklog(
-            context.id() + " of " + context.settings().cluster(),
+            context.id() + " of " + context.group().cluster(),
             () -> state.applied().applied().index(),
             others,
             context.scheduler()::nanos);

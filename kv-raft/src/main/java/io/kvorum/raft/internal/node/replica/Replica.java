@@ -204,7 +204,7 @@ public final class Replica {
             scheduler,
             new ReserveGate(context.reserve(), new StoreUse(state.store())::bytesOf),
             context.writes(),
-            settings.maxCommandBytes(),
+            context.group().maxCommandBytes(),
             settings.sessionTimeToLive(),
             state.observation().times()::applied);
     Handshake handshake =
@@ -236,7 +236,7 @@ public final class Replica {
             () -> FeatureLevel.of(state.store()),
             this::ask,
             scheduler,
-            settings.keepsLearners(),
+            context.group().keepsLearners(),
             owner::beforeRemoval);
     this.level =
         new GroupLevel(
@@ -294,7 +294,7 @@ public final class Replica {
             context.id(),
             settings.self().address(),
             context.directory().identity().members(),
-            !settings.join().isEmpty(),
+            !context.group().join().isEmpty(),
             context.directory().identity(),
             context.directory().incarnations(),
             handle.eligibility(),
@@ -303,17 +303,17 @@ public final class Replica {
                 submitter,
                 state.applied(),
                 membership,
-                settings.join().isEmpty() ? null : settings.self().address()),
+                context.group().join().isEmpty() ? null : settings.self().address()),
             state.clock(),
             server::isElected,
             state.events()::broken,
             settings.electionMax(),
             context.scheduler());
-    handle.port().checks().add(settings.cluster(), eligibilityCheck);
+    handle.port().checks().add(context.group().cluster(), eligibilityCheck);
     this.removal =
         new Removal(
             server,
-            settings.profile().wayBack(),
+            context.group().profile().wayBack(),
             context.directory().identity()::isAdmitted,
             membership::others,
             links,
@@ -364,9 +364,9 @@ public final class Replica {
   }
 
   private Statistics statistics(NodeContext context) {
-    Path log = context.directory().log(context.settings());
+    Path log = context.directory().log(context.group());
     return new Statistics(
-        context.settings().cluster(),
+        context.group().cluster(),
         server,
         state.applied(),
         submitter,
@@ -394,7 +394,7 @@ public final class Replica {
         submitter,
         level,
         () -> Math.max(LogTime.ofMillis(state.clock().millis()), state.applied().lastCommitTs()),
-        context.settings().writeLimits(context.writes()),
+        context.group().writeLimits(context.writes()),
         state.lifecycle(),
         new BlobReplicator(
             context.id(), context.blobs(), server::voters, this::ask, links::unreachable));
@@ -404,7 +404,7 @@ public final class Replica {
     state.lifecycle().check();
     if (getsData()) { // if it asked others, nodes could ask each other in a circle
       throw new UnavailableException(
-          "replica " + context.id() + " of " + context.settings().cluster() + " cannot answer yet",
+          "replica " + context.id() + " of " + context.group().cluster() + " cannot answer yet",
           null);
     }
     return scope == ReadProto.Scope.GROUP ? readTimestamps : owner.timestamps(scope);
@@ -441,14 +441,14 @@ public final class Replica {
     new LogComparison(
             digests::newest, digests::of, membership::others, links, state.events()::broken)
         .begin(scheduler);
-    if (context.settings().keepsLearners()) {
-      new Standby(context.settings(), handle).begin(scheduler);
+    if (context.group().keepsLearners()) {
+      new Standby(context.group(), handle).begin(scheduler);
     } else {
       removal.begin(scheduler);
     }
     maintenance.start();
     disk.start(scheduler);
-    context.keeper().add(context.settings().cluster(), groupBlobs);
+    context.keeper().add(context.group().cluster(), groupBlobs);
     level.start();
     new FailureDetector(server, links, scheduler).start();
   }
@@ -460,10 +460,7 @@ public final class Replica {
         .ifPresent(
             leader ->
                 LOG.info(
-                    "{}: the leader of {} is {}",
-                    context.id(),
-                    context.settings().cluster(),
-                    leader));
+                    "{}: the leader of {} is {}", context.id(), context.group().cluster(), leader));
   }
 
   /* Any replica, this one included. */
@@ -596,7 +593,7 @@ public final class Replica {
   /** Whether the replica is {@link ReplicaStatus#JOINING}, or was when it stopped. */
   public boolean getsData() {
     boolean joins =
-        !context.settings().join().isEmpty() && !context.directory().identity().isAdmitted();
+        !context.group().join().isEmpty() && !context.directory().identity().isAdmitted();
     return (joins || eligibility.isLearning()) && !server.isElected();
   }
 
@@ -607,7 +604,7 @@ public final class Replica {
 
   /** Whether it has never taken part, and does not ask to be taken in. */
   public boolean waitsToBeAdded() {
-    return context.settings().join().isEmpty() && !context.directory().identity().isAdmitted();
+    return context.group().join().isEmpty() && !context.directory().identity().isAdmitted();
   }
 
   public ReplicaState state() {
@@ -779,7 +776,7 @@ public final class Replica {
 
   /** Ends the threads that write by themselves. */
   private void endThreads() {
-    context.keeper().remove(context.settings().cluster());
+    context.keeper().remove(context.group().cluster());
     lookup.close();
     eligibilityCheck.close();
     maintenance.close();

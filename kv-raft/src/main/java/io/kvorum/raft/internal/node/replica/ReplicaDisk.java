@@ -73,7 +73,7 @@ record ReplicaDisk(DiskHealth fitness, @Nullable FileMaintenance files) {
         state.machine().checkpointer(),
         handle.server(),
         context.reserve(),
-        context.directory().log(context.settings()).resolveSibling("repair"),
+        context.directory().log(context.group()).resolveSibling("repair"),
         other -> new RemoteReplica(other, handle.links(), context.scheduler()).checkpoint(),
         directory -> (RocksMvccStore) context.stores().open(directory, options),
         context.scheduler());

@@ -26,7 +26,7 @@ record ReplicaReport(
   Map<String, String> lines() {
     Map<String, String> lines = new LinkedHashMap<>();
     lines.put("replica", context.id());
-    lines.put("cluster", context.settings().cluster());
+    lines.put("cluster", context.group().cluster());
     lines.put("ready", text(health.ready()));
     lines.put("leader", server.leader().orElse("none"));
     membership.addresses().forEach((id, address) -> lines.put("member." + id, address));

@@ -55,8 +55,8 @@ public record ReplicaState(
                     settings.storeOptions().withMemoryBudget(context.memory().store())));
     ReplicaIdentity identity = context.directory().identity();
     identity.noteHistory(store);
-    Path logDir = context.directory().log(settings);
-    RaftLogTail.Result log = RaftLogTail.check(logDir, settings.maxEntryBytes());
+    Path logDir = context.directory().log(context.group());
+    RaftLogTail.Result log = RaftLogTail.check(logDir, context.group().maxEntryBytes());
     Lifecycle lifecycle = new Lifecycle(context.id(), context.blobs().activity());
     AppliedWaiters applied = new AppliedWaiters(store.appliedPosition(), store.lastCommitTs());
     GroupClock clock =
@@ -75,7 +75,7 @@ public record ReplicaState(
               }
             },
             observation,
-            settings.profile().wayBack());
+            context.group().profile().wayBack());
     KvStateMachine machine =
         opened.add(
             new KvStateMachine(
@@ -84,7 +84,7 @@ public record ReplicaState(
                 ApplyLimits.defaults(),
                 log.range(),
                 settings.checkpoints(),
-                context.logs().tail(NodeSettings.idOf(settings.cluster()), settings.tail(logDir)),
+                context.logs().tail(context.group().id(), context.group().tail(logDir)),
                 clock::millis));
     return new ReplicaState(
         store, machine, applied, clock, events, lifecycle, observation, context.scheduler());

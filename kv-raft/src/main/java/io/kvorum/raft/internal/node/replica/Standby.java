@@ -8,7 +8,7 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.node.bootstrap.GroupHandle;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.Set;
 import java.util.TreeSet;
@@ -29,12 +29,12 @@ final class Standby {
   private static final long ANSWER_MILLIS = 2_000;
   private static final long ADD_MILLIS = 10_000;
 
-  private final NodeSettings settings;
+  private final GroupSettings settings;
   private final GroupHandle handle;
   private final RaftGroup server;
   private final AtomicBoolean asking = new AtomicBoolean();
 
-  Standby(NodeSettings settings, GroupHandle handle) {
+  Standby(GroupSettings settings, GroupHandle handle) {
     this.settings = settings;
     this.handle = handle;
     this.server = handle.server();
@@ -42,7 +42,7 @@ final class Standby {
 
   /** Polls now and then, until the timer is closed. */
   void begin(Scheduler scheduler) {
-    scheduler.every(settings.electionMax().toNanos(), this::poll);
+    scheduler.every(settings.node().electionMax().toNanos(), this::poll);
   }
 
   /* A replica that has not been admitted yet asks through its Joiner. */
@@ -145,6 +145,6 @@ final class Standby {
 
   private <A extends PeerAnswer> CompletableFuture<Response<A>> ask(
       String address, PeerRequest.Expects<A> request, long millis) {
-    return handle.links().call(address, request, settings.scheduler(), millis);
+    return handle.links().call(address, request, settings.node().scheduler(), millis);
   }
 }

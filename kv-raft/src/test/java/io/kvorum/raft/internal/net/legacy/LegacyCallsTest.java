@@ -39,7 +39,7 @@ import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.tls.Dialling;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.ByteArrayInputStream;
@@ -68,7 +68,7 @@ class LegacyCallsTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(50);
   private static final byte[] LARGE = bytes("large");
-  private static final UUID GROUP = NodeSettings.groupId("kvorum", "a");
+  private static final UUID GROUP = GroupSettings.groupId("kvorum", "a");
 
   @TempDir static Path folder;
   private static KvNode node;

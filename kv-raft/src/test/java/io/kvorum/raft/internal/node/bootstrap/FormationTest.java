@@ -118,7 +118,7 @@ class FormationTest {
   @Test
   void aNameMustLeadToAsManyInstancesAsThereAreReplicas() throws IOException {
     int port = ReservedPort.next();
-    NodeSettings settings =
+    GroupSettings settings =
         BuiltSettings.of(instance("a", "127.0.0.1:" + port, "localhost:" + port));
     assertThat(Seeds.of(settings, FormationTest::lookUp))
         .isEqualTo(new Seeds(Set.of("127.0.0.1:" + port), true));
@@ -171,7 +171,7 @@ class FormationTest {
     String absent = address();
     var unused = threads.submit(() -> form(instance("a", old, absent)));
     assertThatThrownBy(() -> form(instance("a", address(), old))).hasMessageContaining("its own");
-    NodeSettings named = BuiltSettings.of(instance("a", "pod.test:7101", old).bind(address()));
+    GroupSettings named = BuiltSettings.of(instance("a", "pod.test:7101", old).bind(address()));
     AtomicInteger rounds = new AtomicInteger();
     MemberNames.Names counting =
         host -> {
@@ -187,7 +187,7 @@ class FormationTest {
 
   @Test
   void aNameStandsForItsAddressesAndAnUnknownOneStays() {
-    NodeSettings settings =
+    GroupSettings settings =
         BuiltSettings.of(instance("a", "127.0.0.1:7101", "many.test:7101,late.test:7101"));
     assertThat(Seeds.of(settings, FormationTest::lookUp))
         .isEqualTo(new Seeds(Set.of("127.0.0.2:7101", "127.0.0.3:7101", "late.test:7101"), true));
