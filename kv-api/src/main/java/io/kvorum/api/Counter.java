@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.CallSteps;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -55,7 +56,8 @@ public final class Counter {
 
   /** See {@link #add(long)}. */
   public CompletableFuture<Long> addAsync(long delta) {
-    return kv.updateAsync(adding(delta)).thenApply(result -> result.numbers().get(0));
+    return AsyncCall.extend(
+        kv.updateAsync(adding(delta)), call -> call.thenApply(result -> result.numbers().get(0)));
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.CallSteps;
 import java.io.InputStream;
 import java.time.Duration;
@@ -132,7 +133,8 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
     Preconditions.notNull(mutations, "mutations");
     List<Mutation> copies = mutations.stream().map(UpdateBody::copy).toList(); // for a later body
     AtomicReference<Commit> commit = new AtomicReference<>();
-    return transactAsync(written(copies, commit)).thenApply(GuardedKv::known);
+    return AsyncCall.extend(
+        transactAsync(written(copies, commit)), call -> call.thenApply(GuardedKv::known));
   }
 
   private static Commit known(AtomicReference<Commit> commit) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.AsyncCall;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -377,7 +378,8 @@ public final class KvMap<K, V> {
   /** See {@link #get(Object)}. */
   public CompletableFuture<@Nullable V> getAsync(K key) {
     byte[] stored = format.key(key);
-    return kv.getAsync(stored).thenApply(value -> format.toValueOrNull(stored, value));
+    return AsyncCall.<byte @Nullable [], @Nullable V>extendWithCodec(
+        kv.getAsync(stored), call -> call.thenApply(value -> format.toValueOrNull(stored, value)));
   }
 
   /** See {@link #put(Object, Object)}. */
@@ -393,20 +395,22 @@ public final class KvMap<K, V> {
   /** See {@link #putIfAbsent(Object, Object)}. */
   public CompletableFuture<@Nullable V> putIfAbsentAsync(K key, V value) {
     Update put = Update.putIfAbsent(format.key(key), format.value(value));
-    return kv.updateAsync(put).thenApply(result -> present(put, result));
+    return AsyncCall.<UpdateResult, @Nullable V>extendWithCodec(
+        kv.updateAsync(put), call -> call.thenApply(result -> present(put, result)));
   }
 
   /** See {@link #replace(Object, Object, Object)}. */
   public CompletableFuture<Boolean> replaceAsync(K key, V expected, V value) {
     Update update = replacing(key, expected, value);
     KvMap<K, V> call = withOneDeadline();
-    return call.kv
-        .updateAsync(update)
-        .thenCompose(
-            result ->
-                format.isExpected(update, result.found())
-                    ? call.transactAsync(map -> map.replace(update))
-                    : CompletableFuture.completedFuture(result.isApplied()));
+    return AsyncCall.extendWithCodec(
+        call.kv.updateAsync(update),
+        first ->
+            first.thenCompose(
+                result ->
+                    format.isExpected(update, result.found())
+                        ? AsyncCall.answerOf(call.transactAsync(map -> map.replace(update)))
+                        : CompletableFuture.completedFuture(result.isApplied())));
   }
 
   /** See {@link #remove(Object)}. */
@@ -414,21 +418,32 @@ public final class KvMap<K, V> {
     return kv.deleteAsync(format.key(key));
   }
 
-  /** See {@link #compute}. */
+  /** See {@link #compute}. A bad argument fails the future. */
   public CompletableFuture<@Nullable V> computeAsync(
       K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
-    byte[] stored = format.key(key);
-    Preconditions.notNull(function, "function");
+    byte[] stored;
+    try {
+      stored = format.key(key);
+      Preconditions.notNull(function, "function");
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
     return transactAsync(
         map -> map.change(stored, found -> function.apply(format.copyOf(key, stored), found)));
   }
 
-  /** See {@link #merge}. */
+  /** See {@link #merge}. A bad argument fails the future. */
   public CompletableFuture<@Nullable V> mergeAsync(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
-    byte[] stored = format.key(key);
-    byte[] encoded = format.value(value).clone();
-    Preconditions.notNull(function, "function");
+    byte[] stored;
+    byte[] encoded;
+    try {
+      stored = format.key(key);
+      encoded = format.value(value).clone();
+      Preconditions.notNull(function, "function");
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
     return transactAsync(
         map -> {
           V copy = format.toValue(stored, encoded.clone());

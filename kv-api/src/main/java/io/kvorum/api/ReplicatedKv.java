@@ -51,7 +51,11 @@ import org.jspecify.annotations.Nullable;
  * run on threads of the library, unless the caller names an executor. These actions may wait for
  * other calls; the library then starts more threads, up to 1,024 on a node. {@code join} and {@code
  * get} on a returned future need none of these threads, so the deadline holds even when all of them
- * wait.
+ * wait. That is also true of maps, counters and guarded stores. A call that runs as a transaction
+ * needs one thread for its body; without one, it ends at its deadline with {@link
+ * UnavailableException}. As with any {@code CompletableFuture}, the caller's thread runs an action
+ * that is added to a completed future, and a thread in {@code join} or {@code get} may run one that
+ * depends on the call through another future, such as that of {@code allOf}.
  *
  * <p><b>Arrays and lists</b> are copied before a call returns, even an asynchronous call, so you
  * may use them again at once. Returned arrays belong to the caller.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.DeferredUpdates;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -89,13 +90,16 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
 
   CompletableFuture<UpdateResult> runAsync(ReplicatedKv store) {
     ReplicatedKv call = GuardedKv.withOneDeadline(store);
-    return call.transactAsync(this)
-        .exceptionallyCompose(
-            error ->
-                runsAgainAfter(error)
-                    ? call.transactAsync(this)
-                    : CompletableFuture.failedFuture(error))
-        .thenApply(Supplier::get);
+    return AsyncCall.extend(
+        call.transactAsync(this),
+        first ->
+            first
+                .exceptionallyCompose(
+                    error ->
+                        runsAgainAfter(error)
+                            ? AsyncCall.answerOf(call.transactAsync(this))
+                            : CompletableFuture.failedFuture(error))
+                .thenApply(Supplier::get));
   }
 
   /* A refused renewal has written nothing. A run that reads the key finds out why. */

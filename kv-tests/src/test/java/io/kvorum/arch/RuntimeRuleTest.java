@@ -90,6 +90,8 @@ final class RuntimeRuleTest {
           Map.entry("api.lock.Claim", CLOCK),
           Map.entry("api.lock.LeaseRenewer", BOTH),
           Map.entry("api.lock.Lease", THREAD),
+          // Future.get with a timeout, over several steps.
+          Map.entry("api.internal.AsyncCall", CLOCK),
           // A store opens without a node, and these wait for RocksDB.
           Map.entry("store.rocks.FlushAlarms", BOTH),
           Map.entry("store.rocks.Flusher", BOTH),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Internal: the types for leases that the modules of Kvorum share. No type of this package is for
- * users, and each may change in any release.
+ * Internal: the types that the modules of Kvorum share. No type of this package is for users, and
+ * each may change in any release.
  */
 @NullMarked
 package io.kvorum.api.internal;

@@ -9,6 +9,7 @@ import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.api.internal.LeaseLog.Loss;
 import io.kvorum.api.internal.LeaseStep;
@@ -468,10 +469,10 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     losses.clear();
   }
 
-  /** Calls the store, and returns every exception through the future. */
+  /** Calls the store, and returns every exception through the future. Its stages must not block. */
   static <T> CompletableFuture<T> caught(Supplier<CompletableFuture<T>> call) {
     try {
-      return call.get();
+      return AsyncCall.answerOf(call.get());
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }

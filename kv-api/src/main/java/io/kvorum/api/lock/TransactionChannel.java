@@ -10,6 +10,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
+import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.LeaseBatch;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.api.internal.LeaseStep;
@@ -133,18 +134,19 @@ final class TransactionChannel implements Channel {
         LeaseRenewer.caught(() -> timeOfQueue(store, steps.get(0)))
             .thenCompose(
                 queueTs ->
-                    store.transactAsync(
-                        tx -> {
-                          begun.set(keeper.now());
-                          tx.onCommit(commit -> commitTs.set(commit.timestamp()));
-                          List<StepResult> results = new ArrayList<>();
-                          for (int i = 0; i < steps.size(); i++) {
-                            results.add(
-                                carryOut(tx, steps.get(i), entries.get(i).guard(), queueTs));
-                          }
-                          lastRun.set(results);
-                          return results;
-                        }))
+                    AsyncCall.answerOf(
+                        store.transactAsync(
+                            tx -> {
+                              begun.set(keeper.now());
+                              tx.onCommit(commit -> commitTs.set(commit.timestamp()));
+                              List<StepResult> results = new ArrayList<>();
+                              for (int i = 0; i < steps.size(); i++) {
+                                results.add(
+                                    carryOut(tx, steps.get(i), entries.get(i).guard(), queueTs));
+                              }
+                              lastRun.set(results);
+                              return results;
+                            })))
             .exceptionallyCompose(error -> fenced(store, LeaseRenewer.cause(error)))
             .whenComplete(
                 (results, error) ->

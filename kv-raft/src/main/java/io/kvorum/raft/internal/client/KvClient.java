@@ -23,6 +23,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
+import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.CallSteps;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.api.internal.StoreLifeCycle;
@@ -281,7 +282,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
   }
 
   private CompletableFuture<UpdateResult> inTransactionAsync(UpdateCall call) {
-    return ReplicatedKv.super.writeAsync(call.mutations(), call.updates());
+    return AsyncCall.answerOf(ReplicatedKv.super.writeAsync(call.mutations(), call.updates()));
   }
 
   // ---- prefixes ------------------------------------------------------------------------------

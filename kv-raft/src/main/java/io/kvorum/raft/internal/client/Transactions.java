@@ -51,7 +51,7 @@ final class Transactions {
                 CompletableFuture.completedFuture(call(routing, body, deadline, router.threads()))
                     .thenCompose(TransactionCall::start)
                     .thenApply(last -> counted(routing, last)))
-        .thenCompose(this::end)
+        .thenCompose(last -> end(last, deadline))
         .exceptionallyCompose(error -> CompletableFuture.failedFuture(CompletionCause.of(error)));
   }
 
@@ -82,9 +82,10 @@ final class Transactions {
     return last;
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> end(TransactionCall.Run<?, ?, T> last) {
+  private <T extends @Nullable Object> CompletableFuture<T> end(
+      TransactionCall.Run<?, ?, T> last, Deadline deadline) {
     return last.transaction().hasListener()
-        ? CompletableFuture.supplyAsync(last.end(), router.threads().users())
+        ? CompletableFuture.supplyAsync(last.end(), router.threads().users(deadline))
         : CompletableFuture.completedFuture(last.end().get());
   }
 

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.AsyncCall;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -104,9 +106,31 @@ public final class CallThreads implements UserCode {
     }
   }
 
-  /** Where code of a user runs. */
-  public Executor users() {
-    return this::runForUser;
+  /**
+   * Runs code of a user that a call cannot end without, such as the listener of a commit. If all
+   * threads are held up until the deadline, the code gets a thread of its own.
+   */
+  public Executor users(Deadline deadline) {
+    return task -> {
+      AtomicBoolean isTaken = new AtomicBoolean();
+      Runnable once =
+          () -> {
+            if (!isTaken.getAndSet(true)) {
+              task.run();
+            }
+          };
+      Future<?> late =
+          scheduler.after(
+              deadline.remainingNanos(),
+              () -> scheduler.start("kvorum-" + node + "-late-callback", once));
+      runForUser(
+          () -> {
+            if (late != null) {
+              late.cancel(false);
+            }
+            once.run();
+          });
+    };
   }
 
   /** Completes when the time has passed, or the node closes. */

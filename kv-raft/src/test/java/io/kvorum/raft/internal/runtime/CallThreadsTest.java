@@ -85,4 +85,22 @@ class CallThreadsTest {
 
     assertThat(ended).succeedsWithin(LONG);
   }
+
+  @Test
+  void codeThatACallNeedsRunsOnceAtItsDeadlineThoughAllThreadsWait() throws InterruptedException {
+    CompletableFuture<String> release = new CompletableFuture<>();
+    AtomicInteger runs = new AtomicInteger();
+    var unused = calls(CallThreads.MOST, release::join);
+    answerAll();
+    try {
+      threads
+          .users(scheduler.deadline(Duration.ofMillis(1)))
+          .execute(() -> release.complete("run " + runs.incrementAndGet()));
+      assertThat(release).succeedsWithin(LONG);
+    } finally {
+      release.complete("go");
+    }
+    assertThat(threads.end(LONG.toSeconds())).isTrue();
+    assertThat(runs).hasValue(1);
+  }
 }

@@ -3,6 +3,8 @@ package io.kvorum.testkit.contract;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -10,6 +12,8 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
+import io.kvorum.api.Counter;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvMap;
@@ -21,10 +25,13 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.ScanPage;
 import io.kvorum.api.ScanToken;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
+import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
+import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.simulation.Simulated;
@@ -43,6 +50,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -58,15 +66,11 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * An asynchronous call owns its arguments when it returns. Each public method that returns a future
- * is called twice on the same state. The second time, its arrays and lists are overwritten as soon
- * as it has returned. Both calls must give the same result and leave the same state.
- */
+/** Tries each public method that returns a future, on each kind of store, also under a guard. */
 @Timeout(300)
 @Tag("slow")
 @Simulated
-class AsyncArgumentsTest {
+class AsyncMethodsTest {
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final Set<Class<?>> IMMUTABLE = Set.of(long.class, String.class, Duration.class);
@@ -122,32 +126,109 @@ class AsyncArgumentsTest {
         .allMatch(method -> IMMUTABLE.containsAll(List.of(method.getParameterTypes())));
   }
 
-  @TestFactory
-  Stream<DynamicTest> everyCallOfEveryStore() {
+  private static Map<String, ReplicatedKv> stores() {
     KvNode node = cluster.node("n1");
-    Map<String, ReplicatedKv> stores =
-        new TreeMap<>(
-            Map.of(
-                "node", node.kv(),
-                "further group", node.groups().get("further").kv(),
-                "sharded store", node.groups().sharded(),
-                "client", client.kv(),
-                "further group of a client", client.kv("further"),
-                "sharded store of a client", client.sharded()));
-    List<DynamicTest> tests = new ArrayList<>();
-    stores.forEach(
-        (name, kv) -> {
-          for (Method method : methods.stream().filter(AsyncArgumentsTest::isTried).toList()) {
-            for (boolean isGuarded : List.of(false, true)) {
-              tests.add(
-                  dynamicTest(
-                      name + (isGuarded ? ", guarded: " : ": ") + method,
-                      () ->
-                          assertThat(new Call(kv, isGuarded, method).make(true))
-                              .isEqualTo(new Call(kv, isGuarded, method).make(false))));
-            }
+    return new TreeMap<>(
+        Map.of(
+            "node", node.kv(),
+            "further group", node.groups().get("further").kv(),
+            "sharded store", node.groups().sharded(),
+            "client", client.kv(),
+            "further group of a client", client.kv("further"),
+            "sharded store of a client", client.sharded()));
+  }
+
+  @Test
+  void aBadArgumentOfComputeOrMergeFailsTheFuture() {
+    KvMap<String, String> map = client.kv().map("m/", Codec.utf8(), Codec.utf8());
+    String unpaired = String.valueOf(Character.MIN_HIGH_SURROGATE);
+    assertThat(
+            List.of(
+                map.computeAsync(unpaired, (key, value) -> value),
+                map.mergeAsync("k", unpaired, String::concat)))
+        .allSatisfy(
+            call ->
+                assertThatThrownBy(call::join).hasCauseInstanceOf(InvalidArgumentException.class));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> everyCallEndsWhileAllCallbackThreadsWait() {
+    return stores().entrySet().stream()
+        .map(store -> dynamicTest(store.getKey(), () -> callWithoutThreads(store.getValue())));
+  }
+
+  private static void callWithoutThreads(ReplicatedKv kv) throws Exception {
+    CompletableFuture<Boolean> release = new CompletableFuture<>();
+    ReplicatedKv timed = kv.withTimeout(Duration.ofSeconds(20));
+    try (Lease lease = Lease.open(timed, PATIENCE)) {
+      holdCallbackThreads(kv, release);
+      Map<String, CompletableFuture<?>> transactions = new TreeMap<>();
+      for (Method method : methods) {
+        for (boolean isGuarded : List.of(false, true)) {
+          if (isGuarded && method.getName().equals("deletePrefixAsync")) {
+            continue;
           }
-        });
+          Call call = new Call(timed, isGuarded, method);
+          call.reset();
+          ReplicatedKv store = isGuarded ? timed.guardedBy(tx -> {}) : timed;
+          CompletableFuture<?> end =
+              call.start(method.getDeclaringClass() == Lease.class ? lease : call.target(store));
+          if (call.mayRunABody()) {
+            transactions.put(method + ", guarded " + isGuarded, end);
+          } else {
+            assertThat(end).as("%s", method).succeedsWithin(PATIENCE);
+            assertThat(CompletableFuture.allOf(end)).as("%s", method).isDone();
+          }
+        }
+      }
+      transactions.forEach(
+          (name, end) -> {
+            Throwable thrown = catchThrowable(() -> end.get(1, TimeUnit.MINUTES));
+            assertThat(CompletableFuture.allOf(end)).as(name).isDone();
+            if (thrown != null) {
+              assertThat(thrown).as(name).hasCauseInstanceOf(UnavailableException.class);
+            }
+          });
+    } finally {
+      release.complete(true);
+    }
+  }
+
+  private static void holdCallbackThreads(ReplicatedKv kv, CompletableFuture<Boolean> release)
+      throws InterruptedException {
+    CountDownLatch free = new CountDownLatch(CallThreads.MOST);
+    for (int i = 0; i < CallThreads.MOST; i++) {
+      var unused =
+          kv.transactAsync(
+              tx -> {
+                free.countDown();
+                return release.join();
+              });
+    }
+    assertThat(free.await(1, TimeUnit.MINUTES)).as("all threads wait").isTrue();
+  }
+
+  /**
+   * Each method is called twice on the same state. The second time, its arrays and lists are
+   * overwritten as soon as it has returned. Both calls must give the same result and state.
+   */
+  @TestFactory
+  Stream<DynamicTest> everyCallOwnsItsArguments() {
+    List<DynamicTest> tests = new ArrayList<>();
+    stores()
+        .forEach(
+            (name, kv) -> {
+              for (Method method : methods.stream().filter(AsyncMethodsTest::isTried).toList()) {
+                for (boolean isGuarded : List.of(false, true)) {
+                  tests.add(
+                      dynamicTest(
+                          name + (isGuarded ? ", guarded: " : ": ") + method,
+                          () ->
+                              assertThat(new Call(kv, isGuarded, method).make(true))
+                                  .isEqualTo(new Call(kv, isGuarded, method).make(false))));
+                }
+              }
+            });
     return tests.stream();
   }
 
@@ -167,25 +248,44 @@ class AsyncArgumentsTest {
       this.method = method;
     }
 
-    /** Returns the result and the state afterwards. */
-    String make(boolean overwrite) throws Exception {
+    /** A write of lists spans two groups of the sharded store. */
+    boolean mayRunABody() {
+      return isGuarded
+          ? !method.getName().matches("(get|scan|reverse|read|outcome|lock).*")
+          : method.getName().matches("(transact|compute|merge|replace|write)Async");
+    }
+
+    Object target(ReplicatedKv store) {
+      Class<?> type = method.getDeclaringClass();
+      return type == KvMap.class
+          ? store.map("m/", Codec.bytes(), Letter.CODEC)
+          : type == Counter.class ? store.counter("count") : store;
+    }
+
+    CompletableFuture<?> start(Object target) throws ReflectiveOperationException {
+      return (CompletableFuture<?>)
+          method.invoke(
+              target, Stream.of(method.getGenericParameterTypes()).map(this::of).toArray());
+    }
+
+    void reset() {
       List<Mutation> reset = new ArrayList<>();
       kv.scan(KEYS, 100).forEach(entry -> reset.add(Mutation.delete(entry.key())));
       reset.add(Mutation.put(bytes("m/k"), bytes("old, in other bytes")));
       reset.add(Mutation.put(bytes("m/z"), bytes("old")));
       kv.write(reset);
+    }
+
+    /** Returns the result and the state afterwards. */
+    String make(boolean overwrite) throws Exception {
+      reset();
 
       // The guard holds a body back until the arguments are overwritten.
       CompletableFuture<Boolean> isOverwritten = new CompletableFuture<>();
       ReplicatedKv store = isGuarded ? kv.guardedBy(tx -> isOverwritten.join()) : kv;
-      Object target =
-          method.getDeclaringClass() == KvMap.class
-              ? store.map("m/", Codec.bytes(), Letter.CODEC)
-              : store;
-      Object[] arguments = Stream.of(method.getGenericParameterTypes()).map(this::of).toArray();
       Future<?> end;
       try {
-        end = (Future<?>) method.invoke(target, arguments);
+        end = start(target(store));
       } catch (InvocationTargetException e) {
         assertThat(e).hasCauseInstanceOf(UnsupportedOperationException.class);
         return "cannot be guarded";
@@ -213,7 +313,8 @@ class AsyncArgumentsTest {
         case "ReadOptions" -> ReadOptions.linearizable();
         case "RequestId" -> new RequestId(1, 1);
         case "Duration" -> Duration.ofHours(1);
-        case "int" -> 10;
+        case "int", "long" -> 10;
+        case "String" -> "guarded " + isGuarded;
         case "boolean" -> false;
         case "Function" -> (Function<Transaction, Boolean>) tx -> true;
         case "BiFunction" ->
@@ -276,7 +377,7 @@ class AsyncArgumentsTest {
     if (result instanceof byte[] bytes) {
       return new String(bytes, UTF_8);
     } else if (result instanceof List<?> list) {
-      return list.stream().map(AsyncArgumentsTest::show).toList().toString();
+      return list.stream().map(AsyncMethodsTest::show).toList().toString();
     } else if (result instanceof KeyValue entry) {
       return show(entry.key()) + "=" + show(entry.value());
     } else if (result instanceof ScanPage page) {
