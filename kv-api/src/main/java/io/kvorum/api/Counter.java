@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each method is one call of the store, with its deadline and its errors. An add takes effect
  * exactly once. A sum beyond the range of a long is refused with {@link InvalidArgumentException},
- * and so is a value that is not a number.
+ * and so is a value that does not have 8 bytes. Any 8 bytes count as a number, text too.
  *
  * <pre>{@code
  * Counter sold = kv.counter("sold/tea");
@@ -73,9 +73,26 @@ public final class Counter {
     boolean unused = transaction.update(adding(delta));
   }
 
-  /** The newest number, linearizable. */
+  /**
+   * The newest number, linearizable. In the body of a transaction the commit checks this read, but
+   * only {@link #get(Transaction)} includes the transaction's own adds.
+   */
   public long get() {
-    byte[] value = kv.get(key);
+    return decode(kv.get(key));
+  }
+
+  /**
+   * The number that a transaction sees, with its own adds. Other adds then conflict with the
+   * transaction.
+   *
+   * @throws InvalidArgumentException if the transaction belongs to another store
+   */
+  public long get(Transaction transaction) {
+    GuardedKv.checkOwns(kv, transaction, () -> name);
+    return decode(transaction.get(key));
+  }
+
+  private long decode(byte @Nullable [] value) {
     try {
       return value == null ? 0 : Codec.int64().decode(value);
     } catch (InvalidArgumentException e) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.api.internal.FetchingCursor;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -35,7 +36,7 @@ final class EntryPages implements Spliterator<KeyValue> {
     this.kv = kv;
     this.reverse = reverse;
     this.rest = range;
-    this.timestamp = kv.readTimestamp(range, ReadOptions.linearizable());
+    this.timestamp = kv.readTimestamp(range, DefaultRead.OPTIONS);
   }
 
   @Override

@@ -2,6 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.AsyncCall;
+import io.kvorum.api.internal.DefaultRead;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -122,7 +123,7 @@ public final class KvMap<K, V> {
 
   /** The newest value, linearizable; null when there is none. */
   public @Nullable V get(K key) {
-    return get(key, ReadOptions.linearizable());
+    return get(key, DefaultRead.OPTIONS);
   }
 
   /** The value that a read with these options sees; null when there is none. */

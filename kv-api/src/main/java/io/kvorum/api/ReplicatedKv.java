@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.DefaultRead;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
@@ -177,10 +178,14 @@ public interface ReplicatedKv {
    * commit; otherwise the body runs again.
    *
    * <p>In the body, write to this store through the {@link Transaction} only. Any other write to
-   * this store, or a transaction in a transaction, throws {@link IllegalStateException}. The body
-   * may read from this store directly, but the commit does not check such a read, so no write may
-   * depend on that read. Stores of other nodes may be written; each run of the body then writes
-   * again.
+   * this store, or a transaction in a transaction, throws {@link IllegalStateException}. Stores of
+   * other nodes may be written; each run of the body then writes again.
+   *
+   * <p>The commit also checks the reads that the body makes through this store, or a map or counter
+   * of it. Such a read shows committed data, without the transaction's own writes. An asynchronous
+   * read, a cursor or a stream counts if the body's thread began it, and as far as it has come when
+   * the body ends. These are not checked: a read that names its {@link ReadOptions}, a read that
+   * another thread begins, a page whose token was made outside the run, a mirror and a watch.
    *
    * <p>A body that writes nothing costs no log entry. A body that throws ends the transaction,
    * writes nothing, and the caller gets the same throwable: an exception, checked or not, or an
@@ -219,7 +224,7 @@ public interface ReplicatedKv {
 
   /** The newest value, linearizable; null when there is none. */
   default byte @Nullable [] get(byte[] key) {
-    return get(key, ReadOptions.linearizable());
+    return get(key, DefaultRead.OPTIONS);
   }
 
   /**
@@ -231,7 +236,7 @@ public interface ReplicatedKv {
 
   /** Whether the key has a value, linearizable; a large value counts, too. */
   default boolean exists(byte[] key) {
-    return exists(key, ReadOptions.linearizable());
+    return exists(key, DefaultRead.OPTIONS);
   }
 
   /** Whether a read with these options sees a value of the key; a large value counts, too. */
@@ -256,7 +261,7 @@ public interface ReplicatedKv {
 
   /** The newest values of these keys, all from one linearizable state. */
   default List<KeyValue> getAll(Collection<byte[]> keys) {
-    return getAll(keys, ReadOptions.linearizable());
+    return getAll(keys, DefaultRead.OPTIONS);
   }
 
   /**
@@ -319,7 +324,7 @@ public interface ReplicatedKv {
 
   /** The newest value as a stream, linearizable; null when there is none. */
   default @Nullable LargeValue openStream(byte[] key) {
-    return openStream(key, ReadOptions.linearizable());
+    return openStream(key, DefaultRead.OPTIONS);
   }
 
   /**
@@ -333,7 +338,7 @@ public interface ReplicatedKv {
    * when {@code limit <= 0}.
    */
   default List<KeyValue> scan(KeyRange range, int limit) {
-    return scan(range, limit, ReadOptions.linearizable());
+    return scan(range, limit, DefaultRead.OPTIONS);
   }
 
   /**
@@ -344,7 +349,7 @@ public interface ReplicatedKv {
 
   /** The last {@code limit} keys of the range, descending, all from one linearizable point. */
   default List<KeyValue> reverseScan(KeyRange range, int limit) {
-    return reverseScan(range, limit, ReadOptions.linearizable());
+    return reverseScan(range, limit, DefaultRead.OPTIONS);
   }
 
   /** The last {@code limit} keys of the range, descending, all from the state the read sees. */
@@ -352,7 +357,7 @@ public interface ReplicatedKv {
 
   /** As {@link #openCursor(KeyRange, ReadOptions)}, linearizable. */
   default MvccCursor openCursor(KeyRange range) {
-    return openCursor(range, ReadOptions.linearizable());
+    return openCursor(range, DefaultRead.OPTIONS);
   }
 
   /** As {@link #openCursor(KeyRange, boolean, ReadOptions)}, upwards. */
@@ -362,7 +367,7 @@ public interface ReplicatedKv {
 
   /** As {@link #openCursor(KeyRange)}, from the last key of the range downwards. */
   default MvccCursor openReverseCursor(KeyRange range) {
-    return openReverseCursor(range, ReadOptions.linearizable());
+    return openReverseCursor(range, DefaultRead.OPTIONS);
   }
 
   /** As {@link #openCursor(KeyRange, ReadOptions)}, from the last key of the range downwards. */
@@ -379,7 +384,7 @@ public interface ReplicatedKv {
 
   /** The first keys of the range and a token for the next page, linearizable. */
   default ScanPage firstPage(KeyRange range, int limit) {
-    return firstPage(range, limit, ReadOptions.linearizable());
+    return firstPage(range, limit, DefaultRead.OPTIONS);
   }
 
   /** The first keys of the range that the read sees, and a token for the next page. */
@@ -389,7 +394,7 @@ public interface ReplicatedKv {
 
   /** The last keys of the range, descending, and a token for the page before, linearizable. */
   default ScanPage lastPage(KeyRange range, int limit) {
-    return lastPage(range, limit, ReadOptions.linearizable());
+    return lastPage(range, limit, DefaultRead.OPTIONS);
   }
 
   /** The last keys of the range that the read sees, descending, and a token for the page before. */
@@ -494,7 +499,7 @@ public interface ReplicatedKv {
 
   /** See {@link #get(byte[])}. */
   default CompletableFuture<byte @Nullable []> getAsync(byte[] key) {
-    return getAsync(key, ReadOptions.linearizable());
+    return getAsync(key, DefaultRead.OPTIONS);
   }
 
   /** See {@link #get(byte[], ReadOptions)}. */
@@ -502,7 +507,7 @@ public interface ReplicatedKv {
 
   /** See {@link #scan(KeyRange, int)}. */
   default CompletableFuture<List<KeyValue>> scanAsync(KeyRange range, int limit) {
-    return scanAsync(range, limit, ReadOptions.linearizable());
+    return scanAsync(range, limit, DefaultRead.OPTIONS);
   }
 
   /** See {@link #scan(KeyRange, int, ReadOptions)}. */

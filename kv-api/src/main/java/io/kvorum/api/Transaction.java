@@ -4,6 +4,7 @@ package io.kvorum.api;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +26,11 @@ import org.jspecify.annotations.Nullable;
  * retention may throw {@link ReadTimestampCompactedException}. Arrays are copied before a call
  * returns, and returned arrays belong to the caller.
  *
- * <p>A call that would exceed a limit (keys, bytes, ranges) throws {@link
- * InvalidArgumentException}, which names the limit, and changes nothing.
+ * <p>A call that would exceed a limit (keys, bytes) throws {@link InvalidArgumentException}, which
+ * names the limit, and changes nothing. The number of scans has no limit of its own. Beyond 1,024
+ * in a group (64 below feature level 4), the closest ranges are checked as one, so a write between
+ * them is a conflict too. The commit is refused only if they cannot be merged into that many ranges
+ * of 100,000 keys each.
  *
  * <pre>{@code
  * boolean claimed =
@@ -52,6 +56,23 @@ public interface Transaction {
    * @throws LargeValueException if it is a large value; that counts as read
    */
   byte @Nullable [] get(byte[] key);
+
+  /** Whether this transaction sees a value of the key; a large value counts, too. */
+  default boolean exists(byte[] key) {
+    try {
+      return get(key) != null;
+    } catch (LargeValueException e) {
+      return true;
+    }
+  }
+
+  /**
+   * Opens the value that this transaction sees, of any length; null when there is none. The caller
+   * must close the stream. A third-party transaction may throw UnsupportedOperationException.
+   */
+  default @Nullable LargeValue openStream(byte[] key) {
+    throw new UnsupportedOperationException("this transaction does not open streams");
+  }
 
   /**
    * The entries that this transaction sees under these keys, in the order given. A key without a
@@ -79,6 +100,16 @@ public interface Transaction {
    * was reached, only the range up to the last key counts as read.
    */
   List<KeyValue> scan(KeyRange range, int limit);
+
+  /**
+   * The last {@code limit} keys of the range that this transaction sees, descending. If the limit
+   * was reached, only the range from the lowest of them upwards counts as read.
+   */
+  default List<KeyValue> reverseScan(KeyRange range, int limit) {
+    List<KeyValue> all = new ArrayList<>(scan(range, limit <= 0 ? 0 : Integer.MAX_VALUE));
+    Collections.reverse(all);
+    return all.stream().limit(Math.max(0, limit)).toList();
+  }
 
   /**
    * The timestamp from which the value that this transaction sees is invisible; that counts as a
@@ -111,6 +142,16 @@ public interface Transaction {
   default void put(byte[] key, byte[] value, Duration timeToLive) {
     Mutation.Put put = (Mutation.Put) Mutation.put(key, value, timeToLive);
     put(key, value, put.expireAt(readTimestamp()));
+  }
+
+  /**
+   * Writes a value that expires with the value that this transaction now sees at {@code owner}, as
+   * an index entry does with its row. If {@code owner} has no value or no expiry, the new value
+   * never expires. This counts as a read of {@code owner}. A time to live that this transaction has
+   * given begins in each group with the commit there, so two groups may differ by a moment.
+   */
+  default void putWithExpiryOf(byte[] key, byte[] value, byte[] owner) {
+    put(key, value, expireAt(owner));
   }
 
   /**
@@ -152,12 +193,12 @@ public interface Transaction {
   void delete(byte[] key);
 
   /**
-   * Sets a listener for the commit. The listener is called once, after the commit and before {@code
+   * Adds a listener for the commit. The listener is called once, after the commit and before {@code
    * transact} returns or the future of {@code transactAsync} completes. For {@code transact} it
    * runs on the caller's thread, for {@code transactAsync} on a thread of the library. The listener
-   * is not called for a run that did not commit, nor for a transaction that wrote nothing. If the
-   * listener throws, {@code transact} throws the same exception, and the transaction stays
-   * committed. A second listener replaces the first.
+   * is not called for a run that did not commit, nor for a transaction that wrote nothing. All
+   * listeners run, in the order in which they were added. If some throw, {@code transact} throws
+   * the first exception with the others suppressed, and the transaction stays committed.
    */
   void onCommit(Consumer<Commit> listener);
 }

@@ -30,6 +30,9 @@ public final class InterpreterLimits {
   /** Most ranges that one transaction has read. */
   public static final int READ_RANGES = 64;
 
+  /** The same from {@link io.kvorum.fsm.wire.Request#MANY_RANGES_LEVEL} on. */
+  public static final int MANY_READ_RANGES = 1_024;
+
   /** Most keys that were visible in one range that a transaction has read. */
   public static final int RANGE_KEYS = 100_000;
 
@@ -122,12 +125,16 @@ public final class InterpreterLimits {
    * @throws InvalidArgumentException naming the limit
    */
   public static void check(TransactionRequest transaction) {
+    check(transaction, READ_RANGES);
+  }
+
+  static void check(TransactionRequest transaction, int mostRanges) {
     long keys =
         (long) transaction.mutations().size()
             + transaction.readKeys().size()
             + transaction.updates().size();
     atMost(keys, TRANSACTION_KEYS, "mutations and read keys");
-    atMost(transaction.readRanges().size(), READ_RANGES, "read ranges");
+    atMost(transaction.readRanges().size(), mostRanges, "read ranges");
     long bytes = 0;
     for (Mutation mutation : transaction.mutations()) {
       bytes += mutation.key().length;

@@ -7,6 +7,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -91,7 +92,12 @@ final class Validation {
    *     request
    */
   @Nullable Outcome ofTransaction(TransactionRequest transaction, boolean takesLocks, long now) {
-    InterpreterLimits.check(transaction);
+    boolean takesMany =
+        transaction.readRanges().size() > InterpreterLimits.READ_RANGES
+            && FeatureLevel.of(batch) >= Request.MANY_RANGES_LEVEL;
+    InterpreterLimits.check(
+        transaction,
+        takesMany ? InterpreterLimits.MANY_READ_RANGES : InterpreterLimits.READ_RANGES);
     long startTs = transaction.startTs();
     if (startTs >= now) {
       throw new InvalidArgumentException(

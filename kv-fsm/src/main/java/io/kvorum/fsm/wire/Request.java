@@ -51,6 +51,9 @@ public sealed interface Request {
    */
   int PRIORITY_LEVEL = 3;
 
+  /** From this level on a transaction may name more ranges that it has read. */
+  int MANY_RANGES_LEVEL = 4;
+
   /** From this level on a {@link Prepare} may decide, and a {@link Settled} may name several. */
   int SHORT_COMMIT_LEVEL = 3;
 

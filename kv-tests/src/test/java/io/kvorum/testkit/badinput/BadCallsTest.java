@@ -142,8 +142,7 @@ final class BadCallsTest {
         inside("delete", "key of 65,537 bytes", t -> t.delete(LONG_KEY)),
         inside("onCommit", "listener null", t -> t.onCommit(null)),
         inside("put", "more keys than a transaction may write", BadCallsTest::tooManyWrites),
-        inside("get", "more keys than a transaction may read", BadCallsTest::tooManyReads),
-        inside("scan", "more ranges than a transaction may read", BadCallsTest::tooManyRanges));
+        inside("get", "more keys than a transaction may read", BadCallsTest::tooManyReads));
   }
 
   private static void tooManyWrites(Transaction t) {
@@ -155,13 +154,6 @@ final class BadCallsTest {
   private static void tooManyReads(Transaction t) {
     for (int i = 0; i < 1_000_000; i++) {
       t.get(Integer.toString(i).getBytes(UTF_8));
-    }
-  }
-
-  private static void tooManyRanges(Transaction t) {
-    for (int i = 0; i < 1_000_000; i++) {
-      byte[] start = Integer.toString(i).getBytes(UTF_8);
-      t.scan(new KeyRange(start, Integer.toString(i + 1).getBytes(UTF_8)), 1);
     }
   }
 

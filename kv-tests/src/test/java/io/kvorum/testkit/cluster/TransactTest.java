@@ -119,12 +119,12 @@ class TransactTest {
   @Test
   void whatTheListenerThrowsIsTheCallersAndTheCommitStands() {
     ReplicatedKv kv = cluster.awaitLeader().kv();
-    List<Commit> replaced = new ArrayList<>();
+    List<Commit> told = new ArrayList<>();
     IllegalStateException mine = new IllegalStateException("mine");
     Function<Transaction, Integer> body =
         tx -> {
           tx.put(bytes("a"), bytes("1"));
-          tx.onCommit(replaced::add);
+          tx.onCommit(told::add);
           tx.onCommit(
               commit -> {
                 throw mine;
@@ -134,7 +134,7 @@ class TransactTest {
     assertThatThrownBy(() -> kv.transact(body)).isSameAs(mine);
     assertThat(kv.get(bytes("a"))).isEqualTo(bytes("1"));
     assertThatThrownBy(kv.transactAsync(body)::join).hasRootCause(mine);
-    assertThat(replaced).isEmpty();
+    assertThat(told).hasSize(2);
   }
 
   /** A conflict of another transaction, met inside the body, is what the body throws. */

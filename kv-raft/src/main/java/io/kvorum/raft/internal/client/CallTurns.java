@@ -3,12 +3,11 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
-import io.kvorum.api.Transaction;
 import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
-import io.kvorum.raft.internal.client.txn.TransactionView;
+import io.kvorum.raft.internal.client.txn.RunningTransaction;
 import io.kvorum.raft.internal.group.write.KeyWaitQueue;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.ArrayList;
@@ -37,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 
 /** The turns of one call of transact, see {@link KeyWaitQueue}. Used by one thread at a time. */
-final class CallTurns<S, V extends TransactionView> {
+final class CallTurns<S, V extends RunningTransaction> {
 
   /** Each transaction of a turn carries the pending writes, so they must be few. */
   private static final int MAX_PENDING_BYTES = 16 * 1024;
@@ -165,12 +164,12 @@ final class CallTurns<S, V extends TransactionView> {
     if (pending == null) {
       return;
     }
-    Transaction transaction = run.transaction();
+
     for (Mutation write : pending.writes()) {
       if (write instanceof Mutation.Put put) {
-        transaction.put(put.key(), put.value(), put.expireAt());
+        run.put(put.key(), put.value(), put.expireAt());
       } else {
-        transaction.delete(write.key());
+        run.delete(write.key());
       }
     }
     inherited.clear();
@@ -180,7 +179,7 @@ final class CallTurns<S, V extends TransactionView> {
   /**
    * The request that a run on top of pending writes submits for each part; null if the body must
    * run again on committed state. A scan would be checked against the snapshot, and a read at its
-   * timestamp lacks those writes.
+   * timestamp or through the store lacks those writes.
    */
   @Nullable Function<OpenTransaction, TransactionRequest> assuming(V run) {
     Map<GroupWrites, OpenTransaction> parts = backend.parts(run);
@@ -194,10 +193,14 @@ final class CallTurns<S, V extends TransactionView> {
     IdentityHashMap<OpenTransaction, TransactionRequest> requests = new IdentityHashMap<>();
     for (OpenTransaction part : parts.values()) {
       TransactionRequest all = part.request();
-      if (!all.readRanges().isEmpty() || part.hasExposedTimestamp() || !isSmall(all)) {
+      List<Mutation> assumed = inherited.getOrDefault(part, List.of());
+      if (!all.readRanges().isEmpty()
+          || part.hasExposedTimestamp()
+          || assumed.stream().anyMatch(write -> part.hasReadThroughStore(write.key()))
+          || !isSmall(all)) {
         return null;
       }
-      requests.put(part, assuming(all, inherited.getOrDefault(part, List.of())));
+      requests.put(part, assuming(all, assumed));
     }
     return requests.values().stream().allMatch(part -> part.mutations().isEmpty())
         ? null

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
-import io.kvorum.raft.internal.client.txn.TransactionView;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -12,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /** Runs transactions in one group: each body reads one snapshot. */
-final class GroupBackend implements TransactionBackend<GroupBackend.Snapshot, GroupBackend.Run> {
+final class GroupBackend implements TransactionBackend<GroupBackend.Snapshot, OpenTransaction> {
 
   private final GroupClient group;
   private final GroupWrites writes;
@@ -61,58 +59,23 @@ final class GroupBackend implements TransactionBackend<GroupBackend.Snapshot, Gr
     return group.unconfirmedTimestamp(deadline).thenApply(readTs -> new Snapshot(readTs, false));
   }
 
-  /** A run of a body in this group. */
-  public record Run(OpenTransaction transaction) implements TransactionView {
-
-    @Override
-    public void end() {
-      transaction.end();
-    }
-
-    @Override
-    public void checkUnspoilt() {
-      transaction.checkUnspoilt();
-    }
-
-    @Override
-    public boolean isReadOnly() {
-      return transaction.isReadOnly();
-    }
-
-    @Override
-    public boolean hasRead() {
-      return transaction.hasRead();
-    }
-
-    @Override
-    public boolean hasListener() {
-      return transaction.hasListener();
-    }
-
-    @Override
-    public void committed(Commit commit) {
-      transaction.committed(commit);
-    }
+  @Override
+  public OpenTransaction open(Snapshot start, Deadline deadline) {
+    return new OpenTransaction(
+        group.store(deadline), writes.checks(), start.readTs(), writes.scheduler());
   }
 
   @Override
-  public Run open(Snapshot start, Deadline deadline) {
-    return new Run(
-        new OpenTransaction(
-            group.store(deadline), writes.checks(), start.readTs(), writes.scheduler()));
-  }
-
-  @Override
-  public CompletableFuture<Snapshot> confirm(Snapshot start, Run run, Deadline deadline) {
-    return start.isConfirmed()
+  public CompletableFuture<Snapshot> confirm(
+      Snapshot start, OpenTransaction run, Deadline deadline) {
+    return start.isConfirmed() && !run.hasReadAhead()
         ? CompletableFuture.completedFuture(start)
         : newest(deadline).thenApply(newest -> newest.readTs() == start.readTs() ? start : newest);
   }
 
   @Override
-  public Committer<Run> committer() {
-    return (run, request, deadline) -> {
-      OpenTransaction open = run.transaction();
+  public Committer<OpenTransaction> committer() {
+    return (open, request, deadline) -> {
       GroupWrites.Submitted tooOld = writes.makeReady(open, deadline);
       return tooOld != null
           ? tooOld
@@ -132,8 +95,8 @@ final class GroupBackend implements TransactionBackend<GroupBackend.Snapshot, Gr
   }
 
   @Override
-  public Map<GroupWrites, OpenTransaction> parts(Run run) {
-    return Map.of(writes, run.transaction());
+  public Map<GroupWrites, OpenTransaction> parts(OpenTransaction run) {
+    return Map.of(writes, run);
   }
 
   private CompletableFuture<Snapshot> newest(Deadline deadline) {

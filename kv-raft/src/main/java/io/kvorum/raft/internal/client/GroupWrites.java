@@ -12,6 +12,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.LeaseBatch;
 import io.kvorum.api.internal.LeaseReply;
 import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
@@ -151,21 +152,28 @@ public final class GroupWrites {
 
   /**
    * Makes a transaction, or its part in this group, ready for the log: applies its updates if the
-   * log cannot, and checks the expiries that it is about to write.
+   * log cannot, merges its reads if they are too many, and checks the expiries that it is about to
+   * write.
    *
    * @return null if the transaction can be written; otherwise an outcome that has the body run
    *     again
    * @throws InvalidArgumentException if an expiry is over, or no commit timestamp
    */
   public @Nullable Submitted makeReady(OpenTransaction open, Deadline deadline) {
-    if (open.hasUpdates() && !appliesUpdates()) {
-      try {
+    try {
+      if (open.hasUpdates() && !appliesUpdates()) {
         open.resolveUpdates();
-      } catch (ReadTimestampCompactedException e) {
-        throw new StartTooOldException(open.readTimestamp() + 1);
-      } catch (LargeValueException e) {
-        throw new InvalidArgumentException("an update needs a number, but " + e.getMessage());
       }
+      if (open.hasManyReads()) {
+        boolean takesMany = level.has(Request.MANY_RANGES_LEVEL, deadline);
+        open.fitReads(
+            takesMany ? InterpreterLimits.MANY_READ_RANGES : InterpreterLimits.READ_RANGES,
+            deadline);
+      }
+    } catch (ReadTimestampCompactedException e) {
+      throw new StartTooOldException(open.readTimestamp() + 1);
+    } catch (LargeValueException e) {
+      throw new InvalidArgumentException("an update needs a number, but " + e.getMessage());
     }
     List<Mutation> mutations = open.withOwnExpiry();
     long at = now.getAsLong();

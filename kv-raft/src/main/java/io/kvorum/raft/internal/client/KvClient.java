@@ -31,7 +31,9 @@ import io.kvorum.raft.internal.client.GroupReads.Scanned;
 import io.kvorum.raft.internal.client.Routing.Piece;
 import io.kvorum.raft.internal.client.Routing.Target;
 import io.kvorum.raft.internal.client.txn.KeyOrder;
+import io.kvorum.raft.internal.client.txn.Ranges;
 import io.kvorum.raft.internal.client.txn.RunningBody;
+import io.kvorum.raft.internal.client.txn.StoreReads;
 import io.kvorum.raft.internal.group.health.TimeObservers;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallThreads;
@@ -249,7 +251,8 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
 
   private boolean renewsLittle(UpdateCall call, Deadline deadline) {
     List<byte[]> keys = call.renewedKeys();
-    return keys.isEmpty() || UpdateCall.areShort(within(deadline).getAll(keys));
+    return keys.isEmpty()
+        || UpdateCall.areShort(within(deadline).getAll(keys, ReadOptions.linearizable()));
   }
 
   private CompletableFuture<UpdateResult> updateAsync(UpdateCall call, Deadline deadline) {
@@ -342,7 +345,8 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
   private Commit deleteEach(byte[] prefix, Deadline deadline) {
     byte[] first = prefix.length == 0 ? FIRST_KEY : prefix;
     Commit highest = commit(List.of(new Mutation.Delete(first)), deadline);
-    try (MvccCursor cursor = within(deadline).openCursor(KeyRange.prefix(prefix))) {
+    try (MvccCursor cursor =
+        within(deadline).openCursor(KeyRange.prefix(prefix), ReadOptions.linearizable())) {
       Batch deletes = new Batch();
       GroupWrites group = null;
       while (cursor.next()) {
@@ -435,34 +439,37 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
   // ---- reads of keys -------------------------------------------------------------------------
 
   @Override
-  public byte @Nullable [] get(byte[] key, ReadOptions options) {
+  public byte @Nullable [] get(byte[] key, ReadOptions asked) {
     return times.time(
         Call.GET,
         () -> {
-          Deadline deadline = check(key, options);
+          Deadline deadline = check(key, asked);
+          ReadOptions options = StoreReads.ofKey(router.storeId(), key, asked);
           return router.read(
               deadline, routing -> routing.readsOf(key, options).get(key, options, deadline));
         });
   }
 
   @Override
-  public CompletableFuture<byte @Nullable []> getAsync(byte[] given, ReadOptions options) {
+  public CompletableFuture<byte @Nullable []> getAsync(byte[] given, ReadOptions asked) {
     return async(
         Call.GET,
         () -> {
-          Deadline deadline = check(given, options);
+          Deadline deadline = check(given, asked);
           byte[] key = given.clone();
+          ReadOptions options = StoreReads.ofKey(router.storeId(), key, asked);
           return router.readAsync(
               deadline, routing -> routing.readsOf(key, options).getAsync(key, options, deadline));
         });
   }
 
   @Override
-  public @Nullable LargeValue openStream(byte[] key, ReadOptions options) {
+  public @Nullable LargeValue openStream(byte[] key, ReadOptions asked) {
     return times.time(
         Call.OPEN,
         () -> {
-          Deadline deadline = check(key, options);
+          Deadline deadline = check(key, asked);
+          ReadOptions options = StoreReads.ofKey(router.storeId(), key, asked);
           return router.read(
               deadline,
               routing -> routing.readsOf(key, options).openStream(key, options, deadline));
@@ -479,8 +486,18 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
     }
     List<byte[]> keys = List.copyOf(given);
     Deadline deadline = deadline();
-    return times.time(
-        Call.GET, () -> router.read(deadline, routing -> getAll(routing, keys, options, deadline)));
+    return times.time(Call.GET, () -> getAll(keys, options, deadline));
+  }
+
+  /* A body may read each group at a timestamp of its own. */
+  private List<KeyValue> getAll(List<byte[]> keys, ReadOptions asked, Deadline deadline) {
+    Map<ReadOptions, List<byte[]>> reads = StoreReads.ofKeys(router.storeId(), keys, asked);
+    List<KeyValue> found = new ArrayList<>();
+    reads.forEach(
+        (options, own) ->
+            found.addAll(
+                router.read(deadline, routing -> getAll(routing, own, options, deadline))));
+    return reads.size() == 1 ? found : KeyOrder.of(keys, found);
   }
 
   private static List<KeyValue> getAll(
@@ -513,7 +530,11 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
 
   @Override
   public long readTimestamp(KeyRange range, ReadOptions options) {
-    return timestampOf(range, options, check(range, options));
+    Deadline deadline = check(range, options);
+    StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, false, options);
+    return checked == null
+        ? timestampOf(range, options, deadline)
+        : checked.continuesAt(timestampOf(range, checked.options(), deadline));
   }
 
   @Override
@@ -602,28 +623,48 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
         Call.OPEN,
         () -> {
           Deadline deadline = check(range, options);
-          return router.read(
-              deadline,
-              routing -> {
-                List<Piece> pieces = routing.pieces(range, options);
-                if (pieces.size() == 1) {
-                  return pieces.get(0).reads().openCursor(range, reverse, options, deadline);
-                }
-                long ts = timestampOf(range, options, deadline);
-                return new ChainedCursor(
-                    ts,
-                    inOrder(routing, range, reverse, ts),
-                    piece ->
-                        piece
-                            .reads()
-                            .openCursor(piece.keys(), reverse, ReadOptions.at(ts), deadline));
-              });
+          StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, reverse, options);
+          return checked == null
+              ? openCursor(range, reverse, options, deadline)
+              : checked.following(openCursor(range, reverse, checked.options(), deadline));
         });
   }
 
-  /* Where one group holds the whole range, it answers alone. */
+  private MvccCursor openCursor(
+      KeyRange range, boolean reverse, ReadOptions options, Deadline deadline) {
+    return router.read(
+        deadline,
+        routing -> {
+          List<Piece> pieces = routing.pieces(range, options);
+          if (pieces.size() == 1) {
+            return pieces.get(0).reads().openCursor(range, reverse, options, deadline);
+          }
+          long ts = timestampOf(range, options, deadline);
+          return new ChainedCursor(
+              ts,
+              inOrder(routing, range, reverse, ts),
+              piece ->
+                  piece.reads().openCursor(piece.keys(), reverse, ReadOptions.at(ts), deadline));
+        });
+  }
+
   private Scanned read(KeyRange range, boolean reverse, int limit, ReadOptions options, Kind kind) {
     Deadline deadline = check(range, options);
+    StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, reverse, options);
+    return checked == null
+        ? read(range, reverse, limit, options, kind, deadline)
+        : noted(
+            checked, read(range, reverse, limit, checked.options(), kind, deadline), limit, kind);
+  }
+
+  /* Where one group holds the whole range, it answers alone. */
+  private Scanned read(
+      KeyRange range,
+      boolean reverse,
+      int limit,
+      ReadOptions options,
+      Kind kind,
+      Deadline deadline) {
     return router.read(
         deadline,
         routing -> {
@@ -639,6 +680,14 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
           ToLongFunction<byte[]> moment = routing.snapshotOf(List.of(range), options, deadline);
           return new Scanned(scan(inOrder(pieces, reverse), reverse, limit, moment, deadline), 0);
         });
+  }
+
+  private static Scanned noted(StoreReads.Scan checked, Scanned found, int limit, Kind kind) {
+    checked.found(found.entries(), limit);
+    if (kind == Kind.PAGE) {
+      checked.continuesAt(found.timestamp());
+    }
+    return found;
   }
 
   /** A page needs one timestamp of all its groups, for its token. A list reports no timestamp. */
@@ -665,10 +714,24 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
     return found;
   }
 
-  /* A read over several groups waits for them, which no reader's thread may do. */
   private CompletableFuture<Scanned> readAsync(
       KeyRange range, boolean reverse, int limit, ReadOptions options, Kind kind) {
     Deadline deadline = check(range, options);
+    StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, reverse, options);
+    return checked == null
+        ? readAsync(range, reverse, limit, options, kind, deadline)
+        : readAsync(range, reverse, limit, checked.options(), kind, deadline)
+            .thenApply(found -> noted(checked, found, limit, kind));
+  }
+
+  /* A read over several groups waits for them, which no reader's thread may do. */
+  private CompletableFuture<Scanned> readAsync(
+      KeyRange range,
+      boolean reverse,
+      int limit,
+      ReadOptions options,
+      Kind kind,
+      Deadline deadline) {
     return router.readAsync(
         deadline,
         routing -> {
@@ -676,8 +739,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
           return pieces.size() == 1
               ? pieces.get(0).reads().scanAsync(range, reverse, limit, options, deadline)
               : CompletableFuture.supplyAsync(
-                  () -> within(deadline).read(range, reverse, limit, options, kind),
-                  threads.background());
+                  () -> read(range, reverse, limit, options, kind, deadline), threads.background());
         });
   }
 

@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.client;
 
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
-import io.kvorum.raft.internal.client.txn.TransactionView;
+import io.kvorum.raft.internal.client.txn.RunningTransaction;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  * @param <S> the start state of a run
  * @param <V> the transaction as the body sees it
  */
-public interface TransactionBackend<S, V extends TransactionView> {
+public interface TransactionBackend<S, V extends RunningTransaction> {
 
   /** The start state of a run: the first run, or a run after a conflict. */
   CompletableFuture<S> begin(Deadline deadline);

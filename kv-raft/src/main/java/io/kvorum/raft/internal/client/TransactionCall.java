@@ -5,12 +5,11 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
-import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
-import io.kvorum.raft.internal.client.txn.TransactionView;
+import io.kvorum.raft.internal.client.txn.RunningTransaction;
 import io.kvorum.raft.internal.group.health.Counts;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -31,10 +30,10 @@ import org.jspecify.annotations.Nullable;
  * run has committed or its reads are confirmed. A refusal of its writes counts as thrown by the
  * run, because it may stem from a stale read.
  */
-final class TransactionCall<S, V extends TransactionView, T extends @Nullable Object> {
+final class TransactionCall<S, V extends RunningTransaction, T extends @Nullable Object> {
 
   private final TransactionBackend<S, V> backend;
-  private final Function<Transaction, T> body;
+  private final Function<RunningTransaction, T> body;
   private final Deadline deadline;
   private final UserCode place;
   private final ConflictRetries retries;
@@ -48,7 +47,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
    */
   TransactionCall(
       TransactionBackend<S, V> backend,
-      Function<Transaction, T> body,
+      Function<RunningTransaction, T> body,
       Deadline deadline,
       UserCode place,
       Counts counts,
@@ -67,7 +66,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
    *
    * @param end for the thread of the user: returns the body's result, or throws its exception
    */
-  record Run<S, V extends TransactionView, T extends @Nullable Object>(
+  record Run<S, V extends RunningTransaction, T extends @Nullable Object>(
       S start, V transaction, Supplier<T> end, @Nullable Throwable thrown) {
 
     /** Whether there is something to commit. */
@@ -75,18 +74,18 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
       return thrown == null && !transaction.isReadOnly();
     }
 
-    /** This run as committed. Its end notifies the listener that the body may have registered. */
+    /** This run as committed. Its end notifies the listeners that the body may have registered. */
     Run<S, V, T> committed(Commit commit) {
       Supplier<T> outcome =
           () -> {
-            transaction.committed(commit);
-            return end.get();
+            Throwable ofListener = transaction.committed(commit);
+            return ofListener == null ? end.get() : Run.<T, RuntimeException>raise(ofListener);
           };
       return new Run<>(start, transaction, outcome, thrown);
     }
 
     /** A run whose end throws this as it is, a checked exception too. */
-    static <S, V extends TransactionView, T extends @Nullable Object> Run<S, V, T> failed(
+    static <S, V extends RunningTransaction, T extends @Nullable Object> Run<S, V, T> failed(
         S start, V transaction, Throwable thrown) {
       return new Run<>(start, transaction, () -> Run.<T, RuntimeException>raise(thrown), thrown);
     }
@@ -137,14 +136,15 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
     return start
         .exceptionallyCompose(
             error -> CompletableFuture.failedFuture(retries.atDeadline(Waiting.forCaller(error))))
-        .thenCompose(found -> runAt(found));
+        .thenCompose(found -> runAt(found, false));
   }
 
-  private CompletableFuture<Run<S, V, T>> runAt(S start) {
+  /* A run that repeats an unconfirmed one is pinned, see StoreReads. */
+  private CompletableFuture<Run<S, V, T>> runAt(S start, boolean isPinned) {
     return place.run(
         () -> {
           try {
-            return after(run(start));
+            return after(run(start, isPinned));
           } catch (Throwable e) {
             end(); // a calling thread gets this past the future
             throw e;
@@ -178,18 +178,21 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
   private CompletableFuture<Run<S, V, T>> runInTurn(byte @Nullable [] key, V last) {
     return turns
         .await(key, last)
-        .thenCompose(start -> start == null ? runAtNewest() : runAt(start));
+        .thenCompose(start -> start == null ? runAtNewest() : runAt(start, false));
   }
 
-  private Run<S, V, T> run(S start) {
+  private Run<S, V, T> run(S start, boolean isPinned) {
     V transaction = backend.open(start, deadline);
+    if (isPinned) {
+      transaction.pinStoreReads();
+    }
     lastThrown = null;
     long begun = deadline.ticker().nanos();
     try {
       T result;
       try {
         turns.prepare(transaction);
-        result = body.apply(transaction.transaction());
+        result = body.apply(transaction);
       } finally {
         transaction.end();
         turns.bodyTook(deadline.ticker().nanos() - begun);
@@ -216,7 +219,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
             newest ->
                 newest.equals(run.start())
                     ? CompletableFuture.completedFuture(run)
-                    : runAt(newest));
+                    : runAt(newest, true));
   }
 
   private CompletableFuture<Run<S, V, T>> commit(

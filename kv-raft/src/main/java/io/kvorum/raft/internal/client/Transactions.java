@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.client.txn.RunningBody;
+import io.kvorum.raft.internal.client.txn.RunningTransaction;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallerThread;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -61,11 +64,12 @@ final class Transactions {
    */
   private <T extends @Nullable Object> TransactionCall<?, ?, T> call(
       Routing routing, Function<Transaction, T> body, Deadline deadline, UserCode place) {
-    Function<Transaction, T> run =
+    Function<RunningTransaction, T> run =
         transaction -> {
           if (router.routes().isOutdatedAfterRead(routing)) {
             throw WrongShardException.forCaller();
           }
+          transaction.openStreamsWith(new ValueStreams(router, deadline));
           return RunningBody.run(router.storeId(), transaction, body);
         };
     return new TransactionCall<>(
@@ -96,5 +100,21 @@ final class Transactions {
    */
   void refuseBeside(String call) {
     RunningBody.refuseWrite(router.storeId(), call);
+  }
+
+  private record ValueStreams(Router router, Deadline deadline)
+      implements RunningTransaction.Streams {
+
+    @Override
+    public LargeValue of(byte[] value) {
+      return new LoadedValue(value);
+    }
+
+    @Override
+    public @Nullable LargeValue at(byte[] key, long readTs) {
+      ReadOptions at = ReadOptions.at(readTs);
+      return router.read(
+          deadline, routing -> routing.readsOf(key, at).openStream(key, at, deadline));
+    }
   }
 }

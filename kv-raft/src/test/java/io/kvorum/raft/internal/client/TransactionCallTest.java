@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Routers;
-import io.kvorum.raft.internal.client.GroupBackend.Run;
 import io.kvorum.raft.internal.client.GroupBackend.Snapshot;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -52,7 +51,8 @@ final class TransactionCallTest {
   }
 
   /** Refuses questions about a run once a second commit is on its way. */
-  private static final class ClosesAtSecondCommit implements TransactionBackend<Snapshot, Run> {
+  private static final class ClosesAtSecondCommit
+      implements TransactionBackend<Snapshot, OpenTransaction> {
 
     private final GroupBackend group;
     private final AtomicInteger commits = new AtomicInteger();
@@ -62,7 +62,7 @@ final class TransactionCallTest {
     }
 
     @Override
-    public Committer<Run> committer() {
+    public Committer<OpenTransaction> committer() {
       return (run, request, deadline) -> {
         commits.incrementAndGet();
         return group.committer().commit(run, request, deadline);
@@ -70,7 +70,7 @@ final class TransactionCallTest {
     }
 
     @Override
-    public Map<GroupWrites, OpenTransaction> parts(Run run) {
+    public Map<GroupWrites, OpenTransaction> parts(OpenTransaction run) {
       if (commits.get() > 1) {
         throw new UnavailableException("the client is closed", null);
       }
@@ -93,12 +93,13 @@ final class TransactionCallTest {
     }
 
     @Override
-    public Run open(Snapshot start, Deadline deadline) {
+    public OpenTransaction open(Snapshot start, Deadline deadline) {
       return group.open(start, deadline);
     }
 
     @Override
-    public CompletableFuture<Snapshot> confirm(Snapshot start, Run run, Deadline deadline) {
+    public CompletableFuture<Snapshot> confirm(
+        Snapshot start, OpenTransaction run, Deadline deadline) {
       return group.confirm(start, run, deadline);
     }
   }

@@ -8,7 +8,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.LargeReads;
-import io.kvorum.raft.internal.client.Ranges;
+import io.kvorum.raft.internal.client.txn.Ranges;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.txn;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
@@ -9,20 +8,19 @@ import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreReader;
-import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
-import io.kvorum.api.internal.DeferredUpdates;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * A transaction over several groups while its body runs: a part in each group that it touches. It
  * belongs to the thread that made it, see {@link BodyThread}.
  */
-public final class DistributedTransaction implements Transaction, DeferredUpdates, TransactionView {
+public final class DistributedTransaction extends RunningTransaction {
 
   /** Where a transaction reads. */
   public interface Snapshots {
@@ -60,12 +58,12 @@ public final class DistributedTransaction implements Transaction, DeferredUpdate
   private final Routes routes;
   private final Snapshots snapshots;
   private final Ticker ticker;
-  private final BodyThread thread = new BodyThread();
+
   private final SortedMap<String, OpenTransaction> parts = new TreeMap<>(Comparator.reverseOrder());
   private boolean isMistaken;
-  private @Nullable Consumer<Commit> listener;
 
   public DistributedTransaction(Routes routes, Snapshots snapshots, Ticker ticker) {
+    super(new BodyThread());
     this.routes = routes;
     this.snapshots = snapshots;
     this.ticker = ticker;
@@ -87,8 +85,15 @@ public final class DistributedTransaction implements Transaction, DeferredUpdate
   }
 
   @Override
-  public Transaction transaction() {
-    return this;
+  OpenTransaction partFor(byte[] key) {
+    return part(routes.groupOf(key));
+  }
+
+  @Override
+  Map<KeyRange, OpenTransaction> partsFor(KeyRange range) {
+    Map<KeyRange, OpenTransaction> found = new LinkedHashMap<>();
+    routes.parts(range).forEach(piece -> found.put(piece.range(), part(piece.group())));
+    return found;
   }
 
   @Override
@@ -105,12 +110,13 @@ public final class DistributedTransaction implements Transaction, DeferredUpdate
                 snapshots.checks(name),
                 snapshots.begin(name),
                 thread,
+                range -> routes.parts(range).stream().allMatch(piece -> piece.group().equals(name)),
                 ticker));
   }
 
   private OpenTransaction partOf(byte[] key) {
     thread.check();
-    return part(routes.groupOf(key));
+    return partFor(key);
   }
 
   @Override
@@ -139,15 +145,19 @@ public final class DistributedTransaction implements Transaction, DeferredUpdate
   }
 
   @Override
-  public List<KeyValue> scan(KeyRange range, int limit) {
+  List<KeyValue> scan(KeyRange range, int limit, boolean reverse) {
     thread.check();
     ArgumentChecks.range(range);
     List<KeyValue> found = new ArrayList<>();
-    for (Routes.Part part : routes.parts(range)) {
+    List<Routes.Part> pieces = new ArrayList<>(routes.parts(range));
+    if (reverse) {
+      Collections.reverse(pieces);
+    }
+    for (Routes.Part part : pieces) {
       if (found.size() >= limit) {
         break;
       }
-      found.addAll(part(part.group()).scan(part.range(), limit - found.size()));
+      found.addAll(part(part.group()).scan(part.range(), limit - found.size(), reverse));
     }
     return found;
   }
@@ -173,7 +183,7 @@ public final class DistributedTransaction implements Transaction, DeferredUpdate
       return source.copy(from, to);
     }
     try {
-      return Transaction.super.copy(from, to);
+      return super.copy(from, to);
     } catch (LargeValueException e) {
       throw new InvalidArgumentException(
           "a large value is copied within its group only, and the two keys belong to "
@@ -207,36 +217,7 @@ public final class DistributedTransaction implements Transaction, DeferredUpdate
   }
 
   @Override
-  public void onCommit(Consumer<Commit> wanted) {
-    thread.check();
-    ArgumentChecks.notNull(wanted, "listener");
-    listener = wanted;
-  }
-
-  @Override
-  public void end() {
-    thread.end();
-  }
-
-  @Override
-  public void checkUnspoilt() {
-    thread.checkUnspoilt();
-  }
-
-  @Override
   public boolean isReadOnly() {
     return parts.values().stream().allMatch(OpenTransaction::isReadOnly);
-  }
-
-  @Override
-  public boolean hasListener() {
-    return listener != null;
-  }
-
-  @Override
-  public void committed(Commit commit) {
-    if (listener != null) {
-      listener.accept(commit);
-    }
   }
 }

@@ -19,32 +19,37 @@ final class MergedScan {
 
   private final StoreReader store;
   private final long readTs;
+  private final boolean reverse;
 
-  MergedScan(StoreReader store, long readTs) {
+  MergedScan(StoreReader store, long readTs, boolean reverse) {
+    this.reverse = reverse;
     this.store = store;
     this.readTs = readTs;
   }
 
   /**
    * @param own the writes in the range
+   * @param progress is told each key that the scan passes, also one that an own write hides
    */
-  List<KeyValue> scan(KeyRange range, int limit, NavigableMap<byte[], Mutation> own) {
+  List<KeyValue> scan(
+      KeyRange range, int limit, NavigableMap<byte[], Mutation> own, ScanProgress progress) {
     List<KeyValue> found = new ArrayList<>();
-    Iterator<Mutation> writes = own.values().iterator();
+    Iterator<Mutation> writes = (reverse ? own.descendingMap() : own).values().iterator();
     Mutation write = next(writes);
     Stored entries = new Stored(range, limit);
     while (found.size() < limit) {
       KeyValue stored = entries.peek();
       if (stored == null && write == null) {
+        progress.complete();
         break;
       }
-      int order =
-          write == null
-              ? -1
-              : stored == null ? 1 : Arrays.compareUnsigned(stored.key(), write.key());
+      int order = write == null ? -1 : stored == null ? 1 : compare(stored.key(), write.key());
       if (order < 0) {
-        found.add(entries.take());
+        KeyValue entry = entries.take();
+        progress.pass(entry.key());
+        found.add(entry);
       } else if (write != null) {
+        progress.pass(write.key());
         byte[] value = visible(write, readTs);
         if (value != null) {
           found.add(new KeyValue(write.key().clone(), value.clone()));
@@ -56,6 +61,10 @@ final class MergedScan {
       }
     }
     return found;
+  }
+
+  private int compare(byte[] a, byte[] b) {
+    return reverse ? Arrays.compareUnsigned(b, a) : Arrays.compareUnsigned(a, b);
   }
 
   /** The value that a write leaves for a read at this timestamp; null when none. Not copied. */
@@ -88,13 +97,11 @@ final class MergedScan {
     @Nullable KeyValue peek() {
       KeyRange range = rest;
       if (page.isEmpty() && range != null) {
-        page.addAll(store.scanAt(range, pageSize, readTs));
-        rest =
-            page.size() < pageSize
-                ? null
-                : new KeyRange(
-                    Arrays.copyOf(page.getLast().key(), page.getLast().key().length + 1),
-                    range.end());
+        page.addAll(
+            reverse
+                ? store.reverseScanAt(range, pageSize, readTs)
+                : store.scanAt(range, pageSize, readTs));
+        rest = page.size() < pageSize ? null : Ranges.after(range, page.getLast().key(), reverse);
         pageSize = (int) Math.min(2L * pageSize, Integer.MAX_VALUE);
       }
       return page.peek();

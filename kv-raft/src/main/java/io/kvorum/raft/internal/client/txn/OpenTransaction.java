@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.txn;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
@@ -10,11 +9,12 @@ import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
-import io.kvorum.api.Transaction;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
-import io.kvorum.api.internal.DeferredUpdates;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.LargeCopy;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -29,22 +29,21 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A transaction while its body runs. It reads the local store at a timestamp that can be read.
  *
- * <p>It belongs to the thread that made it, which runs the body, see {@link BodyThread}.
- *
  * <p>Invariants: (1) everything that the body has learned about a key, its absence included, is
- * covered by {@link #readKeys} or {@link #readRanges}, unless the body wrote the key itself; (2)
- * the limits of the state machine hold after every call; (3) a call is carried out, or it throws,
- * and a call of another thread while the body runs is reported by {@link #checkUnspoilt}, too; (4)
- * no key is in both {@link #writes} and {@link #deferred}.
+ * covered by {@link #readKeys}, {@link #storeKeys} or {@link #readRanges}, unless the body wrote
+ * the key itself; (2) the limits of the state machine on keys and bytes hold after every call, and
+ * {@link #fitReads} sees to the rest; (3) a call is carried out, or it throws, and a call of
+ * another thread while the body runs is reported by {@link #checkUnspoilt}, too; (4) no key is in
+ * both {@link #writes} and {@link #deferred}.
  */
-public final class OpenTransaction implements Transaction, DeferredUpdates {
+public final class OpenTransaction extends RunningTransaction {
 
   private static final byte[] NOTHING = {};
 
@@ -52,14 +51,13 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
   private final ArgumentChecks checks;
   private final long readTs;
   private final long begun;
-  private final BodyThread thread;
+  private final Predicate<KeyRange> isOfGroup;
   private final Ticker ticker;
 
   private final NavigableMap<byte[], Mutation> writes = new TreeMap<>(Arrays::compareUnsigned);
 
   /** The own writes that are copies of large values. */
-  private final NavigableMap<byte[], LargeReference> copies =
-      new TreeMap<>(Arrays::compareUnsigned);
+  private final NavigableMap<byte[], Copy> copies = new TreeMap<>(Arrays::compareUnsigned);
 
   /** Updates of numbers that the log is to apply. The body has not read their results. */
   private final NavigableMap<byte[], List<Update>> deferred =
@@ -76,57 +74,133 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
   private final Set<byte[]> keptExpiries = new TreeSet<>(Arrays::compareUnsigned);
 
   private final TreeSet<byte[]> readKeys = new TreeSet<>(Arrays::compareUnsigned);
-  private final List<KeyRange> readRanges = new ArrayList<>();
+
+  /** The keys of {@link StoreReads}. They take no room from the calls of the transaction. */
+  private final Set<byte[]> storeKeys = new TreeSet<>(Arrays::compareUnsigned);
+
+  private final ReadRanges readRanges = new ReadRanges();
   private long bytes;
   private boolean hasExposedTimestamp;
   private boolean hasScanned; // a scan that throws leaves no range
-  private @Nullable Consumer<Commit> listener;
+
+  /** A large value, and the key that has it in the snapshot. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Copy(LargeReference value, byte[] origin) {
+    long length() {
+      return value.length();
+    }
+  }
 
   /**
    * @param readTs a timestamp at or below which nothing commits any more
    */
   public OpenTransaction(StoreReader store, ArgumentChecks checks, long readTs, Ticker ticker) {
-    this(store, checks, readTs, new BodyThread(), ticker);
+    this(store, checks, readTs, new BodyThread(), range -> true, ticker);
   }
 
   /** Creates a part of a transaction over several groups, whose body runs in the given thread. */
   OpenTransaction(
-      StoreReader store, ArgumentChecks checks, long readTs, BodyThread thread, Ticker ticker) {
+      StoreReader store,
+      ArgumentChecks checks,
+      long readTs,
+      BodyThread thread,
+      Predicate<KeyRange> isOfGroup,
+      Ticker ticker) {
+    super(thread);
     this.store = store;
     this.checks = checks;
     this.readTs = readTs;
-    this.thread = thread;
+    this.isOfGroup = isOfGroup;
     this.ticker = ticker;
     this.begun = ticker.nanos();
   }
 
-  /** The body has returned or thrown: any reference that it kept to this object is useless now. */
-  public void end() {
-    thread.end();
+  @Override
+  OpenTransaction partFor(byte[] key) {
+    return this;
   }
 
-  /**
-   * To be asked after {@link #end}, before anything is committed.
-   *
-   * @throws IllegalStateException if another thread has called this transaction
-   */
-  public void checkUnspoilt() {
-    thread.checkUnspoilt();
+  @Override
+  Map<KeyRange, OpenTransaction> partsFor(KeyRange range) {
+    return Map.of(range, this);
+  }
+
+  /** As {@link #readTimestamp}, without telling the body. */
+  long snapshotTs() {
+    return readTs;
+  }
+
+  void noteStoreRead(byte[] key) {
+    if (key.length > 0) {
+      storeKeys.add(key.clone());
+    }
+  }
+
+  void noteStoreRead(ReadRanges.Range range) {
+    hasScanned = true;
+    readRanges.add(range);
+  }
+
+  /** Whether the body has read this key through the store, which shows none of the run's writes. */
+  public boolean hasReadThroughStore(byte[] key) {
+    return storeKeys.contains(key);
+  }
+
+  /** The ranges that the body has scanned, before limits cut them. */
+  public List<KeyRange> scans() {
+    return readRanges.scans();
+  }
+
+  /** Whether the reads may be more than one request can name. */
+  public boolean hasManyReads() {
+    return hasTooManyKeys() || readRanges.size() > InterpreterLimits.READ_RANGES;
+  }
+
+  private boolean hasTooManyKeys() {
+    return (long) writes.size() + readKeys.size() + deferredCount + storeKeys.size()
+        > InterpreterLimits.TRANSACTION_KEYS;
+  }
+
+  /** Widens the reads until they fit a request with this many ranges. May read the store. */
+  public void fitReads(int ranges, Deadline deadline) {
+    if (hasTooManyKeys()) {
+      storeKeys.stream()
+          .map(KeyRange::only)
+          .forEach(key -> noteStoreRead(new ReadRanges.Range(key, 1, key)));
+      storeKeys.clear();
+    }
+    readRanges.mergeTo(
+        ranges, (gap, most) -> isOfGroup.test(gap) ? count(gap, most, deadline) : most + 1);
+  }
+
+  private int count(KeyRange range, int most, Deadline deadline) {
+    if (deadline.hasPassed()) {
+      throw new UnavailableException(
+          "the deadline passed while the transaction's scans were merged; nothing was written",
+          null);
+    }
+    int count = 0;
+    try (MvccCursor cursor = store.openCursor(range, readTs, false)) {
+      while (count <= most && cursor.next()) {
+        count++;
+      }
+    }
+    return count;
   }
 
   /** Whether the transaction has neither read nor written anything that others could change. */
   public boolean isEmpty() {
-    return isReadOnly() && readKeys.isEmpty() && readRanges.isEmpty();
+    return isReadOnly() && readKeys.isEmpty() && storeKeys.isEmpty() && readRanges.size() == 0;
   }
 
-  /** Whether the transaction has written nothing. */
+  @Override
   public boolean isReadOnly() {
     return writes.isEmpty() && deferred.isEmpty();
   }
 
-  /** See {@link TransactionView#hasRead}. */
+  @Override
   public boolean hasRead() {
-    return hasExposedTimestamp || hasScanned || !readKeys.isEmpty();
+    return hasExposedTimestamp || hasScanned || !readKeys.isEmpty() || !storeKeys.isEmpty();
   }
 
   /** How long ago the transaction began. */
@@ -135,14 +209,16 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
   }
 
   /** The reads that the state machine is to check, and the writes that it is to apply. */
-  public io.kvorum.fsm.wire.TransactionRequest request() {
-    return new io.kvorum.fsm.wire.TransactionRequest(
+  public TransactionRequest request() {
+    List<byte[]> read = new ArrayList<>(readKeys);
+    storeKeys.stream().filter(key -> !readKeys.contains(key)).forEach(read::add);
+    return new TransactionRequest(
         readTs,
         List.copyOf(writes.values()),
-        List.copyOf(readKeys),
-        readRanges,
+        read,
+        readRanges.keys(),
         copies.entrySet().stream()
-            .map(copy -> new LargeCopy(copy.getKey(), copy.getValue()))
+            .map(copy -> new LargeCopy(copy.getKey(), copy.getValue().value()))
             .toList(),
         deferred.values().stream().flatMap(List::stream).toList());
   }
@@ -153,6 +229,16 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
    */
   public List<Mutation> withOwnExpiry() {
     return writes.values().stream().filter(write -> !keptExpiries.contains(write.key())).toList();
+  }
+
+  /** The time to live that the body has given to a key; 0 if none. */
+  long ownTimeToLiveMillis(byte[] key) {
+    return writes.get(key) instanceof Mutation.Put put ? put.timeToLiveMillis() : 0;
+  }
+
+  /** The own write of this key has the expiry of a value that the body has read. */
+  void keepsExpiry(byte[] key) {
+    keptExpiries.add(key.clone());
   }
 
   /** Whether the transaction leaves updates to the log. */
@@ -182,7 +268,7 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
     ArgumentChecks.readKey(key);
     resolve(key);
     Mutation own = writes.get(key);
-    LargeReference copy = copies.get(key);
+    Copy copy = copies.get(key);
     if (copy != null) {
       throw new LargeValueException(key, copy.length());
     } else if (own != null) {
@@ -204,7 +290,7 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
     List<byte[]> unread = stored.stream().filter(key -> !readKeys.contains(key)).toList();
     checkRoom(unread.size(), unread.stream().mapToLong(key -> key.length).sum());
     unread.forEach(this::read);
-    List<KeyValue> found = new ArrayList<>(Transaction.super.getAll(own));
+    List<KeyValue> found = new ArrayList<>(super.getAll(own));
     found.addAll(store.getAllAt(List.copyOf(stored), readTs));
     return KeyOrder.of(keys, found);
   }
@@ -293,7 +379,7 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
   /* For Update.applyTo. An own write keeps its time to live, which begins at the commit. */
   private Mutation current(byte[] key) {
     Mutation own = writes.get(key);
-    LargeReference copy = copies.get(key);
+    Copy copy = copies.get(key);
     if (copy != null) {
       throw new LargeValueException(key, copy.length());
     } else if (own != null) {
@@ -330,11 +416,18 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
     ArgumentChecks.writeKey(to);
     LargeReference large = large(from);
     if (large == null) {
-      return Transaction.super.copy(from, to);
+      return super.copy(from, to);
     }
+    Copy copy = new Copy(large, originOf(from).clone());
     put(to, NOTHING);
-    copies.put(to.clone(), large);
+    copies.put(to.clone(), copy);
     return true;
+  }
+
+  /** The key under which the snapshot has the large value that this transaction sees at a key. */
+  byte[] originOf(byte[] key) {
+    Copy copy = copies.get(key);
+    return copy == null ? key : copy.origin();
   }
 
   /**
@@ -343,14 +436,15 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
   private @Nullable LargeReference large(byte[] key) {
     resolve(key);
     if (writes.containsKey(key)) {
-      return copies.get(key);
+      Copy copy = copies.get(key);
+      return copy == null ? null : copy.value();
     }
     read(key);
     return store.largeAt(key, readTs);
   }
 
   @Override
-  public List<KeyValue> scan(KeyRange range, int limit) {
+  List<KeyValue> scan(KeyRange range, int limit, boolean reverse) {
     thread.check();
     ArgumentChecks.range(range);
     if (limit <= 0 || range.isEmpty()) {
@@ -358,15 +452,15 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
     }
     hasScanned = true;
     List.copyOf(within(deferred, range).keySet()).forEach(this::resolve);
-    List<KeyValue> found = new MergedScan(store, readTs).scan(range, limit, within(writes, range));
+    ScanProgress progress = new ScanProgress(range, reverse);
+    List<KeyValue> found =
+        new MergedScan(store, readTs, reverse).scan(range, limit, within(writes, range), progress);
     found.replaceAll(
         entry -> {
-          LargeReference copy = copies.get(entry.key());
+          Copy copy = copies.get(entry.key());
           return copy == null ? entry : KeyValue.large(entry.key(), copy.length());
         });
-    byte[] last = found.size() < limit ? null : found.get(limit - 1).key();
-    remember(
-        last == null ? range : new KeyRange(range.start(), Arrays.copyOf(last, last.length + 1)));
+    progress.passed().forEach(this::remember);
     return found;
   }
 
@@ -394,25 +488,6 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
     write(Mutation.delete(key), key.length);
   }
 
-  @Override
-  public void onCommit(Consumer<Commit> wanted) {
-    thread.check();
-    ArgumentChecks.notNull(wanted, "listener");
-    listener = wanted;
-  }
-
-  /** Whether the body wants to be told the commit. */
-  public boolean hasListener() {
-    return listener != null;
-  }
-
-  /** Tells the body's listener, if there is one. */
-  public void committed(Commit commit) {
-    if (listener != null) {
-      listener.accept(commit);
-    }
-  }
-
   private void write(Mutation mutation, long size) {
     Mutation earlier = writes.get(mutation.key());
     long freed = earlier == null ? 0 : size(earlier);
@@ -436,17 +511,11 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
     return end == null ? tail : tail.headMap(end, false);
   }
 
-  private void remember(KeyRange range) {
-    if (readRanges.contains(range)) {
+  private void remember(ReadRanges.Range range) {
+    if (readRanges.contains(range.keys())) {
       return;
     }
-    if (readRanges.size() >= InterpreterLimits.READ_RANGES) {
-      throw new InvalidArgumentException(
-          "a transaction can scan at most "
-              + InterpreterLimits.READ_RANGES
-              + " ranges; scan fewer and longer ones");
-    }
-    long size = length(range.start()) + length(range.end());
+    long size = length(range.keys().start()) + length(range.keys().end());
     checkRoom(0, size);
     readRanges.add(range);
     bytes += size;

@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
  * @param store whose transaction it is; each node and client has its own object for a store
  * @param outer the body that has begun this transaction, of another node; null if there is none
  */
-public record RunningBody(StoreId store, Transaction transaction, @Nullable RunningBody outer) {
+public record RunningBody(
+    StoreId store, RunningTransaction transaction, @Nullable RunningBody outer) {
 
   private static final ThreadLocal<@Nullable RunningBody> INNERMOST = new ThreadLocal<>();
 
   /** Runs a body in this thread. */
   public static <T extends @Nullable Object> T run(
-      StoreId store, Transaction transaction, Function<Transaction, T> body) {
+      StoreId store, RunningTransaction transaction, Function<Transaction, T> body) {
     RunningBody outer = INNERMOST.get();
     INNERMOST.set(new RunningBody(store, transaction, outer));
     try {
@@ -64,6 +65,16 @@ public record RunningBody(StoreId store, Transaction transaction, @Nullable Runn
                 + " has returned");
       }
     }
+  }
+
+  /** The innermost transaction of a store whose body runs in this thread; null if there is none. */
+  static @Nullable RunningTransaction transactionOf(StoreId store) {
+    for (RunningBody body = INNERMOST.get(); body != null; body = body.outer) {
+      if (store.isCertainly(body.store)) {
+        return body.transaction;
+      }
+    }
+    return null;
   }
 
   /** The store of a transaction; null if its body does not run in this thread. */

@@ -50,6 +50,15 @@ public final class StoreId {
         && history().flatMap(own -> other.history().map(own::equals)).orElse(true);
   }
 
+  /** Whether both are known to be one store, so that their timestamps mean the same. */
+  boolean isCertainly(StoreId other) {
+    return other == this
+        || (group.equals(other.group)
+            && isSharded == other.isSharded
+            && history().isPresent()
+            && history().equals(other.history()));
+  }
+
   private Optional<UUID> history() {
     return Optional.ofNullable(history.get());
   }

@@ -192,7 +192,7 @@ final class DistributedBackend
       Start start, DistributedTransaction run, String group, KeySet read, Deadline deadline) {
     Shard shard = shards.get(group);
     long readTs = Objects.requireNonNull(run.parts().get(group)).readTimestamp();
-    boolean wasNewest = run.snapshots().isConfirmed(group);
+    boolean wasNewest = run.snapshots().isConfirmed(group) && !run.hasReadAhead();
     return shard
         .timestamps()
         .find(

@@ -26,7 +26,8 @@ class MergedScanProperties {
       @ForAll @Size(max = 12) List<@IntRange(max = 47) Integer> written,
       @ForAll @IntRange(max = 15) int from,
       @ForAll @IntRange(max = 16) int to,
-      @ForAll @IntRange(min = 1, max = 10) int limit) {
+      @ForAll @IntRange(min = 1, max = 10) int limit,
+      @ForAll boolean reverse) {
     TreeMap<Integer, byte[]> expected = new TreeMap<>();
     try (InMemoryMvccStore store = InMemoryMvccStore.create(StoreOptions.defaults())) {
       for (int key : stored) {
@@ -50,11 +51,16 @@ class MergedScanProperties {
       List<KeyValue> wanted =
           from >= to
               ? List.of()
-              : expected.subMap(from, to).entrySet().stream()
-                  .limit(limit)
-                  .map(entry -> new KeyValue(key(entry.getKey()), entry.getValue()))
-                  .toList();
-      assertThat(open.scan(KeyRange.of(key(from), key(to)), limit)).isEqualTo(wanted);
+              : (reverse
+                      ? expected.descendingMap().subMap(to, false, from, true)
+                      : expected.subMap(from, to))
+                  .entrySet().stream()
+                      .limit(limit)
+                      .map(entry -> new KeyValue(key(entry.getKey()), entry.getValue()))
+                      .toList();
+      KeyRange range = KeyRange.of(key(from), key(to));
+      assertThat(reverse ? open.reverseScan(range, limit) : open.scan(range, limit))
+          .isEqualTo(wanted);
     }
   }
 

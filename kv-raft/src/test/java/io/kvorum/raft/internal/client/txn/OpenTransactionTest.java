@@ -13,12 +13,15 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.Update;
 import io.kvorum.fsm.interpret.InterpreterLimits;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -98,14 +101,63 @@ class OpenTransactionTest {
   }
 
   @Test
-  void limitsAreNamedAndWhatExceedsThemChangesNothing() {
-    for (int i = 0; i < InterpreterLimits.READ_RANGES; i++) {
-      assertThat(transaction.scan(KeyRange.prefix(bytes("range " + i)), 1)).isEmpty();
+  void tooManyRangesAreMergedWhereFewestKeysLieBetween() {
+    for (String prefix : List.of("d2", "a1", "a2", "a3", "d1", "a21")) {
+      assertThat(transaction.scan(KeyRange.prefix(bytes(prefix)), 1)).isEmpty();
     }
-    assertThat(transaction.scan(KeyRange.prefix(bytes("range 0")), 1)).isEmpty(); // known already
-    assertThatThrownBy(() -> transaction.scan(KeyRange.prefix(bytes("one more")), 1))
-        .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("at most 64 ranges");
+    Deadline deadline = Scheduler.SYSTEM.deadline(Duration.ofMinutes(1));
+    transaction.fitReads(2, deadline);
+    assertThat(transaction.request().readRanges())
+        .containsExactly(
+            KeyRange.of(bytes("a1"), bytes("a4")), KeyRange.of(bytes("d1"), bytes("d3")));
+    transaction.fitReads(1, deadline);
+    assertThat(transaction.request().readRanges())
+        .containsExactly(KeyRange.of(bytes("a1"), bytes("d3")));
+  }
+
+  @Test
+  void aLongScanIsCutIntoRangesThatTheLogCanCheckAndThatStayApart() {
+    int last = InterpreterLimits.RANGE_KEYS;
+    for (boolean reverse : List.of(false, true)) {
+      ScanProgress scan = new ScanProgress(KeyRange.all(), reverse);
+      IntStream.rangeClosed(0, last)
+          .forEach(i -> scan.pass(Codec.int32().encode(reverse ? last - i : i)));
+      scan.complete();
+      ReadRanges ranges = new ReadRanges();
+      scan.passed().forEach(ranges::add);
+      ranges.mergeTo(1, (gap, most) -> 0);
+      byte[] border =
+          reverse ? Codec.int32().encode(1) : KeyRange.only(Codec.int32().encode(last - 1)).end();
+      assertThat(ranges.keys()).containsExactly(KeyRange.of(null, border), KeyRange.from(border));
+    }
+  }
+
+  @Test
+  void tooManyKeysThatWereReadThroughTheStoreBecomeRanges() {
+    List<byte[]> keys =
+        IntStream.range(0, InterpreterLimits.TRANSACTION_KEYS)
+            .mapToObj(Codec.int32()::encode)
+            .toList();
+    keys.forEach(transaction::noteStoreRead);
+    transaction.delete(bytes("a"));
+    assertThat(transaction.hasManyReads()).isTrue();
+    transaction.fitReads(
+        InterpreterLimits.READ_RANGES, Scheduler.SYSTEM.deadline(Duration.ofMinutes(1)));
+    TransactionRequest request = transaction.request();
+    InterpreterLimits.check(request);
+    assertThat(keys)
+        .allMatch(key -> request.readRanges().stream().anyMatch(range -> range.contains(key)));
+  }
+
+  @Test
+  void aReverseScanReadsDownToItsLastKey() {
+    transaction.delete(bytes("d"));
+    assertThat(transaction.reverseScan(KeyRange.all(), 1)).containsExactly(kv("c", "old c"));
+    assertThat(transaction.request().readRanges()).containsExactly(KeyRange.from(bytes("c")));
+  }
+
+  @Test
+  void limitsAreNamedAndWhatExceedsThemChangesNothing() {
     for (int i = 0; i < InterpreterLimits.TRANSACTION_KEYS; i++) {
       if (i % 2 == 0) {
         transaction.delete(bytes("key " + i));
@@ -167,6 +219,22 @@ class OpenTransactionTest {
         .isTrue();
     assertThat(transaction.withOwnExpiry())
         .containsExactly(Mutation.put(bytes("k"), bytes("2"), Duration.ofSeconds(1)));
+  }
+
+  @Test
+  void aValueExpiresWithItsOwner() {
+    store.putAt(bytes("stored"), bytes("row"), 5, 99);
+    transaction.put(bytes("written"), bytes("row"), Duration.ofSeconds(1));
+    for (String owner : List.of("absent", "stored", "written")) {
+      transaction.putWithExpiryOf(bytes("of " + owner), bytes(""), bytes(owner));
+    }
+    assertThat(transaction.request().mutations())
+        .startsWith(
+            Mutation.put(bytes("of absent"), bytes("")),
+            Mutation.put(bytes("of stored"), bytes(""), 99),
+            Mutation.put(bytes("of written"), bytes(""), Duration.ofSeconds(1)));
+    assertThat(transaction.request().readKeys()).containsExactly(bytes("absent"), bytes("stored"));
+    assertThat(transaction.withOwnExpiry()).hasSize(2);
   }
 
   @Test

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.client;
+package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.KeyRange;
 import java.util.Arrays;

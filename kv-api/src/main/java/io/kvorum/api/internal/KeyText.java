@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.HexFormat;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Formats keys for messages. */
+public final class KeyText {
+
+  private static final int SHOWN_BYTES = 64;
+  private static final HexFormat HEX = HexFormat.of();
+
+  /** Without control characters, line breaks and the replacement of malformed input. */
+  private static final Pattern TEXT = Pattern.compile("[^\\p{C}\\p{Zl}\\p{Zp}\\x{FFFD}]*");
+
+  private KeyText() {}
+
+  /**
+   * The first 64 bytes of a key. Text in UTF-8 is quoted. So is a key that begins with text, such
+   * as the prefix of a map; its other bytes appear as {@code \x80}. Any other key is shown in hex.
+   */
+  public static String of(byte[] key) {
+    int length = Math.min(key.length, SHOWN_BYTES);
+    String more = length < key.length ? "..." : "";
+    Matcher start = TEXT.matcher(new String(key, 0, length, UTF_8));
+    String text = start.lookingAt() ? start.group() : "";
+    int textBytes = text.getBytes(UTF_8).length;
+    if (textBytes < Math.min(2, length)) {
+      return HEX.formatHex(key, 0, length) + more;
+    }
+    StringBuilder shown = new StringBuilder("\"").append(escaped(text));
+    for (int i = textBytes; i < length; i++) {
+      boolean isPrintable = key[i] >= ' ' && key[i] <= '~';
+      shown.append(
+          isPrintable ? escaped(Character.toString(key[i])) : "\\x" + HEX.toHexDigits(key[i]));
+    }
+    return shown + more + "\"";
+  }
+
+  private static String escaped(String text) {
+    return text.replace("\\", "\\\\").replace("\"", "\\\"");
+  }
+}

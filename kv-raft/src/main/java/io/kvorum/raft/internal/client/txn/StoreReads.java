@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.internal.DefaultRead;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/*
+ * Implementation notes. Such a read stays an ordinary linearizable read, so a body can wait for a
+ * key, or read what another node has just written for it. The snapshot of the key's group is chosen
+ * first. The read therefore lies between snapshot and commit, and if the commit finds the key
+ * unchanged, the read has seen the snapshot.
+ *
+ * A run that commits nothing has no such check. It counts if the group is still at the snapshot.
+ * Otherwise the body runs again, pinned: these reads then use the timestamp of the snapshot.
+ */
+
+/**
+ * The reads that a body makes through the store instead of its {@link io.kvorum.api.Transaction}.
+ * They join the transaction's read set. For the body's thread; a {@link Scan} is thread-safe.
+ */
+public final class StoreReads {
+
+  /** A scan whose later pages will name its timestamp. */
+  private record Listing(KeyRange range, long timestamp) {}
+
+  private final RunningTransaction run;
+  private final boolean isPinned;
+  private final List<ScanProgress> scans = new ArrayList<>();
+  private final Deque<Listing> listings = new ConcurrentLinkedDeque<>(); // the newest first
+  private boolean hasKeys;
+
+  StoreReads(RunningTransaction run, boolean isPinned) {
+    this.run = run;
+    this.isPinned = isPinned;
+  }
+
+  /** Notes the read of a key if a body must check it. Returns the options to read with. */
+  public static ReadOptions ofKey(StoreId store, byte[] key, ReadOptions options) {
+    RunningTransaction run = DefaultRead.is(options) ? RunningBody.transactionOf(store) : null;
+    return run == null ? options : run.storeReads().read(key);
+  }
+
+  /** As {@link #ofKey}. Returns the keys by the options to read them with. */
+  public static Map<ReadOptions, List<byte[]>> ofKeys(
+      StoreId store, List<byte[]> keys, ReadOptions options) {
+    RunningTransaction run = DefaultRead.is(options) ? RunningBody.transactionOf(store) : null;
+    return run == null
+        ? Map.of(options, keys)
+        : keys.stream()
+            .collect(
+                Collectors.groupingBy(
+                    run.storeReads()::read, LinkedHashMap::new, Collectors.toList()));
+  }
+
+  /** Begins the read of a range; null if no body must check it. */
+  public static @Nullable Scan ofRange(
+      StoreId store, KeyRange range, boolean reverse, ReadOptions options) {
+    boolean mayCount = DefaultRead.is(options) || options instanceof ReadOptions.At;
+    RunningTransaction run = mayCount ? RunningBody.transactionOf(store) : null;
+    return run == null || range.isEmpty() ? null : run.storeReads().scan(range, reverse, options);
+  }
+
+  private ReadOptions read(byte[] key) {
+    OpenTransaction part = run.partFor(key);
+    part.noteStoreRead(key);
+    hasKeys = true;
+    return isPinned ? ReadOptions.at(part.snapshotTs()) : ReadOptions.linearizable();
+  }
+
+  private @Nullable Scan scan(KeyRange range, boolean reverse, ReadOptions options) {
+    if (options instanceof ReadOptions.At at && !continuesListing(range, at.timestamp())) {
+      return null;
+    }
+    Scan scan = new Scan(range, reverse, DefaultRead.is(options) ? optionsFor(range) : options);
+    scans.add(scan.progress);
+    return scan;
+  }
+
+  private boolean continuesListing(KeyRange range, long timestamp) {
+    return listings.stream()
+        .anyMatch(
+            one -> one.timestamp() == timestamp && one.range().intersection(range).equals(range));
+  }
+
+  private ReadOptions optionsFor(KeyRange range) {
+    long[] snapshots =
+        run.partsFor(range).values().stream()
+            .mapToLong(OpenTransaction::snapshotTs)
+            .distinct()
+            .toArray();
+    if (!isPinned) {
+      return ReadOptions.linearizable();
+    } else if (snapshots.length == 1) {
+      return ReadOptions.at(snapshots[0]);
+    }
+    long unused = run.readTimestamp(); // the body will run again, at one timestamp of all groups
+    return ReadOptions.linearizable();
+  }
+
+  boolean isEmpty() {
+    return !hasKeys && scans.isEmpty();
+  }
+
+  /** The body has ended, so it cannot depend on what its scans find from now on. */
+  void end() {
+    for (ScanProgress scan : scans) {
+      for (ReadRanges.Range passed : scan.passed()) {
+        run.partsFor(passed.keys())
+            .forEach(
+                (keys, part) ->
+                    part.noteStoreRead(new ReadRanges.Range(keys, passed.count(), passed.scan())));
+      }
+    }
+  }
+
+  /** One read of a range, which reports here what it finds before the body can see that. */
+  public final class Scan {
+
+    private final KeyRange range;
+    private final ScanProgress progress;
+    private final ReadOptions options;
+
+    private Scan(KeyRange range, boolean reverse, ReadOptions options) {
+      this.range = range;
+      this.progress = new ScanProgress(range, reverse);
+      this.options = options;
+    }
+
+    /** The options to read with. */
+    public ReadOptions options() {
+      return options;
+    }
+
+    /** Reads within the range at this timestamp are further pages, and are checked too. */
+    public long continuesAt(long timestamp) {
+      listings.addFirst(new Listing(range, timestamp));
+      return timestamp;
+    }
+
+    /** Notes the result of a scan for up to {@code limit} entries. */
+    public void found(List<KeyValue> entries, int limit) {
+      entries.forEach(entry -> progress.pass(entry.key().clone()));
+      if (entries.size() < limit) {
+        progress.complete();
+      }
+    }
+
+    /** Notes the keys of a cursor as it moves. */
+    public MvccCursor following(MvccCursor cursor) {
+      return new CheckedCursor(cursor, this, progress);
+    }
+  }
+}
