@@ -392,6 +392,11 @@ public final class KvStateMachine extends BaseStateMachine {
     return checkpointer;
   }
 
+  /** Whether Ratis's flush index may still count entries that were truncated. */
+  public boolean isLogTruncating() {
+    return fsyncs.isTruncating();
+  }
+
   /** Whether the log's writer waits for the store now, and not for the disk. */
   public boolean holdsLogBack() {
     return backlog.isHolding();

@@ -31,6 +31,9 @@ final class LogFsyncs implements StateMachine.DataApi {
   private final long[] indexes = new long[KEPT];
   private final long[] ends = new long[KEPT];
   private long count;
+  private long truncationsAsked;
+  private long truncationsDone;
+  private long truncationsFsynced;
 
   /**
    * @param before the step before each fsync; it must be done when its flush returns
@@ -49,7 +52,15 @@ final class LogFsyncs implements StateMachine.DataApi {
 
   @Override
   public CompletableFuture<Void> truncate(long index) {
-    return before.truncate(index);
+    CompletableFuture<Void> unused = before.truncate(index);
+    synchronized (this) {
+      return new Truncation(++truncationsAsked);
+    }
+  }
+
+  /** Whether the log was truncated, and no entry has been fsynced after the truncation. */
+  synchronized boolean isTruncating() {
+    return truncationsFsynced < truncationsAsked;
   }
 
   /**
@@ -76,8 +87,28 @@ final class LogFsyncs implements StateMachine.DataApi {
       indexes[slot] = index;
       ends[slot] = now;
       count++;
+      truncationsFsynced = truncationsDone;
     }
     observer.accept(now - begin);
+  }
+
+  /** The log's writer asks this future when it has truncated the files. */
+  private final class Truncation extends CompletableFuture<@Nullable Void> {
+
+    private final long number;
+
+    private Truncation(long number) {
+      this.number = number;
+      boolean unused = complete(null);
+    }
+
+    @Override
+    public @Nullable Void get() {
+      synchronized (LogFsyncs.this) {
+        truncationsDone = number;
+      }
+      return null;
+    }
   }
 
   /** An fsync of all entries up to an index. */

@@ -34,6 +34,18 @@ final class LogFsyncsTest {
   }
 
   @Test
+  void aTruncationLastsUntilAnEntryAfterItIsFsynced() throws Exception {
+    LogFsyncs log = new LogFsyncs(StateMachine.DataApi.DEFAULT, nanos -> {});
+    CompletableFuture<Void> truncation = log.truncate(3);
+    log.flush(9).get(); // of the old entries
+    truncation.get();
+    assertThat(log.isTruncating()).isTrue();
+
+    log.flush(3).get();
+    assertThat(log.isTruncating()).isFalse();
+  }
+
+  @Test
   void anEntryIsThereWithTheFirstFsyncThatCoversIt() throws Exception {
     fsync(3);
     long between = System.nanoTime();

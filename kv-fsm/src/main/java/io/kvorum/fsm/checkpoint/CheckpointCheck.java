@@ -29,9 +29,14 @@ public final class CheckpointCheck {
         .toList();
   }
 
+  /** The last entry in one of {@link #checkpoints}, by its name. */
+  public static LogPosition position(Path checkpoint) {
+    return Checkpoint.positionOf(checkpoint).orElseThrow();
+  }
+
   /** Whether one of {@link #checkpoints} holds entries after a position, by its name. */
   public static boolean isAhead(Path checkpoint, LogPosition position) {
-    return Checkpoint.positionOf(checkpoint).orElseThrow().index() > position.index();
+    return position(checkpoint).index() > position.index();
   }
 
   /**

@@ -87,6 +87,7 @@ public final class CheckpointStorage implements StateMachineStorage {
     received = new ReceivedCheckpoint(tmpDir);
     bringBackReplaced();
     Files.createDirectories(dir);
+    finishInterrupted();
     hadStoppedAtDamage = Files.exists(dir.resolve(DAMAGE_NOTE));
     for (Path entry : DurableFiles.list(dir)) {
       boolean checkpoint = Checkpoint.positionOf(entry).isPresent();
@@ -164,7 +165,7 @@ public final class CheckpointStorage implements StateMachineStorage {
 
   /**
    * Writes a checkpoint of the store, beside its writes, as the newest; durable on return. A crash
-   * before leaves none.
+   * before leaves none, or one that the next start finishes.
    */
   Checkpoint write(CheckpointableStore store) throws IOException {
     Path unfinished = dir.resolve(UNFINISHED);
@@ -183,12 +184,7 @@ public final class CheckpointStorage implements StateMachineStorage {
         CheckpointManifest.describe(
             unfinished, position, isDistrusted() ? null : newest().orElse(null));
     DurableFiles.write(unfinished.resolve(CheckpointManifest.FILE_NAME), manifest.encode());
-    DurableFiles.sync(unfinished);
-    Path finished = dir.resolve(Checkpoint.name(position));
-    // Only a damaged one can be in the way: a sound one at this position would have been kept.
-    DurableFiles.deleteTree(finished);
-    rename.rename(unfinished, finished);
-    Checkpoint checkpoint = new Checkpoint(finished, manifest);
+    Checkpoint checkpoint = new Checkpoint(finish(unfinished, position), manifest);
     accept(checkpoint);
     distrusted = null;
     return checkpoint;
@@ -291,6 +287,29 @@ public final class CheckpointStorage implements StateMachineStorage {
     return DurableFiles.list(dir).stream()
         .filter(each -> Checkpoint.positionOf(each).isPresent())
         .toList();
+  }
+
+  /* A whole checkpoint that lacks only its name may have replaced the only other one. */
+  private void finishInterrupted() throws IOException {
+    Path unfinished = dir.resolve(UNFINISHED);
+    CheckpointManifest manifest;
+    try {
+      manifest = CheckpointManifest.read(unfinished);
+      manifest.checkSizes(unfinished);
+    } catch (IOException absentOrPartial) {
+      return;
+    }
+    DurableFiles.sync(unfinished.resolve(CheckpointManifest.FILE_NAME));
+    Path unused = finish(unfinished, manifest.position());
+  }
+
+  private Path finish(Path unfinished, LogPosition position) throws IOException {
+    DurableFiles.sync(unfinished);
+    Path finished = dir.resolve(Checkpoint.name(position));
+    // Only a damaged one can be in the way: a sound one at this position would have been kept.
+    DurableFiles.deleteTree(finished);
+    rename.rename(unfinished, finished);
+    return finished;
   }
 
   /*

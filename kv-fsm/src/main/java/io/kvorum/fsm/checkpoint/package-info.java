@@ -8,7 +8,7 @@
  * <pre>
  *   checkpoint-TERM_INDEX/store/...     the store's own files
  *   checkpoint-TERM_INDEX/MANIFEST      position, sizes, hashes; see CheckpointManifest
- *   unfinished-checkpoint/              being written, or left by a crash: removed at start
+ *   unfinished-checkpoint/              being written; a start names it if whole, else removes it
  *   stopped-at-damage                   empty; has the next start verify all files, once
  * </pre>
  *

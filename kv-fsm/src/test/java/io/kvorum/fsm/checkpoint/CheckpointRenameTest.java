@@ -75,14 +75,15 @@ final class CheckpointRenameTest {
       assertThat(storage.getLatestSnapshot()).isNull();
       assertThat(loop.close(10_000)).isTrue();
 
-      // A start finds no checkpoint there, and clears what was left.
+      // The checkpoint is whole, so a start gives it its name.
       ApplyLoop next = loopOf(store);
       CheckpointStorage again = new CheckpointStorage();
       Checkpointer restarted = checkpointer(store, next, again);
-      assertThat(restarted.begin()).isEqualTo(TermIndex.INITIAL_VALUE);
-      assertThat(DurableFiles.list(dir.resolve("sm"))).isEmpty();
-      apply(restarted, 0); // as Ratis does, which begins at the newest checkpoint
-      assertThat(restarted.take(10_000)).contains(Replica.at(0));
+      assertThat(restarted.begin()).isEqualTo(TermIndex.valueOf(1, 0));
+      assertThat(DurableFiles.list(dir.resolve("sm")))
+          .containsExactly(dir.resolve("sm/checkpoint-1_0"));
+      apply(restarted, 1); // as Ratis does, which begins at the newest checkpoint
+      assertThat(restarted.take(10_000)).contains(Replica.at(1));
       assertThat(again.getLatestSnapshot()).isNotNull();
       assertThat(next.close(10_000)).isTrue();
     }

@@ -332,6 +332,24 @@ final class CheckpointTest {
 
   @ParameterizedTest
   @EnumSource
+  void aStartFinishesACheckpointThatHasReplacedTheOnlyOne(StoreKind kind) throws IOException {
+    try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
+      Path sm;
+      try (Replica replica = new Replica(store, dir).start()) {
+        sm = replica.stateMachineDir();
+        apply(replica, 0, 5);
+        assertThat(replica.machine.takeSnapshot()).isEqualTo(4);
+      }
+      Files.move(sm.resolve("checkpoint-1_4"), sm.resolve("unfinished-checkpoint"));
+
+      try (Replica replica = new Replica(store, dir, LogRange.NONE).start()) {
+        assertThat(replica.machine.getLatestSnapshot().getIndex()).isEqualTo(4);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
   void aStartReplacesACheckpointWithAMissingOrCutFile(StoreKind kind) throws IOException {
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
       Path checkpoint = checkpointOfFive(store);

@@ -44,6 +44,8 @@ record ModelCheck(String found, boolean deeper, String output) {
           "Admission.tla",
           "formation",
           "Formation.tla",
+          "install",
+          "Install.tla",
           "members",
           "Members.tla",
           "newcomers",

@@ -44,6 +44,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 abstract class RaftGroupContract {
 
   private static final List<String> FOUNDERS = List.of("n1", "n2", "n3");
+  private static final int DEAD_ENTRIES = 300;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private static final class Command implements ProposalGate {
@@ -88,6 +89,7 @@ abstract class RaftGroupContract {
       leadershipMovesInALaterTerm();
       aTransferToAReplicaThatIsAwayFailsAndTheReplicaCatchesUpByACheckpoint();
       aLeaderWithoutAMajorityStepsDownAndLeavesItsProposalOpen();
+      aLogThatConflictsWithACheckpointIsDropped();
       aNewcomerVotesOnceItHasTheLog();
       membersChangeOneAtATimeAndOnlyFromTheExpectedOnes();
     } finally {
@@ -207,12 +209,8 @@ abstract class RaftGroupContract {
     List<String> others = List.copyOf(new TreeSet<>(leader.others()));
     stop(others.get(0));
     long committed = commit(leader, Command.valid()).index();
-    KvNode last = Objects.requireNonNull(nodes.remove(others.get(1)));
     Command command = Command.valid();
-    RaftGroup closing = SimulatedStart.raft(last);
-    Thread closer = new Thread(() -> in(others.get(1), () -> close(last)));
-    closer.start();
-    await("the last follower is gone", () -> !closing.isAlive());
+    Thread closer = stopAside(others.get(1));
     assertThat(failure(leader.propose(command))).isNotNull();
     assertThat(command.hasPassed).isTrue();
     await("it has stepped down", () -> !leader.isElected() && !closer.isAlive());
@@ -220,6 +218,47 @@ abstract class RaftGroupContract {
 
     others.forEach(this::start);
     assertThat(commit(leader(), Command.valid()).index()).isGreaterThan(committed);
+  }
+
+  private void aLogThatConflictsWithACheckpointIsDropped() {
+    await("all are ready", () -> nodes.values().stream().allMatch(node -> node.ready().isYes()));
+    RaftGroup old = leader();
+    List<String> others = List.copyOf(new TreeSet<>(old.others()));
+    stop(others.get(0));
+    long shared = commit(old, Command.valid()).index();
+    Thread closer = stopAside(others.get(1));
+    LogPosition dead = new LogPosition(old.term(), old.lastIndex() + 1);
+    for (int i = 0; i < DEAD_ENTRIES; i++) {
+      var unused = old.propose(Command.valid());
+    }
+    long end = dead.index() + DEAD_ENTRIES - 1;
+    await("it has an uncommitted tail", () -> old.fsyncedIndex() >= end && !closer.isAlive());
+    stop(old.self());
+
+    others.forEach(this::start);
+    await(
+        "the log is purged",
+        () -> {
+          LogPosition unused = commit(leader(), Command.valid());
+          LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)); // for the checkpoint
+          return leader().firstIndex() > shared;
+        });
+    long index = leader().commitIndex();
+    assertThat(index).as("the checkpoint ends within the tail").isLessThan(end);
+    start(old.self());
+    RaftGroup back = raft(old.self());
+    await("it has caught up", () -> back.commitIndex() >= index);
+    assertThat(back.holds(dead)).isFalse();
+  }
+
+  /* Returns when the replica takes no more entries, so that its leader has not noticed yet. */
+  private Thread stopAside(String id) {
+    KvNode node = Objects.requireNonNull(nodes.remove(id));
+    RaftGroup closing = SimulatedStart.raft(node);
+    Thread closer = new Thread(() -> in(id, () -> close(node)));
+    closer.start();
+    await("the last follower is gone", () -> !closing.isAlive());
+    return closer;
   }
 
   private void aNewcomerVotesOnceItHasTheLog() {

@@ -104,6 +104,45 @@ final class AppenderTest {
     }
   }
 
+  /** The follower may still be truncating, and would take the entry for fsynced. */
+  @Test
+  void aNewLeadersHeartbeatCommitsOnlyWhatTheFollowerHasConfirmed() {
+    try (KvNode n1 = start("n1");
+        KvNode n2 = start("n2");
+        KvNode n3 = start("n3")) {
+      List<KvNode> all = List.of(n1, n2, n3);
+      await().atMost(PATIENCE).until(() -> all.stream().allMatch(node -> node.ready().isYes()));
+      await().atMost(PATIENCE).ignoreExceptions().until(() -> takesOver(n1));
+      isHeld = message -> message.to().equals("n3");
+      long term = n1.kv().put(KEY, KEY).position().term();
+
+      await().atMost(PATIENCE).ignoreExceptions().until(() -> takesOver(n2));
+
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(sent)
+                      .filteredOn(
+                          append ->
+                              append.getLeaderTerm() > term
+                                  && append.getEntriesCount() == 0
+                                  && append
+                                      .getServerRequest()
+                                      .getReplyId()
+                                      .toStringUtf8()
+                                      .equals("n3"))
+                      .isNotEmpty()
+                      .allMatch(heartbeat -> heartbeat.getLeaderCommit() < 0));
+      isHeld = message -> false;
+    }
+  }
+
+  private static boolean takesOver(KvNode node) {
+    node.transferLeadership(node.id(), PATIENCE);
+    return node.isLeader();
+  }
+
   private KvNode start(String id) {
     String group =
         IntStream.range(0, 3)

@@ -31,6 +31,11 @@ record Case(Procedure procedure, boolean hasDeadVoter, String step, Fault fault,
     return new Case(procedure, hasDeadVoter, "", Fault.NONE, "n1");
   }
 
+  /** Every other case runs under TLS, and always the same ones. */
+  boolean hasTls() {
+    return toString().hashCode() % 2 == 0;
+  }
+
   static Case parse(String text) {
     String[] parts = text.split(" \\| ", -1);
     String[] fault = parts[2].split(" ", -1);

@@ -50,6 +50,7 @@ final class EveryStepTest {
           "join, dead voter | n4 syncs configuration 2 | power n1",
           "write, dead voter | n4 gets the write of n1 | power n1",
           "replacement | n3 syncs configuration 1 | restart n1",
+          "conflict | n3 answers the last part of n1 | power n3",
           "purge | n3 answers the last part of n1 | cut n2");
 
   @TempDir Path folder;
@@ -143,7 +144,7 @@ final class EveryStepTest {
   }
 
   private static List<Case> cases(Procedure procedure, boolean hasDeadVoter, String step) {
-    return procedure.replicas().stream()
+    return procedure.victims().stream()
         .filter(victim -> !(hasDeadVoter && victim.equals(procedure.deadVoter)))
         .flatMap(
             victim ->

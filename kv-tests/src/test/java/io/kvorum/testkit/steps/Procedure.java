@@ -215,6 +215,63 @@ enum Procedure {
     boolean isDone(Trial trial, KvNode leader) {
       return INSTALL.isDone(trial, leader);
     }
+  },
+
+  /** The former leader n3 returns with uncommitted entries, which n1 overwrites. */
+  TAIL("n2", three()) {
+    @Override
+    void prepare(Trial trial) {
+      trial.stopWithUncommittedTail(10, "n3");
+    }
+
+    @Override
+    void begin(Trial trial) {
+      INSTALL.begin(trial);
+    }
+
+    @Override
+    boolean isDone(Trial trial, KvNode leader) {
+      return INSTALL.isDone(trial, leader);
+    }
+  },
+
+  /**
+   * Of five voters, n3 and n2 hold the same uncommitted entries. n3 returns, and gets a checkpoint
+   * that ends within them. At the end n3 leads while n2 returns.
+   */
+  CONFLICT("n5", Set.of("n1", "n2", "n3", "n4", "n5")) {
+    @Override
+    List<String> founders() {
+      return replicas();
+    }
+
+    @Override
+    List<String> victims() {
+      return List.of("n1", "n3", "n4");
+    }
+
+    @Override
+    void prepare(Trial trial) {
+      trial.stopWithUncommittedTail(40, "n3", "n2");
+      trial.write(2);
+      trial.purgeLogs();
+    }
+
+    @Override
+    void begin(Trial trial) {
+      INSTALL.begin(trial);
+    }
+
+    @Override
+    boolean isDone(Trial trial, KvNode leader) {
+      return INSTALL.isDone(trial, leader);
+    }
+
+    @Override
+    void finish(Trial trial) {
+      trial.lead("n3");
+      trial.restart("n2");
+    }
   };
 
   private static final Duration CALL = Duration.ofSeconds(3);
@@ -247,6 +304,16 @@ enum Procedure {
     return voters.stream().flatMap(Set::stream).distinct().sorted().toList();
   }
 
+  /** The replicas that found the group. The others join it. */
+  List<String> founders() {
+    return List.of("n1", "n2", "n3");
+  }
+
+  /** The replicas that a fault may strike. */
+  List<String> victims() {
+    return replicas();
+  }
+
   /** Whether these replicas are a majority of the voters, both before and after the procedure. */
   boolean isMajority(Set<String> running) {
     return voters.stream()
@@ -275,6 +342,9 @@ enum Procedure {
    */
   abstract boolean isDone(Trial trial, KvNode leader);
 
+  /** What comes after the fault has ended. */
+  void finish(Trial trial) {}
+
   /* Stops n3, and returns the index of a checkpoint that n1 takes so many writes into a later term. */
   private static long leaveBehind(Trial trial, int writes) {
     trial.stop("n3");
@@ -292,7 +362,7 @@ enum Procedure {
 
   /** Whether this replica votes from the beginning to the end. */
   boolean alwaysVotes(String replica) {
-    return voters.stream().allMatch(all -> all.contains(replica)) && !replica.equals("n4");
+    return voters.stream().allMatch(all -> all.contains(replica)) && founders().contains(replica);
   }
 
   private static boolean has(KvNode leader, String member, Role role) {

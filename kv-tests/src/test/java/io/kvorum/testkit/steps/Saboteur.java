@@ -51,6 +51,7 @@ final class Saboteur implements Network.Rules {
   private volatile @Nullable String candidate = "n1"; // until the fault, no other is heard
   private volatile @Nullable String deposed;
   private volatile @Nullable String cut;
+  private volatile Set<String> apart = Set.of();
   private volatile @Nullable Connection stalled;
   private volatile boolean isArmed;
   private volatile boolean hasStruck;
@@ -99,11 +100,24 @@ final class Saboteur implements Network.Rules {
     deposed = id;
   }
 
+  /** Cuts these replicas off from the others. What an earlier partition has held is lost. */
+  void partition(Set<String> side) {
+    network.reset(this::crossesPartition);
+    apart = side;
+  }
+
+  private boolean crossesPartition(Connection connection) {
+    Set<String> side = apart;
+    return side.contains(connection.caller()) != side.contains(connection.callee());
+  }
+
   /** Watches the steps from now on. */
   void arm(long firstIndex) {
     record.catchUp();
     isArmed = true;
-    steps = new Steps(firstIndex, plan.procedure() == Procedure.WRITE);
+    steps =
+        new Steps(
+            firstIndex, plan.procedure() == Procedure.WRITE || plan.procedure() == Procedure.TAIL);
   }
 
   /** Strikes no more, and returns the steps that it has seen. */
@@ -232,6 +246,7 @@ final class Saboteur implements Network.Rules {
     return isUp(connection.caller())
         && isUp(connection.callee())
         && !(isolated != null && connection.joins(isolated))
+        && !crossesPartition(connection)
         && !connection.equals(stalled)
         && !(old != null
             && connection.joins(old)

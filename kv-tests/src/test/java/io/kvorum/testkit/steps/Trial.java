@@ -8,12 +8,19 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.SimulatedStart;
+import io.kvorum.raft.TlsOptions;
+import io.kvorum.raft.internal.ratis.RatisGroup;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.powerloss.LiveRecord;
 import io.kvorum.testkit.powerloss.Survivors;
 import io.kvorum.testkit.steps.Case.Fault;
+import io.kvorum.testkit.tls.TestAuthority;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -25,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -32,6 +40,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -39,6 +48,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /** Runs one {@link Case} on real nodes, in a process whose files are recorded, and judges it. */
@@ -57,8 +67,9 @@ final class Trial implements AutoCloseable {
   private final Procedure procedure;
   private final LiveRecord record;
   private final Path folder; // outside of the record
-  private final List<Integer> ports = FreePorts.choose(4);
+  private final List<Integer> ports = FreePorts.choose(5);
   private final List<String> broken = new CopyOnWriteArrayList<>();
+  private final @Nullable TlsOptions tls;
   private final Witness witness;
   private final Saboteur saboteur;
   private final Map<String, LiveRecord.Folder> disks = new ConcurrentHashMap<>();
@@ -80,6 +91,7 @@ final class Trial implements AutoCloseable {
     this.procedure = plan.procedure();
     this.record = record;
     this.folder = Files.createDirectory(folder);
+    this.tls = plan.hasTls() ? TestAuthority.forLoopback(folder.resolve("tls")) : null;
     this.witness = new Witness(procedure::alwaysVotes, broken::add);
     this.saboteur = new Saboteur(plan, record, witness, id -> disk(id).now(), this::readByLease);
     for (String id : procedure.replicas()) {
@@ -95,13 +107,12 @@ final class Trial implements AutoCloseable {
    * @throws AssertionError if a promise was broken
    */
   List<String> run() throws IOException {
-    List.of("n1", "n2", "n3").forEach(this::start);
-    await("a group", leader -> List.of("n1", "n2", "n3").stream().allMatch(this::isReady));
+    procedure.founders().forEach(this::start);
+    await("a group", leader -> procedure.founders().stream().allMatch(this::isReady));
     await("the newest feature level", leader -> leader.featureLevel() >= 3);
     procedure.prepare(this);
     write(1);
-    long applied = node("n1").appliedPosition().index();
-    until("equal logs", () -> running().allMatch(one -> one.appliedPosition().index() >= applied));
+    long applied = awaitEqualLogs();
     stopDeadVoter();
 
     saboteur.arm(applied + 1);
@@ -118,6 +129,8 @@ final class Trial implements AutoCloseable {
     awaitWrite("a write after the fault");
     await("the end of the procedure", leader -> procedure.isDone(this, leader));
     isLoaded = false;
+    procedure.finish(this);
+    letEachLead();
     judgeReplicas();
     return steps;
   }
@@ -161,6 +174,16 @@ final class Trial implements AutoCloseable {
     start(victim);
   }
 
+  /* A follower's log is read only when it leads. */
+  private void letEachLead() {
+    for (String id : new TreeSet<>(procedure.votersAfter())) {
+      if (runs(id)) {
+        lead(id);
+        write(1);
+      }
+    }
+  }
+
   private void judgeReplicas() {
     List<Integer> expected = List.copyOf(acknowledged);
     for (String id : procedure.votersAfter()) {
@@ -201,6 +224,75 @@ final class Trial implements AutoCloseable {
     saboteur.onlyCandidate(id);
   }
 
+  /** Makes a replica the leader. */
+  void lead(String id) {
+    await(
+        "the leadership of " + id,
+        leader -> {
+          if (!leader.id().equals(id)) {
+            leader.transferLeadership(id, CALL);
+          }
+          return isReady(id) && raft(id).isReadyLeader();
+        });
+  }
+
+  /**
+   * Has the first of these replicas lead and append entries that only they get, and stops them.
+   * Then n1 leads.
+   */
+  void stopWithUncommittedTail(int entries, String... minority) {
+    onlyCandidate(null);
+    RatisGroup leader = raft(minority[0]);
+    AtomicLong end = new AtomicLong();
+    BooleanSupplier isHeld =
+        () -> Stream.of(minority).allMatch(id -> raft(id).fsyncedIndex() >= end.get());
+    until(
+        "an uncommitted tail",
+        () -> { // on a busy machine the leader may step down too early
+          saboteur.partition(Set.of());
+          lead(minority[0]);
+          saboteur.partition(Set.of(minority));
+          end.set(leader.lastIndex() + entries);
+          for (int i = 0; i < entries; i++) {
+            var unused = leader.propose(new EmptyCommand());
+          }
+          until("the tail", () -> isHeld.getAsBoolean() || !leader.isElected());
+          return isHeld.getAsBoolean();
+        });
+    Stream.of(minority).forEach(this::stop);
+    saboteur.partition(Set.of());
+    lead("n1");
+  }
+
+  private record EmptyCommand() implements ProposalGate {
+    @Override
+    public ByteString getContent() {
+      return Commands.of(new Request.Clock(0));
+    }
+
+    @Override
+    public void pass() {}
+  }
+
+  /** Has each running replica take a checkpoint, and purge the entries of earlier terms. */
+  void purgeLogs() {
+    awaitEqualLogs();
+    for (KvNode node : running().toList()) {
+      repeat(
+          "a purge", leader -> raft(node.id()).log().purge(node.checkpoint(CALL).index()).join());
+    }
+  }
+
+  private long awaitEqualLogs() {
+    long applied = node("n1").appliedPosition().index();
+    until("equal logs", () -> running().allMatch(one -> one.appliedPosition().index() >= applied));
+    return applied;
+  }
+
+  private RatisGroup raft(String id) {
+    return (RatisGroup) SimulatedStart.raft(node(id));
+  }
+
   void stallRaftOf(String id) {
     saboteur.stallRaftOf(id);
   }
@@ -233,10 +325,16 @@ final class Trial implements AutoCloseable {
             .requestTimeout(CALL)
             .diskReserve(0)
             .fsmSyncMode(SyncMode.NOWAL);
-    if (id.equals("n4")) {
+    if (tls != null) {
+      node.tls(tls);
+    }
+    if (!procedure.founders().contains(id)) {
       node.join(address("n1") + "," + address("n2"));
     } else {
-      node.group("n1=" + address("n1") + ",n2=" + address("n2") + ",n3=" + address("n3"));
+      node.group(
+          procedure.founders().stream()
+              .map(one -> one + "=" + address(one))
+              .collect(Collectors.joining(",")));
     }
     saboteur.comesUp(id, procedure.settings(id, node));
     nodes.put(id, CompletableFuture.supplyAsync(node::start, ASIDE));

@@ -17,13 +17,19 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 
 /** An authority that certifies hosts for a test. */
-final class TestAuthority {
+public final class TestAuthority {
 
   private final X509Bundle authority;
 
   TestAuthority(String name) {
     this.authority =
         made(() -> valid().subject("CN=" + name).setIsCertificateAuthority(true).buildSelfSigned());
+  }
+
+  /** Options for any number of nodes on loopback, with their files in a folder. */
+  public static TlsOptions forLoopback(Path folder) {
+    TestAuthority authority = new TestAuthority("loopback");
+    return authority.files(folder, authority.certify("127.0.0.1")).options().allowJoin("127.0.0.1");
   }
 
   private interface Making {

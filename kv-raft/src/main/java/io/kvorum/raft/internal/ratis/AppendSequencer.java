@@ -6,6 +6,7 @@ import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -57,6 +58,11 @@ import org.slf4j.LoggerFactory;
  * a log that holds its last entry holds all of them; so they are committed here, and Ratis answers
  * that the checkpoint is installed.
  *
+ * <p>A log that has another term at the checkpoint's index must go as a whole (figure 13 of the
+ * Raft paper). Ratis drops only the files that end within the checkpoint, and as a leader would
+ * pass the rest on. So such a log is truncated at that index before the installation. The earlier
+ * entries stay until the checkpoint is in place, because some of them may be committed.
+ *
  * <p>Ratis also takes the members from a part that it refuses. So a late part of a deposed leader
  * reaches Ratis without the members, and so does a part of a checkpoint that the log holds. An
  * order to stand for election waits for its turn too, because the members may be wrong until an
@@ -86,6 +92,9 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
 
     /** Marks the entries up to this index as committed. The log holds them, fsynced. */
     void commit(long index);
+
+    /** Begins to truncate the log where it conflicts with a part's checkpoint or members. */
+    CompletableFuture<?> truncateConflict(InstallSnapshotRequestProto part);
 
     /** Runs Ratis's append of the entries from this index on; see {@link LogConfigurations}. */
     void append(long first, Runnable append);
@@ -156,6 +165,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
     final Parts parts;
     volatile @Nullable Log log;
     long longUpTo = -1; // guarded by lock; the last entry of the last append that was not short
+    CompletableFuture<?> truncation = CompletableFuture.completedFuture(null); // guarded by lock
 
     Turn(Parts parts) {
       this.parts = parts;
@@ -199,6 +209,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
     try {
       long last = log.lastIndex();
       return append.getEntries(0).getIndex() == last + 1
+          && turn.truncation.isDone()
           && log.fsyncedIndex() >= Math.max(turn.longUpTo, last - MAX_QUEUED)
           && append.getSerializedSize() <= SHORT_BYTES;
     } catch (IllegalStateException e) {
@@ -250,7 +261,13 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
           commitWhatIsHeld(part, log);
           SnapshotChunkProto chunk = part.getSnapshotChunk();
           turn.parts.beforePart(chunk.getRequestId(), part.getSerializedSize(), chunk.getDone());
-          super.onMessage(withoutOldMembers(message, log));
+          // First, so that the leader's members replace those of any truncated entry.
+          Q checked = withoutOldMembers(message, log);
+          turn.truncation = log.truncateConflict(part);
+          // An installation drops the tasks that wait for the log's writer.
+          if (!chunk.getDone() || mayGoOn(message, call, turn)) {
+            super.onMessage(checked);
+          }
         } else {
           AppendEntriesRequestProto append = (AppendEntriesRequestProto) message;
           long first = append.getEntries(0).getIndex();
@@ -311,7 +328,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
     long begin = Ticker.SYSTEM.nanos();
     while (!call.isCancelled()) {
       try {
-        if (!hasToWait(message, turn.log)) {
+        if (turn.truncation.isDone() && !hasToWait(message, turn.log)) {
           return true;
         }
       } catch (IllegalStateException e) { // the log is closed, and the server closes
@@ -343,9 +360,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
       return append.getEntries(0).getIndex() <= current.lastIndex()
           && isUnderWay(lastRepeated(append, current), current);
     }
-    InstallSnapshotRequestProto part = (InstallSnapshotRequestProto) message;
-    long last = part.getSnapshotChunk().getTermIndex().getIndex();
-    return isUnderWay(holdsItsLast(part, current) ? last : -1, current);
+    return isUnderWay(current.lastIndex(), current); // a former leader may still be writing
   }
 
   /*

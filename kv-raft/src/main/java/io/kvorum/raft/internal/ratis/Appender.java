@@ -56,6 +56,9 @@ import org.slf4j.LoggerFactory;
  *       cannot stand, and its vote may be needed. With the longest log it would refuse that vote.
  *   <li>A follower that has long been silent gets only heartbeats. One on an empty directory
  *       refuses entries until the others have answered its greeting, which entries would hold up.
+ *   <li>No commit rests on the fsyncs of truncated entries, which Ratis counts until the truncation
+ *       is done. A leader sends nothing before its own truncation is done, and a heartbeat commits
+ *       an entry of an earlier term only if the follower has confirmed it.
  * </ol>
  */
 final class Appender extends LogAppenderBase implements Followers.Follower {
@@ -75,6 +78,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
   private final Appenders.Shared shared;
   private final FollowerInfo follower;
   private final RaftLog log;
+  private final KvStateMachine machine;
   private final UUID group;
   private final long maxAppendBytes;
   private final DrainLoop passes;
@@ -122,14 +126,14 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     this.shared = shared;
     this.follower = follower;
     this.log = server.getRaftLog();
+    this.machine = (KvStateMachine) server.getStateMachine();
     this.group = server.getMemberId().getGroupId().getUuid();
     this.maxAppendBytes =
         RaftServerConfigKeys.Log.Appender.bufferByteLimit(server.getRaftServer().getProperties())
             .getSize();
     this.passes = new DrainLoop(this::pass, shared.threads());
     this.requests = new AppendRequests(office, follower, services());
-    this.catchUp =
-        new CatchUp(this, (KvStateMachine) server.getStateMachine(), shared.connections());
+    this.catchUp = new CatchUp(this, machine, shared.connections());
     this.appends = stream(RaftConnections.Use.ENTRIES);
     this.heartbeats = stream(RaftConnections.Use.HEARTBEATS);
   }
@@ -293,6 +297,9 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
           follower.getName() + ": the log could not be sent; this is tried again: " + cause);
       if (cause instanceof RaftLogIOException) {
         unreadable = follower.getNextIndex();
+        if (machine.checkpointer().begin().getIndex() < unreadable) {
+          boolean unused = machine.checkpointer().takeEarly(); // to be sent in place of the entries
+        }
       }
       sendAgain(Ticker.SYSTEM.nanos());
     }
@@ -336,6 +343,10 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
 
   /* The term is durable before a message reveals it. A failed disk stops the replica by itself. */
   private boolean begin(long now) {
+    if (machine.isLogTruncating()) { // until the first entry of this term is fsynced
+      wakeIn(MAJORITY_POLL_NANOS, now);
+      return false;
+    }
     try {
       shared.gates().gate(group).lead();
       hasBegun = true;
@@ -604,6 +615,10 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     long named = window.isEmpty() ? follower.getNextIndex() - 1 : held;
     long committed = Math.min(log.getLastCommittedIndex(), named);
     AppendEntriesRequestProto beat = requests.heartbeat(getPrevious(named + 1));
+    if (beat.getPreviousLog().getTerm() < beat.getLeaderTerm()) {
+      committed = Math.min(beat.getLeaderCommit(), matchIndex());
+      beat = beat.toBuilder().setLeaderCommit(committed).build();
+    }
     if (isRunning()) {
       told = Math.max(told, committed);
       notice.sent(committed, false, now);

@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -32,6 +33,7 @@ import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
@@ -53,6 +55,7 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
@@ -244,6 +247,42 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   @Override
   public void append(long first, Runnable append) {
     new LogConfigurations(division, election).keepAcross(first, append);
+  }
+
+  @Override
+  public CompletableFuture<?> truncateConflict(InstallSnapshotRequestProto part) {
+    try {
+      return election.exclusively( // so that this replica does not begin to lead meanwhile
+          () -> {
+            long conflict = part.getLeaderTerm() < term() || isElected() ? -1 : firstConflict(part);
+            return conflict > commitIndex()
+                ? log().truncate(conflict)
+                : CompletableFuture.completedFuture(conflict);
+          });
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /* -1 if none shows. Ratis stores the part's members, and cannot start with others at their index. */
+  private long firstConflict(InstallSnapshotRequestProto part) throws IOException {
+    TermIndex last = TermIndex.valueOf(part.getSnapshotChunk().getTermIndex());
+    if (!part.hasSnapshotChunk() || holds(last)) {
+      return -1;
+    }
+    LogEntryProto members = part.getLastRaftConfigurationLogEntryProto();
+    if (members.hasConfigurationEntry()
+        && members.getIndex() > commitIndex()
+        && members.getIndex() < last.getIndex()) {
+      LogEntryProto own = log().get(members.getIndex());
+      if (own != null
+          && own.hasConfigurationEntry()
+          && !LogProtoUtils.toRaftConfiguration(own)
+              .equals(LogProtoUtils.toRaftConfiguration(members))) {
+        return members.getIndex();
+      }
+    }
+    return log().getTermIndex(last.getIndex()) == null ? -1 : last.getIndex();
   }
 
   @Override

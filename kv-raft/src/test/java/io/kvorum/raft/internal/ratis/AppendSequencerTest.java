@@ -414,6 +414,70 @@ final class AppendSequencerTest {
     assertThat(install(at(TERM, 2))).isEqualTo(InstallSnapshotResult.SUCCESS);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aLogThatConflictsWithACheckpointEndsBeforeIt(boolean isControl) throws Exception {
+    start(isControl ? null : appends(LONG_MILLIS, NO_PARTS));
+    send(TERM, null, entries(TERM, 0, 9)).get();
+
+    send(part(TERM - 1, at(TERM - 1, 5))).get();
+    assertThat(lastIndex()).as("a deposed leader changes nothing").isEqualTo(8);
+    send(part(TERM + 1, at(TERM + 1, 5))).get();
+
+    assertThat(lastIndex()).isEqualTo(isControl ? 8 : 4);
+  }
+
+  @Test
+  void membersThatConflictWithThoseOfACheckpointAreTruncated() throws Exception {
+    start(appends(LONG_MILLIS, NO_PARTS));
+    append().get();
+    LogEntryProto.Builder members = threeMembers(TERM, 1).toBuilder();
+    send(TERM, at(TERM, 0), List.of(members.build())).get();
+    InstallSnapshotRequestProto.Builder part = part(TERM + 1, at(TERM + 1, 5)).toBuilder();
+
+    send(part.setLastRaftConfigurationLogEntryProto(members.clearTerm()).build()).get();
+    assertThat(lastIndex()).as("the same members may be committed").isOne();
+    members.getConfigurationEntryBuilder().removePeers(2);
+    send(part.setLastRaftConfigurationLogEntryProto(members).build()).get();
+
+    assertThat(lastIndex()).isZero();
+    assertMembers(2);
+  }
+
+  @Test
+  void anAppendOfAnEarlierTermOrAfterAnotherEntryIsRefused() throws Exception {
+    start(appends(LONG_MILLIS, NO_PARTS));
+    send(TERM, null, entries(TERM - 1, 0, 3)).get();
+
+    AppendEntriesReplyProto late = send(TERM - 1, at(TERM - 1, 2), entries(TERM - 1, 3, 1)).get();
+    assertThat(late.getResult()).isEqualTo(AppendResult.NOT_LEADER);
+    assertThat(late.getTerm()).isEqualTo(TERM);
+    for (TermIndexProto previous : List.of(at(TERM, 2), at(TERM - 1, 3))) {
+      assertThat(send(TERM, previous, entries(TERM, previous.getIndex() + 1, 1)).get().getResult())
+          .isEqualTo(AppendResult.INCONSISTENCY);
+    }
+    assertThat(lastIndex()).isEqualTo(2);
+  }
+
+  @Test
+  void onlyAConflictTruncatesAndOnlyWhatAnAppendNamesIsCommitted() throws Exception {
+    start(appends(LONG_MILLIS, NO_PARTS));
+    send(TERM, null, entries(TERM, 0, 5)).get();
+
+    Reply<AppendEntriesReplyProto> repeated = new Reply<>();
+    open(repeated)
+        .onNext(
+            request(TERM + 1, at(TERM, 0), entries(TERM, 1, 1)).toBuilder()
+                .setLeaderCommit(4)
+                .build());
+    assertThat(repeated.answer.get().getFollowerCommit()).isOne();
+    assertThat(lastIndex()).isEqualTo(4);
+
+    send(TERM + 1, at(TERM, 1), entries(TERM + 1, 2, 1)).get();
+    assertThat(server.getDivision(GROUP).getRaftLog().getLastEntryTermIndex().toProto())
+        .isEqualTo(at(TERM + 1, 2));
+  }
+
   /* The first part of it: Ratis takes it, or says that it is not needed. */
   private InstallSnapshotResult install(TermIndexProto last) throws Exception {
     return send(part(TERM, last)).get().getResult();

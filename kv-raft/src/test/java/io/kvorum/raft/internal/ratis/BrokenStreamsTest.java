@@ -3,7 +3,9 @@ package io.kvorum.raft.internal.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -76,6 +78,11 @@ class BrokenStreamsTest {
     @Override
     public void append(long first, Runnable append) {
       append.run();
+    }
+
+    @Override
+    public CompletableFuture<?> truncateConflict(InstallSnapshotRequestProto part) {
+      return CompletableFuture.completedFuture(null);
     }
 
     @Override

@@ -194,6 +194,16 @@ final class RatisBehaviourTest {
   }
 
   @Test
+  void aLeaderCommitsEntriesOfEarlierTermsOnlyWithOneOfItsOwn() throws Exception {
+    follow();
+    ratis.append(entries(TERM, 0, 2)).get();
+    ratis.append(entries(TERM + 1, 3, 3)).get();
+
+    assertThat(ratis.log().updateCommitIndex(2, TERM + 1, true)).isFalse();
+    assertThat(ratis.log().updateCommitIndex(3, TERM + 1, true)).isTrue();
+  }
+
+  @Test
   void aFailedWriteOfAnEntryIsReportedAndNothingIsAcknowledgedBehindIt() throws Exception {
     follow();
     machine.fsync = CompletableFuture.failedFuture(new IOException("the disk fails"));

@@ -2,8 +2,10 @@
 package io.kvorum.raft.internal.group.log;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.fsm.checkpoint.CheckpointCheck;
 import io.kvorum.fsm.checkpoint.LogRange;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -11,13 +13,16 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the Raft log of a closed replica fit to be opened: cuts off a torn last write, and refuses
- * damage. The package shows the format and the rule.
+ * Makes the Raft log of a closed replica fit to be opened: cuts off a torn last write, drops
+ * entries that conflict with a checkpoint, and refuses damage. The package shows the format and the
+ * rule.
  */
 public final class RaftLogTail {
 
@@ -43,7 +48,37 @@ public final class RaftLogTail {
    * @throws StoreFailedException if it cannot be read or cut
    */
   public static Result check(Path directory, int maxEntryBytes) {
-    return scan(directory, maxEntryBytes, true);
+    Result found = scan(directory, maxEntryBytes, true);
+    return dropDeadEntries(directory)
+        ? new Result(scan(directory, maxEntryBytes, false).range(), found.cutBytes())
+        : found;
+  }
+
+  private static boolean dropDeadEntries(Path directory) {
+    try {
+      List<Segment> segments = segments(directory);
+      List<LogPosition> checkpoints =
+          CheckpointCheck.checkpoints(directory.resolveSibling("sm")).stream()
+              .map(CheckpointCheck::position)
+              .toList();
+      int dead = DeadEntries.count(segments, checkpoints);
+      if (dead == 0) {
+        return false;
+      }
+      LOG.warn(
+          "{}: dropping {} log files that conflict with a checkpoint; no committed entry is lost",
+          directory,
+          dead);
+      if (dead == segments.size()) {
+        discard(directory);
+      } else {
+        delete(directory, segments.subList(0, dead));
+      }
+      return true;
+    } catch (IOException e) {
+      throw new StoreFailedException(
+          "the Raft log in " + directory + " cannot be cut: " + e.getMessage(), e);
+    }
   }
 
   /** As {@link #check}, but changes nothing: a torn last write stays. */
@@ -73,20 +108,26 @@ public final class RaftLogTail {
   /**
    * Removes all entries, durably on return. For a log that a checkpoint holds as a whole, and more:
    * Ratis would keep its open segment, and can append nothing but the segment's next entry to it
-   * ("gap between start index ..."). The oldest segments go first, so that a crash in between
-   * leaves a log without a gap.
+   * ("gap between start index ..."). The newest segments go first, so that a crash in between
+   * leaves a log without a gap, which the next start removes.
    *
    * @throws StoreFailedException if it cannot be removed
    */
   public static void discard(Path directory) {
     try {
-      for (Segment segment : segments(directory)) {
-        Files.delete(segment.file());
-        DurableFiles.sync(directory);
-      }
+      List<Segment> segments = new ArrayList<>(Segment.in(directory));
+      Collections.reverse(segments);
+      delete(directory, segments);
     } catch (IOException e) {
       throw new StoreFailedException(
           "the Raft log in " + directory + " cannot be removed: " + e.getMessage(), e);
+    }
+  }
+
+  private static void delete(Path directory, List<Segment> segments) throws IOException {
+    for (Segment segment : segments) {
+      Files.delete(segment.file());
+      DurableFiles.sync(directory);
     }
   }
 

@@ -6,7 +6,9 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointCheck;
+import java.io.BufferedInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
+import org.jspecify.annotations.Nullable;
 
 /** Reads a Raft log that is not open, and that {@link RaftLogTail#check} has found sound. */
 public final class StoredLog {
@@ -79,8 +82,17 @@ public final class StoredLog {
     return all;
   }
 
+  /** The first entry of a segment; null if it has none. */
+  static @Nullable LogEntryProto first(Segment segment) throws IOException {
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(segment.file()))) {
+      in.skipNBytes(HEADER_BYTES);
+      LogEntryProto entry = LogEntryProto.parseDelimitedFrom(in);
+      return entry == null || entry.getSerializedSize() == 0 ? null : entry;
+    }
+  }
+
   /* The package shows the format. Behind the last record there may be zeros. */
-  private static List<LogEntryProto> entries(Segment segment) throws IOException {
+  static List<LogEntryProto> entries(Segment segment) throws IOException {
     byte[] bytes = Files.readAllBytes(segment.file());
     List<LogEntryProto> entries = new ArrayList<>();
     int at = HEADER_BYTES;

@@ -32,7 +32,8 @@
  *
  * <p>A log that ends before the checkpoint that a start begins with is removed as a whole: the
  * checkpoint holds everything in it, and Ratis could append nothing behind the checkpoint to its
- * open segment. A power loss leaves such a log when it takes back the purge of an install.
+ * open segment. A power loss leaves such a log when it takes back the purge of an install. Files
+ * that conflict with a checkpoint are removed too, see {@code DeadEntries}.
  *
  * <p>Limits. A synced record that a fault of the medium has filled with zeros, or cut, at the end
  * of the open segment looks like a torn write: it is cut off, and this replica has then forgotten
