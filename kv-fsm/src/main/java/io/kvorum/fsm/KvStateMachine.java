@@ -10,6 +10,7 @@ import io.kvorum.fsm.apply.ApplyItem;
 import io.kvorum.fsm.apply.ApplyLimits;
 import io.kvorum.fsm.apply.ApplyLoop;
 import io.kvorum.fsm.apply.Backlog;
+import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.checkpoint.CheckpointStorage;
 import io.kvorum.fsm.checkpoint.Checkpointer;
@@ -88,7 +89,6 @@ public final class KvStateMachine extends BaseStateMachine {
   private static final long STANDSTILL_MILLIS = 500;
 
   // Immutable after construction.
-  private final LogDigests digests = new LogDigests();
   private final CheckpointableStore store;
   private final ReplicaListener listener;
   private final LogRange log;
@@ -231,9 +231,9 @@ public final class KvStateMachine extends BaseStateMachine {
     return item.future();
   }
 
-  /** Checksums of the log entries that this replica was handed. */
-  public LogDigests digests() {
-    return digests;
+  /** Checksums of the log entries that this replica has applied. */
+  public RecentChecksums checksums() {
+    return loop.checksums();
   }
 
   /** Queues an entry of Ratis's own, of which only the position is written. */
@@ -248,7 +248,6 @@ public final class KvStateMachine extends BaseStateMachine {
    * itself.
    */
   private void handOver(ApplyItem item, long bytes) {
-    digests.add(item.position().index(), item.position().term(), item.logData());
     RaftServer.Division known = division(); // one that is closing is not found any more
     try {
       checkpointer.handOver(item, bytes);

@@ -8,6 +8,7 @@ import io.kvorum.fsm.checkpoint.CheckpointCheck;
 import io.kvorum.raft.internal.group.blob.BlobCheck;
 import io.kvorum.raft.internal.group.log.RaftLogTail;
 import io.kvorum.raft.internal.group.log.StoredMembers;
+import io.kvorum.raft.internal.node.bootstrap.DivergenceNote;
 import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
 import io.kvorum.store.DirectoryLock;
@@ -41,7 +42,8 @@ public final class ReplicaCheck {
   /**
    * The result for one part of the data directory. That for {@code parts/}, which holds bytes of
    * large values, counts them as keys, and as versions those that no value uses. A Raft log, and
-   * the file {@code IDENTITY}, have a result only if they are damaged.
+   * the file {@code IDENTITY}, have a result only if they are damaged; the file {@code DIVERGED}
+   * has one if it exists.
    */
   public record Part(Path path, StoreCheck.Report report) {}
 
@@ -136,6 +138,12 @@ public final class ReplicaCheck {
       }
     } catch (StoreCorruptException e) {
       parts.add(new Part(identity, broken(e)));
+    }
+    DivergenceNote note = new DivergenceNote(dir);
+    try {
+      note.checkAbsent();
+    } catch (StoreCorruptException e) {
+      parts.add(new Part(note.file(), broken(e)));
     }
     for (Path group : DurableFiles.list(dir.resolve("raft"))) {
       for (Path checkpoint : CheckpointCheck.checkpoints(group.resolve("sm"))) {

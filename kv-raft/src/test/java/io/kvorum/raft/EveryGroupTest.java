@@ -69,7 +69,7 @@ class EveryGroupTest {
       assertThat(group.awaitLeader(PATIENCE)).isEqualTo("n1");
       await()
           .atMost(PATIENCE)
-          .until(() -> group.isLeader() && group.ready().isYes() && group.featureLevel() == 3);
+          .until(() -> group.isLeader() && group.ready().isYes() && group.featureLevel() == 4);
       ReplicaHash before = group.hash();
       long index = group.kv().put(KEY, KEY).position().index();
 

@@ -187,7 +187,8 @@ class ExactlyOnceTest {
   void anIdleNodeHasNoSessionAndEachWriteIsOneEntry() {
     try (KvNode node = start()) {
       assertThat(node.kv().get(KEY)).isNull();
-      assertThat(route.seen).hasOnlyElementsOfType(Request.BeginHistory.class);
+      assertThat(route.seen)
+          .hasOnlyElementsOfTypes(Request.BeginHistory.class, Request.RaiseLevel.class);
       route.seen.clear();
       Commit first = node.kv().put(KEY, VALUE);
       Commit second = node.kv().put(KEY, VALUE);

@@ -6,6 +6,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.SyncMode;
+import io.kvorum.fsm.interpret.AppliedChecksum;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Reply;
@@ -80,6 +81,7 @@ public final class ApplyLoop {
   private final String name;
   private final ExecutorService worker;
   private final ReentrantLock applying = new ReentrantLock();
+  private final RecentChecksums checksums = new RecentChecksums();
 
   private final AtomicBoolean isRequested = new AtomicBoolean(); // of the worker
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
@@ -157,6 +159,16 @@ public final class ApplyLoop {
       throw stopped();
     }
     return applied;
+  }
+
+  /** The checksums of the applied entries. */
+  public RecentChecksums checksums() {
+    return checksums;
+  }
+
+  /** To be called after the store was opened or replaced, while nothing is applied. */
+  public void reloadChecksum() {
+    checksums.restart(store.appliedPosition().index(), AppliedChecksum.of(store));
   }
 
   /** The first failure; null while there is none. */
@@ -259,10 +271,12 @@ public final class ApplyLoop {
     while (replies.size() < fresh.size()) {
       try (EntryBatch batch = new EntryBatch(store)) {
         do {
-          LogPosition next = fresh.get(replies.size()).position();
-          checkNext(last, next);
-          last = next;
-          replies.add(new Reply(last, false, batch.carryOut(last, commands.get(replies.size()))));
+          ApplyItem item = fresh.get(replies.size());
+          Command command = commands.get(replies.size());
+          checkNext(last, item.position());
+          last = item.position();
+          replies.add(new Reply(last, false, batch.carryOut(last, item.logData(), command)));
+          checksums.add(last.index(), batch.checksum());
         } while (replies.size() < fresh.size() && !batch.isFull());
         batch.commit();
         if (batch.hasChangedRoutes()) {

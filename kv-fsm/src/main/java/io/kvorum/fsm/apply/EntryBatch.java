@@ -4,13 +4,16 @@ package io.kvorum.fsm.apply;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.RaftBatch;
+import io.kvorum.fsm.interpret.AppliedChecksum;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Interpreter;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import java.util.List;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,17 +27,27 @@ final class EntryBatch implements AutoCloseable {
 
   private final RaftBatch batch;
   private final Interpreter interpreter;
+  private final AppliedChecksum checksum;
   private @Nullable LogPosition last;
 
   EntryBatch(CheckpointableStore store) {
     this.batch = store.openRaftBatch();
-    this.interpreter = new Interpreter(batch);
+    try {
+      this.interpreter = new Interpreter(batch);
+      this.checksum = new AppliedChecksum(batch);
+    } catch (RuntimeException | Error e) {
+      batch.close();
+      throw e;
+    }
   }
 
   /** Carries out an entry; null stands for an entry of Raft itself. */
-  List<Outcome> carryOut(LogPosition position, @Nullable Command command) {
+  List<Outcome> carryOut(
+      LogPosition position, @Nullable ByteString logData, @Nullable Command command) {
     last = position;
-    return command == null ? List.of() : interpreter.interpret(position, command);
+    List<Outcome> outcomes = command == null ? List.of() : interpreter.interpret(position, command);
+    checksum.add(position, logData, command);
+    return outcomes;
   }
 
   /**
@@ -42,10 +55,14 @@ final class EntryBatch implements AutoCloseable {
    *
    * @return false if a part of the entry is left out
    */
-  boolean carryOut(LogPosition position, Command command, long upTo) {
+  boolean carryOut(LogPosition position, ByteString logData, long upTo) {
+    Command command = Commands.decode(logData);
     long before = batch.lastCommitTs();
     int done = interpreter.interpret(position, command, upTo).size();
-    last = done == 0 && batch.lastCommitTs() == before ? last : position; // a lease may have ended
+    if (done > 0 || batch.lastCommitTs() != before) { // a lease may have ended
+      last = position;
+      checksum.add(position, logData, command);
+    }
     return done == command.requests().size();
   }
 
@@ -66,6 +83,10 @@ final class EntryBatch implements AutoCloseable {
     return interpreter.expiredLeases();
   }
 
+  long checksum() {
+    return checksum.value();
+  }
+
   boolean isFull() {
     return batch.approximateBytes() >= FULL_BYTES;
   }
@@ -74,9 +95,10 @@ final class EntryBatch implements AutoCloseable {
     return batch.lastCommitTs();
   }
 
-  /** Writes the applied entries, with the position of the last entry. */
+  /** Writes the applied entries, with their checksum and the position of the last entry. */
   void commit() {
     if (last != null) {
+      checksum.write();
       batch.commit(last);
     }
   }

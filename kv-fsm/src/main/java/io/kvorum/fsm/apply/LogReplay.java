@@ -59,7 +59,8 @@ public final class LogReplay implements AutoCloseable {
       CheckpointableStore store, long term, Request.BeginHistory fork, long parentTs) {
     LogPosition next = new LogPosition(term, store.appliedPosition().index() + 1);
     try (EntryBatch batch = new EntryBatch(store)) {
-      List<Outcome> unused = batch.carryOut(next, Commands.decode(Commands.of(fork)));
+      ByteString command = Commands.of(fork);
+      List<Outcome> unused = batch.carryOut(next, command, Commands.decode(command));
       batch.backdateFork(parentTs);
       batch.commit();
     }
@@ -92,8 +93,8 @@ public final class LogReplay implements AutoCloseable {
     }
     ByteString command = entry.command();
     if (command == null) {
-      List<Outcome> unused = open.carryOut(next, null);
-    } else if (!open.carryOut(next, Commands.decode(command), upTo)) {
+      List<Outcome> unused = open.carryOut(next, null, null);
+    } else if (!open.carryOut(next, command, upTo)) {
       return false;
     }
     last = next;

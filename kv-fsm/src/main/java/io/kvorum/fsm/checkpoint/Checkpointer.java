@@ -137,6 +137,7 @@ public final class Checkpointer {
     doubted.set(damaged || checkpoints.hadStoppedAtDamage()); // they share files with the store
     installIfAhead();
     FeatureLevel.checkKnown(store);
+    loop.reloadChecksum();
     handedOver = begin().getIndex();
     storedAtStart = store.appliedPosition().index();
     LogPosition durable = store.durablePosition();
@@ -462,6 +463,7 @@ public final class Checkpointer {
           throw new IOException("the copy is at " + copied + ", the store at " + applied);
         }
         store.installCheckpoint(scratch);
+        loop.reloadChecksum();
       } finally {
         entrance.unlock();
       }
@@ -573,6 +575,7 @@ public final class Checkpointer {
       checkpoints.load(store.appliedPosition());
       installIfAhead();
       FeatureLevel.checkKnown(store);
+      loop.reloadChecksum();
       handedOver = begin().getIndex();
       if (!isAheadOfNewest(store.appliedPosition())) {
         growth.restart();

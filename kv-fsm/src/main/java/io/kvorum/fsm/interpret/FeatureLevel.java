@@ -21,6 +21,9 @@ public final class FeatureLevel {
   /** The highest level that this release supports. */
   public static final int NEWEST = Commands.VERSION;
 
+  /** The highest level that changes a client's requests; a client asks until it has seen it. */
+  public static final int NEWEST_FOR_CLIENTS = 3;
+
   private FeatureLevel() {}
 
   /** The level of the group whose log this store has applied. */

@@ -187,9 +187,7 @@ public final class Interpreter {
       } else if (request instanceof Request.Clock clock) {
         return clock(clock, position.term(), now);
       } else if (request instanceof Request.RaiseLevel raise) {
-        FeatureLevel.raise(batch, raise.level());
-        batch.advanceTo(now);
-        return new Outcome.Committed(now);
+        return raiseLevel(raise.level(), now);
       } else if (request instanceof Request.BeginHistory begin) {
         return Lineage.begin(batch, begin, position, now);
       } else if (request instanceof Request.Upload upload) {
@@ -357,6 +355,15 @@ public final class Interpreter {
             .put(routes.content())
             .array());
     hasChangedRoutes |= !routes.placement();
+    return new Outcome.Committed(now);
+  }
+
+  private Outcome raiseLevel(int level, long now) {
+    if (level > Request.HISTORY_LEVEL && FeatureLevel.of(batch) < Request.HISTORY_LEVEL) {
+      return new Outcome.Invalid("feature level " + level + " needs a group with a history");
+    }
+    FeatureLevel.raise(batch, level);
+    batch.advanceTo(now);
     return new Outcome.Committed(now);
   }
 

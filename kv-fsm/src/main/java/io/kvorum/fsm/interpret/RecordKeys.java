@@ -14,6 +14,7 @@ final class RecordKeys {
   static final byte WRITE_LOCK = 'K';
   static final byte READ_LOCK = 'L';
   static final byte RANGE_LOCK = 'R';
+  static final byte CHECKSUM = 'S';
   static final byte DUE = 'T';
   static final byte RESERVATIONS = 'W';
   static final byte ATTACHMENT = 'a';
@@ -46,6 +47,10 @@ final class RecordKeys {
 
   static byte[] level() {
     return new byte[] {LEVEL};
+  }
+
+  static byte[] checksum() {
+    return new byte[] {CHECKSUM};
   }
 
   static byte[] lineage() {

@@ -213,6 +213,7 @@
  *   'K' userKey                        -> id                          write lock
  *   'L' userKey                        -> id...                       read lock
  *   'R' id u32 ordinal                 -> bound bound                 range lock
+ *   'S'                                -> u64                         see AppliedChecksum
  *   'T' u64 dueTs record's key         -> nothing                     to be looked at: l n p s u x
  *   'W'                                -> reservation+                the oldest first
  *   'a' userKey                        -> lease entry u64 commitTs u32 permits     attachment

@@ -23,7 +23,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 public final class Commands {
 
   /** The newest version this build reads, which is the highest feature level that it supports. */
-  public static final int VERSION = 3;
+  public static final int VERSION = 4;
 
   /** The version that a command states before the leader has inspected its requests. */
   static final int UNSTAMPED = 1;

@@ -63,6 +63,9 @@ public sealed interface Request {
   /** From this level on a request may be longer than an entry of the log. */
   int STAGED_LEVEL = 3;
 
+  /** From this level on the store holds a checksum of the applied entries. */
+  int CHECKSUM_LEVEL = 4;
+
   /**
    * The feature level of the group from which on its log may hold this request; 1: always. A new
    * kind of request names the level it came with.
@@ -596,7 +599,7 @@ public sealed interface Request {
 
   /**
    * All members of the group support this feature level: requests that need it may follow. A lower
-   * or equal level changes nothing.
+   * or equal level changes nothing. No group may skip {@link #HISTORY_LEVEL}.
    *
    * @param level also the level that this request needs, so that a replica that does not know it
    *     stops here

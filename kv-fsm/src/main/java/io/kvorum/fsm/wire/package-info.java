@@ -105,6 +105,7 @@
  *       over, and UploadParts. Of the release 0.2.
  *   <li>3 adds the kind of a Clock, BeginHistory, Lease, Staged, updates, assumed writes and the
  *       catalog of placement.
+ *   <li>4 adds no request. Its level begins the checksum of the applied entries.
  * </ul>
  */
 @NullMarked

@@ -54,7 +54,7 @@ final class OldRecordsTest {
         RocksMvccStore.open(
             dir.resolve("store"), StoreOptions.defaults().withFsmSyncMode(SyncMode.NOSYNC));
     any = RocksDB.open(dir.resolve("any").toString()); // the counts belong to the thread
-    apply(new Request.RaiseLevel(FeatureLevel.NEWEST));
+    apply(new Request.RaiseLevel(3));
     for (int i = 0; i < ROUNDS; i++) {
       leaveRecords();
       millis += InterpreterLimits.FINISHED_MILLIS + LIFE_MILLIS;

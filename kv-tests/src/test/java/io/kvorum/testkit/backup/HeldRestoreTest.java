@@ -53,7 +53,7 @@ final class HeldRestoreTest {
   }
 
   private static void assertForked(KvNode node, long restored) {
-    assertThat(node.featureLevel()).isEqualTo(3);
+    assertThat(node.featureLevel()).isGreaterThanOrEqualTo(3);
     assertThat(node.kv().get(KEY, ReadOptions.at(kept))).asString(UTF_8).isEqualTo("kept");
     assertThat(node.kv().get(KEY, ReadOptions.at(restored))).asString(UTF_8).isEqualTo("kept");
     assertThatThrownBy(() -> node.kv().get(KEY, ReadOptions.at(lost)))
@@ -82,7 +82,7 @@ final class HeldRestoreTest {
     }
     // It has run since the note of the recovery, so none of its commits is left out.
     try (KvNode node = builder(dir).cluster("second").start()) {
-      await().atMost(PATIENCE).until(() -> node.featureLevel() == 3);
+      await().atMost(PATIENCE).until(() -> node.featureLevel() == 4);
       assertThat(node.kv().get(KEY, ReadOptions.at(later))).asString(UTF_8).isEqualTo("later");
     }
   }

@@ -102,10 +102,10 @@ final class HeldLevelTest {
   @Test
   void aLevelThatThisReleaseDoesNotKnowIsRefused() {
     try (KvNode node = KvNode.builder().dataDir(folder).holdFeatureLevel(1).start()) {
-      for (int level : new int[] {0, 4}) {
+      for (int level : new int[] {0, 5}) {
         assertThatThrownBy(() -> KvNode.builder().holdFeatureLevel(level))
             .isInstanceOf(InvalidArgumentException.class)
-            .hasMessage("the feature level is " + level + ", this release knows 1 to 3");
+            .hasMessage("the feature level is " + level + ", this release knows 1 to 4");
         assertThatThrownBy(() -> node.cluster().raiseFeatureLevel(level, PATIENCE))
             .isInstanceOf(InvalidArgumentException.class);
       }

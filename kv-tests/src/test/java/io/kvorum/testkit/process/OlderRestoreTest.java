@@ -104,7 +104,7 @@ final class OlderRestoreTest {
     Path node = folder.resolve("node");
     long kept;
     long lost;
-    try (KvNode old = builder("node").start()) {
+    try (KvNode old = builder("node").holdFeatureLevel(3).start()) {
       await().atMost(PATIENCE).until(() -> old.featureLevel() == 3);
       try (Lease lease = Lease.open(old.kv(), Duration.ofSeconds(5));
           HeldLock lock = lease.lock("job", PATIENCE)) {

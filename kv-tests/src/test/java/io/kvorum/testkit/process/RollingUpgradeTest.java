@@ -202,7 +202,7 @@ final class RollingUpgradeTest {
     String at = group.replaceAll("n\\d=", "");
     assertThat(release.run(folder, OlderClient.class.getName(), at)).contains("kv-raft-0.3.0");
     String first = at.substring(0, at.indexOf(','));
-    assertThat(kv("status", "--at", first)).contains("feature_level: 3", "group.a: voters n1 n2");
+    assertThat(kv("status", "--at", first)).contains("feature_level: 4", "group.a: voters n1 n2");
     String unused = kv("put", "z-kv", "by kv", "--sharded", "--at", at);
     assertThat(kv("scan", "--prefix", "z-", "--sharded", "--at", at)).contains("z-client", "by kv");
     Path backups = folder.resolve("backups");

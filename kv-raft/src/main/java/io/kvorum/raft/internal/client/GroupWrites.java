@@ -300,7 +300,7 @@ public final class GroupWrites {
 
   /** Has a process without a replica ask for the feature level, unless it knows the newest. */
   public void askLevel(Deadline deadline) {
-    boolean unused = level.has(FeatureLevel.NEWEST, deadline);
+    boolean unused = level.has(FeatureLevel.NEWEST_FOR_CLIENTS, deadline);
   }
 
   public Scheduler scheduler() {

@@ -20,6 +20,8 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.Replicas;
+import io.kvorum.raft.internal.node.bootstrap.DivergenceNote;
+import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
 import io.kvorum.raft.internal.node.bootstrap.Member;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.raft.internal.node.replica.Membership;
@@ -244,6 +246,10 @@ public final class Reconciler {
                 "{}: group {} was recovered or restored; its old replica is set aside",
                 context.id(),
                 name);
+            replicas.setAside(name);
+          } else if (new DivergenceNote(GroupFolder.of(context.directory(), name).path())
+              .exists()) {
+            LOG.warn("{}: its diverged replica of group {} is set aside", context.id(), name);
             replicas.setAside(name);
           } else {
             LOG.info(

@@ -169,7 +169,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     this.commitsOfStore = CommitSource.of(store);
     CompletableFuture<Boolean>
         unused = // asks, so that the first write knows it, or meets the error
-        CompletableFuture.completedFuture(FeatureLevel.NEWEST).thenApply(level::has);
+        CompletableFuture.completedFuture(FeatureLevel.NEWEST_FOR_CLIENTS).thenApply(level::has);
   }
 
   /* A long poll is late on purpose. */
@@ -550,7 +550,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   /** Waits until the feature level of the group is known here. */
   public void awaitLevel(Deadline deadline) {
-    boolean unused = level.has(FeatureLevel.NEWEST, deadline);
+    boolean unused = level.has(FeatureLevel.NEWEST_FOR_CLIENTS, deadline);
   }
 
   /** Ends the sessions of its writes, which would otherwise expire. Bounded. */

@@ -32,7 +32,6 @@ final class PeerGrammar {
   private static final byte LEASE_READ_INDEX = 5;
   private static final byte GREETING = 6;
   private static final byte CLOCK = 7;
-  private static final byte DIGEST = 11;
   private static final byte ASK_MEMBERS = 8;
   private static final byte ADD_MEMBER = 9;
   private static final byte REMOVE_MEMBER = 10;
@@ -54,7 +53,6 @@ final class PeerGrammar {
   private static final byte ACQUAINTED = 69;
   private static final byte CLOCK_SAYS = 70;
   private static final byte MEMBERS = 71;
-  private static final byte DIGEST_IS = 72;
   private static final byte PAUSED = 73;
   private static final byte HEARTBEAT_REPLIES = 74;
   private static final byte PART_IS = 80;
@@ -89,8 +87,6 @@ final class PeerGrammar {
     } else if (request instanceof PeerRequest.Transfer transfer) {
       return headAndLong(TRANSFER, transfer.timeoutMillis())
           .concat(ByteString.copyFromUtf8(transfer.to()));
-    } else if (request instanceof PeerRequest.Digest digest) {
-      return headAndLong(DIGEST, digest.window());
     } else if (request instanceof PeerRequest.AskMembers) {
       return wrap(head(ASK_MEMBERS, 0));
     } else if (request instanceof PeerRequest.AddMember add) {
@@ -157,6 +153,7 @@ final class PeerGrammar {
     return !(request instanceof PeerRequest.AskNodeStatus
         || request instanceof PeerRequest.CloseTimestamp
         || request instanceof PeerRequest.Turn
+        || request instanceof PeerRequest.Checksums
         || request instanceof PeerRequest.SubmitAll
         || request instanceof PeerRequest.Call);
   }
@@ -210,8 +207,6 @@ final class PeerGrammar {
       return wrap(head(PART_STORED, 1).put((byte) (stored.busy() ? 1 : 0)).rewind());
     } else if (answer instanceof PeerAnswer.Done) {
       return wrap(head(DONE, 0));
-    } else if (answer instanceof PeerAnswer.Digest digest) {
-      return headAndLong(DIGEST_IS, digest.checksum());
     } else if (answer instanceof PeerAnswer.Members members) {
       return wrap(head(MEMBERS, 0)).concat(ByteString.copyFromUtf8(MemberLines.write(members)));
     } else if (answer instanceof PeerAnswer.HandshakeResponse acquainted) {
@@ -287,7 +282,6 @@ final class PeerGrammar {
       }
       case GREETING -> greetingOf(bytes);
       case CLOCK -> new PeerRequest.Clock();
-      case DIGEST -> new PeerRequest.Digest(longOf(bytes, bytes.size()));
       case ASK_MEMBERS -> new PeerRequest.AskMembers();
       case ADD_MEMBER -> {
         long timeoutMillis = longOf(bytes, HEAD_BYTES + Long.BYTES);
@@ -332,7 +326,6 @@ final class PeerGrammar {
       case ACQUAINTED -> acquaintedOf(bytes);
       case CLOCK_SAYS ->
           new PeerAnswer.Clock(longOf(bytes, bytes.size() - 1), bytes.byteAt(bytes.size() - 1));
-      case DIGEST_IS -> new PeerAnswer.Digest(longOf(bytes, bytes.size()));
       case MEMBERS -> MemberLines.read(textFrom(bytes, HEAD_BYTES));
       case PAUSED -> pausedOf(bytes);
       case HEARTBEAT_REPLIES -> new PeerAnswer.Heartbeats(listOf(bytes));

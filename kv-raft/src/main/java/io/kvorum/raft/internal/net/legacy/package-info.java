@@ -19,7 +19,7 @@
  *   kind 8   members?    (empty)
  *   kind 9   add         timeoutMillis(8) id '=' address(UTF-8, to the end)
  *   kind 10  remove      timeoutMillis(8) id(UTF-8, to the end)
- *   kind 11  digest?     window(8)
+ *   kind 11  retired; it is refused
  *   kind 12  in group    group's id(16) request
  *   kind 13  pause       (empty)
  *   kind 14  resume      number(8) after(8)
@@ -39,7 +39,6 @@
  *   kind 69  acquainted  term(8) clock in millis(8) flags(1)
  *   kind 70  clock       millis(8) since 1970 level(1)
  *   kind 71  members     group { LF member }(UTF-8, to the end)
- *   kind 72  digest      checksum(8)
  *   kind 73  paused      number(8) lastCommitTs(8) { high(8) low(8) }
  *   kind 74  heartbeats  { length(4) reply of Ratis, or nothing }
  *   kind 80  part        bytes, or none: it is not here

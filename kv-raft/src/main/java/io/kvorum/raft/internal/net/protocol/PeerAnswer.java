@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.net.protocol;
 
 import io.kvorum.api.GroupMember;
+import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
@@ -210,8 +211,8 @@ public sealed interface PeerAnswer {
     }
   }
 
-  /** The checksum of a part of the log. */
-  record Digest(long checksum) implements PeerAnswer {}
+  /** Checksums of the entries that a replica of this history has applied; the newest first. */
+  record Checksums(UUID history, List<RecentChecksums.Mark> marks) implements PeerAnswer {}
 
   /**
    * The writes of the group are held up.

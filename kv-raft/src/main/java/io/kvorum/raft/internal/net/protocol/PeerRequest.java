@@ -158,13 +158,8 @@ public sealed interface PeerRequest {
    */
   record RemoveMember(String id, long timeoutMillis) implements Expects<PeerAnswer.Done> {}
 
-  /**
-   * What is the checksum of this part of the log that you have applied? Answered with {@link
-   * PeerAnswer.Digest}, or a refusal by a replica that does not know it.
-   *
-   * @param window which part, see {@code io.kvorum.fsm.LogDigests}
-   */
-  record Digest(long window) implements Expects<PeerAnswer.Digest> {}
+  /** What are your checksums of the applied entries, at or shortly before this index? */
+  record Checksums(long upTo) implements Expects<PeerAnswer.Checksums> {}
 
   /**
    * You lead: hold up the writes of the group for a moment.

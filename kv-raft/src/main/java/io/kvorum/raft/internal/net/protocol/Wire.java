@@ -2,12 +2,14 @@
 package io.kvorum.raft.internal.net.protocol;
 
 import io.kvorum.api.GroupMember;
+import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.MalformedCommandException;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.net.protocol.NodeProto.AcquaintedProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.AnswerProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.AnswersProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ChecksumsProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.GreetingProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.HeartbeatsProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.MembersProto;
@@ -126,8 +128,8 @@ public final class Wire {
           .setTimeoutMillis(add.timeoutMillis());
     } else if (request instanceof PeerRequest.RemoveMember remove) {
       proto.setRemoveMember(true).setMember(remove.id()).setTimeoutMillis(remove.timeoutMillis());
-    } else if (request instanceof PeerRequest.Digest digest) {
-      proto.setDigest(digest.window());
+    } else if (request instanceof PeerRequest.Checksums checksums) {
+      proto.setChecksums(checksums.upTo());
     } else if (request instanceof PeerRequest.CloseTimestamp) {
       proto.setCloseTimestamp(true);
     } else if (request instanceof PeerRequest.Pause pause) {
@@ -186,7 +188,7 @@ public final class Wire {
       case ADD_MEMBER ->
           new PeerRequest.AddMember(member, name(proto.getAddress()), millis, proto.getAsLearner());
       case REMOVE_MEMBER -> new PeerRequest.RemoveMember(member, millis);
-      case DIGEST -> new PeerRequest.Digest(proto.getDigest());
+      case CHECKSUMS -> new PeerRequest.Checksums(proto.getChecksums());
       case CLOSE_TIMESTAMP -> new PeerRequest.CloseTimestamp();
       case PAUSE -> new PeerRequest.Pause(millis);
       case RESUME ->
@@ -209,6 +211,25 @@ public final class Wire {
       throw new IOException("a request with " + all.getCommandsCount() + " commands");
     }
     return new PeerRequest.SubmitAll(all.getCommandsList(), millis, all.getMayForward());
+  }
+
+  private static ChecksumsProto.Builder checksums(PeerAnswer.Checksums answer) {
+    UUID history = answer.history();
+    return ChecksumsProto.newBuilder()
+        .setHistory(
+            Protos.pair(history.getMostSignificantBits(), history.getLeastSignificantBits()))
+        .addAllMarks(
+            answer.marks().stream()
+                .map(mark -> Protos.pair(mark.index(), mark.checksum()))
+                .toList());
+  }
+
+  private static PeerAnswer checksums(ChecksumsProto proto) {
+    return new PeerAnswer.Checksums(
+        new UUID(proto.getHistory().getFirst(), proto.getHistory().getSecond()),
+        proto.getMarksList().stream()
+            .map(mark -> new RecentChecksums.Mark(mark.getFirst(), mark.getSecond()))
+            .toList());
   }
 
   /* Names and addresses end up in lines of files and of the log. */
@@ -285,8 +306,8 @@ public final class Wire {
     } else if (answer instanceof PeerAnswer.NodeStatus nodeStatus) {
       proto.setCondition(
           ResultProto.newBuilder().setStatus(nodeStatus.status()).putAllFacts(nodeStatus.facts()));
-    } else if (answer instanceof PeerAnswer.Digest digest) {
-      proto.setDigest(digest.checksum());
+    } else if (answer instanceof PeerAnswer.Checksums checksums) {
+      proto.setChecksums(checksums(checksums));
     } else if (answer instanceof PeerAnswer.Closed closed) {
       proto.setClosed(Protos.pair(closed.lastCommitTs(), closed.closedTs()));
     } else if (answer instanceof PeerAnswer.Paused paused) {
@@ -373,7 +394,7 @@ public final class Wire {
               ? new PeerAnswer.NodeStatus(
                   proto.getCondition().getStatus(), proto.getCondition().getFactsMap())
               : new PeerAnswer.NodeStatus(proto.getCondition().getFactsMap());
-      case DIGEST -> new PeerAnswer.Digest(proto.getDigest());
+      case CHECKSUMS -> checksums(proto.getChecksums());
       case CLOSED ->
           new PeerAnswer.Closed(proto.getClosed().getFirst(), proto.getClosed().getSecond());
       case PAUSED ->

@@ -37,9 +37,10 @@ public record StoppedReplica(
    * Reads a directory for a recovery.
    *
    * @throws InvalidArgumentException if the replica does not have its copy of the data yet
-   * @throws io.kvorum.api.StoreCorruptException if the data is damaged
+   * @throws io.kvorum.api.StoreCorruptException if the data is damaged, or has diverged
    */
   public static StoppedReplica read(Path dir, Environment environment) throws IOException {
+    new DivergenceNote(dir).checkAbsent();
     ReplicaIdentity identity = ReplicaIdentity.read(dir);
     if (!identity.isAdmitted()) {
       throw new InvalidArgumentException(

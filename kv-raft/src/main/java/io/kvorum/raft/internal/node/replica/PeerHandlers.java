@@ -12,10 +12,8 @@ import io.kvorum.raft.internal.group.read.ReadIndexes;
 import io.kvorum.raft.internal.group.write.Submitter;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.node.service.Dispatcher;
 import io.kvorum.raft.internal.runtime.Deadline;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** A replica's handlers for the requests of other nodes. */
@@ -69,7 +67,6 @@ record PeerHandlers(
     dispatcher.atOnce(
         PeerRequest.Clock.class,
         (clock, sender) -> new PeerAnswer.Clock(handshake.ownMillis(), replica.level().allowed()));
-    dispatcher.atOnce(PeerRequest.Digest.class, (digest, sender) -> digest(digest.window()));
     dispatcher.atOnce(
         PeerRequest.AskNodeStatus.class, (ask, sender) -> replica.health().nodeStatus());
     dispatcher.atOnce(
@@ -106,12 +103,5 @@ record PeerHandlers(
               replica.server().tellCommitIndex(read.asker());
               return new PeerAnswer.Index(index);
             });
-  }
-
-  private PeerAnswer digest(long window) {
-    OptionalLong known = replica.state().machine().digests().of(window);
-    return known.isPresent()
-        ? new PeerAnswer.Digest(known.getAsLong())
-        : new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this part of the log was not applied here");
   }
 }

@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.node.replica;
 import io.kvorum.api.KvException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.LogDigests;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
@@ -50,6 +49,7 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.node.bootstrap.Closer;
+import io.kvorum.raft.internal.node.bootstrap.DivergenceNote;
 import io.kvorum.raft.internal.node.bootstrap.GroupHandle;
 import io.kvorum.raft.internal.node.bootstrap.HostedGroup;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
@@ -66,6 +66,8 @@ import io.kvorum.store.MemoryBudget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -123,6 +125,7 @@ public final class Replica {
   private final VotingEligibility eligibility;
   private final EligibilityCheck eligibilityCheck;
   private final Removal removal;
+  private final DivergenceCheck divergence;
   private final AddressLookup lookup;
   private final PeerLinks links;
   private final Scheduler scheduler;
@@ -358,6 +361,17 @@ public final class Replica {
             context.answerers(),
             scheduler);
     readCalls.register(dispatcher);
+    this.divergence =
+        new DivergenceCheck(
+            context.id(),
+            state.machine().checksums(),
+            context.directory().identity()::history,
+            server::voters,
+            links,
+            new DivergenceNote(context.directory().root()),
+            state.events()::broken,
+            scheduler);
+    dispatcher.atOnce(PeerRequest.Checksums.class, (ask, sender) -> divergence.answer(ask));
     new PeerHandlers(this, submitter, reads, handshake, identities, context.blobs(), groupBlobs)
         .register(dispatcher);
     this.statistics = statistics(context);
@@ -437,10 +451,7 @@ public final class Replica {
     caughtUp.start(scheduler);
     lookup.start();
     eligibilityCheck.start();
-    LogDigests digests = state.machine().digests();
-    new LogComparison(
-            digests::newest, digests::of, membership::others, links, state.events()::broken)
-        .begin(scheduler);
+    divergence.start();
     if (context.group().keepsLearners()) {
       new Standby(context.group(), handle).begin(scheduler);
     } else {
@@ -482,10 +493,13 @@ public final class Replica {
   }
 
   private CompletableFuture<?> raiseLevel(int to) {
-    Request raise =
-        to >= Request.HISTORY_LEVEL && !level.has(Request.HISTORY_LEVEL)
-            ? new Request.BeginHistory(scheduler.uuid(), 0, FirstCommand.time(server))
-            : new Request.RaiseLevel(to);
+    List<Request> raise = new ArrayList<>();
+    if (to >= Request.HISTORY_LEVEL && !level.has(Request.HISTORY_LEVEL)) {
+      raise.add(new Request.BeginHistory(scheduler.uuid(), 0, FirstCommand.time(server)));
+    }
+    if (raise.isEmpty() || to > Request.HISTORY_LEVEL) {
+      raise.add(new Request.RaiseLevel(to));
+    }
     return submitter.submit(Commands.of(raise), scheduler.deadline(LEVEL_TIMEOUT));
   }
 
@@ -778,6 +792,7 @@ public final class Replica {
   private void endThreads() {
     context.keeper().remove(context.group().cluster());
     lookup.close();
+    divergence.close();
     eligibilityCheck.close();
     maintenance.close();
     disk.close();

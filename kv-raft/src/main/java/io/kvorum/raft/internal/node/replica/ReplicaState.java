@@ -11,6 +11,7 @@ import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.node.bootstrap.Closer;
+import io.kvorum.raft.internal.node.bootstrap.DivergenceNote;
 import io.kvorum.raft.internal.node.bootstrap.HostedGroup;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
@@ -45,6 +46,7 @@ public record ReplicaState(
    * start fails.
    */
   public static ReplicaState open(NodeContext context, Closer opened) throws IOException {
+    new DivergenceNote(context.directory().root()).checkAbsent();
     NodeSettings settings = context.settings();
     CheckpointableStore store =
         opened.add(

@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -80,12 +81,11 @@ final class GroupLevelTest {
   }
 
   private CompletableFuture<?> raise(int to) {
+    List<Request> steps =
+        IntStream.rangeClosed(1, to).<Request>mapToObj(Request.RaiseLevel::new).toList();
     LogPosition next = new LogPosition(1, store.appliedPosition().index() + 1);
     try (RaftBatch batch = store.openRaftBatch()) {
-      assertThat(
-              new Interpreter(batch)
-                  .interpret(next, new Command(0, List.of(new Request.RaiseLevel(to)))))
-          .hasSize(1);
+      assertThat(new Interpreter(batch).interpret(next, new Command(0, steps))).hasSize(to);
       batch.commit(next);
     }
     return CompletableFuture.completedFuture(null);

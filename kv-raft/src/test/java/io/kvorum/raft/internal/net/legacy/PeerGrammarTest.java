@@ -56,8 +56,6 @@ class PeerGrammarTest {
     request(
         new PeerRequest.HandshakeRequest("n2", "5/1/a", false, N1_N2, "h:1"),
         "0106" + "00" + GREETING);
-    request(new PeerRequest.Digest(7), "010b" + "0000000000000007");
-    answer(new PeerAnswer.Digest(8), "0148" + "0000000000000008");
     request(new PeerRequest.Pause(), "010d");
     request(new PeerRequest.Resume(7, 258), "010e" + "0000000000000007" + "0000000000000102");
     answer(

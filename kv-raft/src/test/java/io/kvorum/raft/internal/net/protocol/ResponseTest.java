@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.InvalidArgumentException;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
@@ -14,16 +15,16 @@ class ResponseTest {
 
   @Test
   void anAnswerOfTheRequestsTypeArrives() {
-    Response<PeerAnswer.Digest> response = of(new PeerAnswer.Digest(9));
+    Response<PeerAnswer.Index> response = of(new PeerAnswer.Index(9));
 
-    assertThat(response.orThrow(PeerAnswer.Refused::exception).checksum()).isEqualTo(9);
+    assertThat(response.orThrow(PeerAnswer.Refused::exception).index()).isEqualTo(9);
     assertThat(response.refusal()).isEmpty();
     assertThat(response.failure()).isEmpty();
   }
 
   @Test
   void aRefusalKeepsItsTypeAndIsNoFailure() {
-    Response<PeerAnswer.Digest> response = of(new PeerAnswer.Refused(Refusal.INVALID, "no"));
+    Response<PeerAnswer.Index> response = of(new PeerAnswer.Refused(Refusal.INVALID, "no"));
 
     assertThat(response.orFail().isInvalid()).isTrue();
     assertThat(response.why()).isEqualTo("no");
@@ -34,7 +35,7 @@ class ResponseTest {
 
   @Test
   void anAnswerOfAnotherTypeIsAFailure() {
-    Response<PeerAnswer.Digest> response = of(new PeerAnswer.Done());
+    Response<PeerAnswer.Index> response = of(new PeerAnswer.Done());
 
     assertThat(response.answer()).isEmpty();
     assertThat(response.failure()).isPresent();
@@ -44,7 +45,7 @@ class ResponseTest {
   @Test
   void aFailureArrivesUnwrapped() {
     TimeoutException late = new TimeoutException();
-    Response<PeerAnswer.Digest> response =
+    Response<PeerAnswer.Index> response =
         of(CompletableFuture.failedFuture(new CompletionException(late)));
 
     assertThat(response.failure()).containsSame(late);
@@ -52,11 +53,12 @@ class ResponseTest {
     assertThatThrownBy(response::orFail).hasCause(late);
   }
 
-  private static Response<PeerAnswer.Digest> of(PeerAnswer answer) {
+  private static Response<PeerAnswer.Index> of(PeerAnswer answer) {
     return of(CompletableFuture.completedFuture(answer));
   }
 
-  private static Response<PeerAnswer.Digest> of(CompletableFuture<PeerAnswer> asked) {
-    return Response.to(new PeerRequest.Digest(1), asked).join();
+  private static Response<PeerAnswer.Index> of(CompletableFuture<PeerAnswer> asked) {
+    return Response.to(new PeerRequest.ReadIndex("n1", 1, false, OptionalLong.empty()), asked)
+        .join();
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.GroupMember.Role;
+import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
@@ -51,7 +52,7 @@ class WireTest {
           new PeerRequest.AskNodeStatus(),
           new PeerRequest.AddMember("a", "b:1", 5),
           new PeerRequest.RemoveMember("a", 5),
-          new PeerRequest.Digest(0),
+          new PeerRequest.Checksums(0),
           new PeerRequest.Pause(700),
           new PeerRequest.CloseTimestamp(),
           new PeerRequest.Resume(7, 0),
@@ -110,7 +111,7 @@ class WireTest {
               NodeStatusProto.newBuilder().setId("n1").setIsNew(true).build()),
           new PeerAnswer.Closed(7, 8),
           new PeerAnswer.NodeStatus(Map.of("a", "=", "b", "")),
-          new PeerAnswer.Digest(8),
+          new PeerAnswer.Checksums(new UUID(1, -2), List.of(new RecentChecksums.Mark(8, -9))),
           new PeerAnswer.Paused(7, 8, List.of(new TransactionId(1, 2))),
           new PeerAnswer.Heartbeats(List.of(ByteString.EMPTY, BODY)),
           new PeerAnswer.BlobStored(false),

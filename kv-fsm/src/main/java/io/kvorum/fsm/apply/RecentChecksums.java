@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.fsm.apply;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The {@link io.kvorum.fsm.interpret.AppliedChecksum} at some earlier indexes, in memory. Replicas
+ * of a busy group are rarely at the same index, and need a common one to compare. Thread-safe.
+ *
+ * <p>For each of a few strides it keeps the last {@value #SLOTS} indexes that are multiples of the
+ * stride. So two replicas that are up to four million entries apart share an index, provided that
+ * both have applied it since their start.
+ */
+public final class RecentChecksums {
+
+  private static final int SLOTS = 64;
+  private static final long[] STRIDES = {1, 16, 256, 4_096, 65_536};
+
+  /** The checksum of all entries up to an index. */
+  public record Mark(long index, long checksum) {}
+
+  // Guarded by this.
+  private final long[][] rings = new long[STRIDES.length][SLOTS];
+  private long first;
+  private long last = -1;
+
+  /** Forgets all marks, and begins with that of a store that was opened or replaced. */
+  public synchronized void restart(long index, long checksum) {
+    first = Math.max(0, index);
+    add(index, checksum);
+  }
+
+  /** Notes the checksum after the next entry. */
+  public synchronized void add(long index, long checksum) {
+    last = index;
+    for (int ring = 0; ring < STRIDES.length && index % STRIDES[ring] == 0; ring++) {
+      rings[ring][slot(ring, index)] = checksum;
+    }
+  }
+
+  /** The mark of the last applied entry; empty if there is none. */
+  public synchronized Optional<Mark> newest() {
+    return at(last);
+  }
+
+  /** The mark at an index; empty if it is not kept. */
+  public synchronized Optional<Mark> at(long index) {
+    return upTo(index).stream().filter(mark -> mark.index() == index).findFirst();
+  }
+
+  /** The last mark of each stride at or below an index, as far as it is kept; the newest first. */
+  public synchronized List<Mark> upTo(long index) {
+    List<Mark> marks = new ArrayList<>();
+    for (int ring = 0; ring < STRIDES.length; ring++) {
+      long stride = STRIDES[ring];
+      long at = Math.floorDiv(Math.min(index, last), stride) * stride;
+      if (at >= first && last - at < SLOTS * stride) {
+        marks.add(new Mark(at, rings[ring][slot(ring, at)]));
+      }
+    }
+    return marks;
+  }
+
+  private static int slot(int ring, long index) {
+    return Math.floorMod(index / STRIDES[ring], SLOTS);
+  }
+}
