@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import java.math.BigDecimal;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -13,8 +16,8 @@ import java.util.function.Function;
  * <pre>{@code
  * // record Visit(String page, Instant at) {} is sorted by page, then by time
  * KvMap<Visit, String> visits = kv.map("visitors/", Codec.ofRecord(Visit.class), Codec.utf8());
- * Codec<LocalDate> date = Codec.int64().as(LocalDate::ofEpochDay, LocalDate::toEpochDay);
- * KvMap<LocalDate, Long> days = kv.map("days/", date, Codec.int64());
+ * Codec<Year> year = Codec.int32().as(Year::of, Year::getValue);
+ * KvMap<Year, Long> totals = kv.map("totals/", year, Codec.int64());
  * }</pre>
  *
  * <p>For other values, hand the functions of your library to {@link #of}. Both methods may be
@@ -25,7 +28,10 @@ public interface Codec<T> {
   /** Turns a value into bytes. */
   byte[] encode(T value);
 
-  /** Turns bytes into a value. Throws any exception if another codec has encoded the bytes. */
+  /**
+   * Turns bytes into a value. Throws any exception for bytes that are not a valid encoding. The
+   * built-in codecs store no type, so they accept bytes of another codec that happen to be valid.
+   */
   T decode(byte[] bytes);
 
   /** A function that may throw checked exceptions, as the functions of many libraries do. */
@@ -76,14 +82,37 @@ public interface Codec<T> {
     return OrderedCodec.INSTANT;
   }
 
+  /** Dates, earlier ones first. */
+  static Codec<LocalDate> date() {
+    return OrderedCodec.DATE;
+  }
+
+  /** Durations, to the nanosecond, negative ones first. */
+  static Codec<Duration> duration() {
+    return OrderedCodec.DURATION;
+  }
+
   /**
-   * Records, sorted by their first component, then by their second, and so on. A component is a
-   * String, byte[], boolean, int, long, double, UUID, Instant, an enum, or another such record.
-   * Stored keys keep their meaning as long as the types of the components stay the same, in the
-   * same order; their names may change.
+   * Decimal numbers, in the order of {@link BigDecimal#compareTo}. The scale is not stored: 1.5 and
+   * 1.50 are the same key, which decodes as 1.5.
+   */
+  static Codec<BigDecimal> decimal() {
+    return DecimalCodec.INSTANCE;
+  }
+
+  /**
+   * Records as keys, sorted by their first component, then by their second, and so on. A component
+   * is a String, byte[], boolean, int, long, double, {@linkplain #decimal BigDecimal}, UUID,
+   * Instant, LocalDate, Duration, an enum, or another such record. {@link KvListing#under} selects
+   * keys by their leading components.
    *
-   * <p>An enum is stored and sorted by the name of its constant. A component may be null, and then
-   * sorts as the lowest value of its type does.
+   * <p>Neither names nor types are stored. You may rename components, but must not add, remove or
+   * reorder them: old bytes are then refused, or misread if they are valid for the new record too.
+   * For values whose class may change, use a format with field names.
+   *
+   * <p>An enum is stored and sorted by the name of its constant. A component may be null. Such a
+   * key sorts just after the key that has the lowest value of the type in its place. In the bound
+   * of a range, null stands for that lowest value.
    *
    * @throws InvalidArgumentException if a component has another type, or the record contains itself
    *     or cannot be reached from here: a named module must open its package to {@code

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import java.nio.ByteBuffer;
 import java.util.AbstractCollection;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +17,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** See {@link KvMap#asMap}. */
@@ -57,8 +60,26 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
   @Override
   public boolean containsValue(Object value) {
-    V wanted = asValue(value);
-    return map.stream().anyMatch(entry -> Objects.deepEquals(wanted, entry.getValue()));
+    return map.entries().stream().anyMatch(hasValue(Objects.requireNonNull(value)));
+  }
+
+  /* Compares encodings. An unreadable entry has none of the caller's values. */
+  private Predicate<KvEntry<K, V>> hasValue(@Nullable Object value) {
+    byte[] wanted = encodeOrNull(value);
+    return entry ->
+        wanted != null
+            && entry.isReadable()
+            && map.format()
+                .comparison()
+                .isSame(entry.stored().key(), entry.stored().value(), wanted);
+  }
+
+  private byte @Nullable [] encodeOrNull(@Nullable Object value) {
+    try {
+      return value == null ? null : map.format().value(asValue(value));
+    } catch (ClassCastException | IllegalArgumentException notAValue) {
+      return null;
+    }
   }
 
   @Override
@@ -142,13 +163,21 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
   public @Nullable V computeIfPresent(
       K key, BiFunction<? super K, ? super V, ? extends @Nullable V> function) {
     Objects.requireNonNull(function);
-    return compute(key, (same, found) -> found == null ? null : function.apply(key, found));
+    return compute(key, (same, found) -> found == null ? null : function.apply(same, found));
   }
 
   @Override
   public @Nullable V merge(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
     return map.merge(asKey(key), asValue(value), Objects.requireNonNull(function));
+  }
+
+  @Override
+  public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
+    Objects.requireNonNull(function);
+    changeEach(
+        entry ->
+            computeIfPresent(entry.getKey(), function.andThen(Objects::requireNonNull)) != null);
   }
 
   @Override
@@ -166,13 +195,26 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
     return new Entries();
   }
 
-  /* Removes each entry only if it still has the value that the filter has seen. */
-  private boolean removeEntriesIf(Predicate<? super Entry<K, V>> filter) {
-    boolean removed = false;
-    for (Entry<K, V> entry : entrySet()) {
-      removed |= filter.test(entry) && map.remove(entry.getKey(), entry.getValue());
+  /* Visits all readable entries before it reports the first unreadable one. */
+  private boolean changeEach(Predicate<KvEntry<K, V>> change) {
+    boolean changed = false;
+    KvException unreadable = null;
+    for (var entries = map.entries().stream().iterator(); entries.hasNext(); ) {
+      KvEntry<K, V> entry = entries.next();
+      if (entry.isReadable()) {
+        changed |= change.test(entry);
+      } else if (unreadable == null) {
+        unreadable = entry.failure();
+      }
     }
-    return removed;
+    if (unreadable != null) {
+      throw unreadable;
+    }
+    return changed;
+  }
+
+  private boolean removeEntriesIf(Predicate<KvEntry<K, V>> filter) {
+    return changeEach(entry -> filter.test(entry) && map.removeIfUnchanged(entry));
   }
 
   private final class Keys extends AbstractSet<K> {
@@ -203,7 +245,15 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
     @Override
     public boolean remove(Object key) {
-      return ConcurrentKvMap.this.remove(key) != null;
+      K wanted = asKey(key);
+      return map.transact(
+          tx -> {
+            boolean isPresent = tx.containsKey(wanted);
+            if (isPresent) {
+              tx.remove(wanted);
+            }
+            return isPresent;
+          });
     }
 
     @Override
@@ -236,6 +286,38 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
     @Override
     public boolean contains(Object value) {
       return containsValue(value);
+    }
+
+    @Override
+    public boolean remove(@Nullable Object value) {
+      return map.entries().stream().filter(hasValue(value)).anyMatch(map::removeIfUnchanged);
+    }
+
+    @Override
+    public boolean removeAll(Collection<?> values) {
+      return removeEntriesIf(isAmong(values));
+    }
+
+    @Override
+    public boolean retainAll(Collection<?> values) {
+      return removeEntriesIf(isAmong(values).negate());
+    }
+
+    /* Looks up the encoding. A hit of the collection's own lookup only counts once confirmed. */
+    private Predicate<KvEntry<K, V>> isAmong(Collection<?> values) {
+      Set<ByteBuffer> encoded =
+          values.stream()
+              .map(ConcurrentKvMap.this::encodeOrNull)
+              .filter(Objects::nonNull)
+              .map(ByteBuffer::wrap)
+              .collect(Collectors.toSet());
+      return entry -> {
+        byte[] known =
+            map.format().comparison().normalized(entry.stored().key(), entry.stored().value());
+        return encoded.contains(ByteBuffer.wrap(known))
+            || (values.contains(entry.getValue())
+                && values.stream().anyMatch(value -> hasValue(value).test(entry)));
+      };
     }
 
     @Override
@@ -273,16 +355,44 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
     @Override
     public boolean contains(Object o) {
-      return o instanceof Entry<?, ?> entry
-          && isWhole(entry)
-          && Objects.deepEquals(entry.getValue(), get(entry.getKey()));
+      return find(o) != null;
     }
 
     @Override
     public boolean remove(Object o) {
-      return o instanceof Entry<?, ?> entry
-          && isWhole(entry)
-          && ConcurrentKvMap.this.remove(entry.getKey(), entry.getValue());
+      KvEntry<K, V> found = find(o);
+      return found != null && map.removeIfUnchanged(found);
+    }
+
+    @Override
+    public boolean removeAll(Collection<?> entries) {
+      boolean removed = false;
+      for (Object entry : entries) {
+        removed |= remove(entry);
+      }
+      return removed;
+    }
+
+    @Override
+    public boolean retainAll(Collection<?> entries) {
+      Map<ByteBuffer, Predicate<KvEntry<K, V>>> kept = new HashMap<>();
+      for (Object o : entries) {
+        if (o instanceof Entry<?, ?> entry && isWhole(entry)) {
+          byte[] key = map.format().key(asKey(entry.getKey()));
+          kept.merge(ByteBuffer.wrap(key), hasValue(entry.getValue()), Predicate::or);
+        }
+      }
+      return removeEntriesIf(
+          entry ->
+              !kept.getOrDefault(ByteBuffer.wrap(entry.stored().key()), any -> false).test(entry));
+    }
+
+    private @Nullable KvEntry<K, V> find(Object o) {
+      if (!(o instanceof Entry<?, ?> entry && isWhole(entry))) {
+        return null;
+      }
+      KvEntry<K, V> found = map.getEntry(asKey(entry.getKey()));
+      return found != null && hasValue(entry.getValue()).test(found) ? found : null;
     }
 
     private static boolean isWhole(Entry<?, ?> entry) {
@@ -291,7 +401,8 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
     @Override
     public boolean removeIf(Predicate<? super Entry<K, V>> filter) {
-      return removeEntriesIf(Objects.requireNonNull(filter));
+      Objects.requireNonNull(filter);
+      return removeEntriesIf(entry -> filter.test(new WritingEntry(entry)));
     }
 
     @Override
@@ -302,11 +413,11 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
   /** Iterates over one snapshot of the map. */
   private final class Walk<T> implements Iterator<T> {
-    private final Iterator<Entry<K, V>> entries = map.stream().iterator();
-    private final Function<Entry<K, V>, T> shown;
-    private @Nullable K last;
+    private final Iterator<KvEntry<K, V>> entries = map.entries().stream().iterator();
+    private final Function<KvEntry<K, V>, T> shown;
+    private @Nullable KvEntry<K, V> last;
 
-    Walk(Function<Entry<K, V>, T> shown) {
+    Walk(Function<KvEntry<K, V>, T> shown) {
       this.shown = shown;
     }
 
@@ -317,9 +428,8 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
     @Override
     public T next() {
-      Entry<K, V> entry = entries.next();
-      last = entry.getKey();
-      return shown.apply(entry);
+      last = entries.next();
+      return shown.apply(last);
     }
 
     @Override
@@ -327,23 +437,53 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
       if (last == null) {
         throw new IllegalStateException("next has not returned an entry since the last remove");
       }
-      Commit unused = map.remove(last);
+      Commit unused = map.removeStored(last.stored().key());
       last = null;
     }
   }
 
   /** An entry whose {@code setValue} writes to the store, and keeps the expiry. */
-  @SuppressWarnings("serial") // it belongs to a running node
-  private final class WritingEntry extends SimpleEntry<K, V> {
-    WritingEntry(Entry<K, V> entry) {
-      super(entry);
+  private final class WritingEntry implements Entry<K, V> {
+    private final byte[] storedKey;
+    private Entry<K, V> shown;
+
+    WritingEntry(KvEntry<K, V> entry) {
+      this.storedKey = entry.stored().key();
+      this.shown = entry;
+    }
+
+    @Override
+    public K getKey() {
+      return shown.getKey();
+    }
+
+    @Override
+    public V getValue() {
+      return shown.getValue();
     }
 
     @Override
     public V setValue(V value) {
-      Objects.requireNonNull(value);
-      map.compute(getKey(), (key, found) -> value);
-      return super.setValue(value);
+      Entry<K, V> next = Map.entry(getKey(), value);
+      V before = getValue();
+      map.transact(tx -> tx.change(storedKey, found -> value));
+      shown = next;
+      return before;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object o) {
+      return shown.equals(o);
+    }
+
+    @Override
+    public int hashCode() {
+      return shown.hashCode();
+    }
+
+    @Override
+    public String toString() {
+      return shown.toString();
     }
   }
 }

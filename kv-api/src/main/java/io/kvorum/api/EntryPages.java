@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.api.internal.FetchingCursor;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Spliterator;
@@ -32,11 +30,11 @@ final class EntryPages implements Spliterator<KeyValue> {
   private int wanted = FIRST_ENTRIES;
   private Iterator<KeyValue> page = List.<KeyValue>of().iterator();
 
-  EntryPages(ReplicatedKv kv, KeyRange range, boolean reverse) {
+  EntryPages(ReplicatedKv kv, KeyRange range, boolean reverse, ReadOptions options) {
     this.kv = kv;
     this.reverse = reverse;
     this.rest = range;
-    this.timestamp = kv.readTimestamp(range, DefaultRead.OPTIONS);
+    this.timestamp = kv.readTimestamp(range, options);
   }
 
   @Override
@@ -63,18 +61,12 @@ final class EntryPages implements Spliterator<KeyValue> {
         bytes += entry.key().length + (entry.isLarge() ? 0 : entry.valueLength());
         if ((entries.size() >= wanted || bytes >= PAGE_BYTES)
             && !FetchingCursor.hasFetchedMore(cursor)) {
-          rest = behind(entry.key(), range);
+          rest = range.after(entry.key(), reverse);
           break;
         }
       }
     }
     return entries;
-  }
-
-  private KeyRange behind(byte[] key, KeyRange range) {
-    return reverse
-        ? new KeyRange(range.start(), key)
-        : new KeyRange(Arrays.copyOf(key, key.length + 1), range.end());
   }
 
   @Override

@@ -259,6 +259,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
   }
 
   @Override
+  @Deprecated
   public ScanPage scanPage(ScanToken token, int limit) {
     return kv.scanPage(token, limit);
   }
@@ -270,6 +271,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
   }
 
   @Override
+  @Deprecated
   public CompletableFuture<ScanPage> scanPageAsync(ScanToken token, int limit) {
     return kv.scanPageAsync(token, limit);
   }

@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.RetryLoop;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,7 +16,6 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +34,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The prefix of a map must not begin with the prefix of another map; end each prefix with a
  * separator, such as a slash. A value is never null. If bytes in the store cannot be decoded, the
- * call ends with {@link CodecException}, which names the key.
+ * call ends with {@link CodecException}, which names the key. In a listing, only the {@link
+ * KvEntry} in question throws it.
+ *
+ * <p>Values are compared by their encodings, so their class needs no {@code equals}. A function may
+ * modify the arguments that it gets.
  *
  * <p>An asynchronous call encodes its keys and values before it returns, so you may change them
  * afterwards. Its function gets copies that the codecs have decoded.
@@ -83,6 +87,16 @@ public final class KvMap<K, V> {
       mirror.close();
       throw e;
     }
+  }
+
+  /**
+   * Starts to pass the changes of this map to a handler, in commit order, from the handler's stored
+   * position. The feed survives failures of the handler and outages of the store, and runs until it
+   * or the store is closed. It takes one thread and one watch.
+   */
+  public BackgroundTask feed(FeedHandler<K, V> handler) {
+    Preconditions.notNull(handler, "handler");
+    return RetryLoop.start("kvorum-feed-" + prefix(), kv(), new MapFeed<>(kv(), format, handler));
   }
 
   /** The entry in its encoded form. Leases call this, see {@code MapEntryBytes}. */
@@ -151,6 +165,33 @@ public final class KvMap<K, V> {
     return format.getAll(keys, kv::getAll);
   }
 
+  /** As {@link #getAll(Collection)}, from the state that a read with these options sees. */
+  public Map<K, V> getAll(Collection<? extends K> keys, ReadOptions options) {
+    return format.getAll(keys, stored -> kv.getAll(stored, options));
+  }
+
+  /** The newest entry of the key with its version, linearizable; null when there is none. */
+  public @Nullable KvEntry<K, V> getEntry(K key) {
+    return format.getEntry(key, kv::getAll);
+  }
+
+  /** All entries, as a listing to narrow down and read. */
+  public KvListing<KvEntry<K, V>> entries() {
+    return stored(format.range()).map(format::toEntry);
+  }
+
+  /**
+   * All keys, as a listing to narrow down and read. It decodes no value. A key that cannot be
+   * decoded throws {@link CodecException}; {@link #entries} can list past it.
+   */
+  public KvListing<K> keys() {
+    return entries().map(KvEntry::getKey);
+  }
+
+  private KvListing<KeyValue> stored(KeyRange range) {
+    return KvListing.of(kv, format, range);
+  }
+
   /** Writes a value. */
   public Commit put(K key, V value) {
     return kv.put(format.key(key), format.value(value));
@@ -197,10 +238,19 @@ public final class KvMap<K, V> {
     return format.toValueOrNull(put.key(), result.found());
   }
 
-  /** Writes a value if the key has the expected value; returns false otherwise. */
+  /**
+   * Writes a value if the key has the expected value; returns false otherwise.
+   *
+   * <p>A stored value in another format matches if the codec decodes it and then encodes it as it
+   * does {@code expected}. But if that makes an object shorter, apart from white space, the stored
+   * value has fields that the codec drops, and does not match. {@link #replaceIfVersion} is exact
+   * whatever the format.
+   *
+   * @throws CodecException if such fields fail the comparison twice in a row, so that a retry loop
+   *     would never end
+   */
   public boolean replace(K key, V expected, V value) {
-    return compare(
-        replacing(key, expected, value), expected, map -> map.replace(key, expected, value));
+    return compare(replacing(key, expected, value), map -> map.replace(key, expected, value));
   }
 
   /**
@@ -210,7 +260,6 @@ public final class KvMap<K, V> {
   public boolean replace(K key, V expected, V value, Duration timeToLive) {
     return compare(
         replacing(key, expected, value).withTimeToLive(timeToLive),
-        expected,
         map -> map.replace(key, expected, value, timeToLive));
   }
 
@@ -220,15 +269,14 @@ public final class KvMap<K, V> {
   }
 
   /*
-   * The log compares bytes. If the bytes differ but decode to an equal value, a transaction
+   * The log compares bytes. If the bytes differ but stand for the same value, a transaction
    * compares the values.
    */
-  private boolean compare(
-      Update update, V expected, Function<TransactionMap<K, V>, Boolean> byValue) {
+  private boolean compare(Update update, Function<TransactionMap<K, V>, Boolean> byValue) {
     Function<KvMap<K, V>, Boolean> inTheLog =
         call -> {
           UpdateResult result = call.kv.update(update);
-          return format.isValue(update.key(), result.found(), expected)
+          return format.isExpected(update, result.found())
               ? call.transact(byValue)
               : result.isApplied();
         };
@@ -257,13 +305,38 @@ public final class KvMap<K, V> {
 
   /**
    * Removes the entry if it has the expected value; returns false if it has another value, or none.
+   * Compares as {@link #replace(Object, Object, Object)} does.
    */
   public boolean remove(K key, V expected) {
     Preconditions.notNull(expected, "expected");
     return compare(
         Update.compareAndDelete(format.key(key), format.value(expected)),
-        expected,
         map -> map.remove(key, expected));
+  }
+
+  /**
+   * Writes a value if the entry has this {@linkplain KvEntry#version version}, and keeps the
+   * expiry. Returns false if the entry has another version or is absent.
+   */
+  public boolean replaceIfVersion(K key, String version, V value) {
+    return transact(map -> map.replaceIfVersion(key, version, value));
+  }
+
+  /**
+   * Removes the entry if it has this {@linkplain KvEntry#version version}; returns false otherwise.
+   */
+  public boolean removeIfVersion(K key, String version) {
+    return transact(map -> map.removeIfVersion(key, version));
+  }
+
+  /** Removes an entry that still has the bytes that were read, whatever became of its objects. */
+  boolean removeIfUnchanged(KvEntry<K, V> entry) {
+    Update delete = Update.compareAndDelete(entry.stored().key(), entry.stored().value());
+    return orByReading(call -> call.kv.update(delete).isApplied(), map -> map.update(delete));
+  }
+
+  Commit removeStored(byte[] key) {
+    return kv.delete(key);
   }
 
   /** Removes all entries, as one commit. */
@@ -327,16 +400,16 @@ public final class KvMap<K, V> {
    * {@code remove} return the earlier value, so they are transactions and cost more than those of
    * {@code KvMap}. {@code size} scans all entries. An iterator reads one state, as {@link
    * #stream()} does.
+   *
+   * <p>Its methods compare values by their encodings, except for {@code equals} and {@code
+   * hashCode}. {@code replaceAll} and the bulk removals of values and entries process all readable
+   * entries, and then throw for the first unreadable one.
    */
   public ConcurrentMap<K, V> asMap() {
     return new ConcurrentKvMap<>(this);
   }
 
-  /**
-   * All entries in the order of their keys, read from one snapshot as the stream is consumed. The
-   * stream need not be closed, and its memory does not grow with the map. It throws {@link
-   * ReadTimestampCompactedException} if it is consumed for longer than the store's retention.
-   */
+  /** All entries in the order of their keys, see {@link KvListing#stream} and {@link KvEntry}. */
   public Stream<Map.Entry<K, V>> stream() {
     return stream(null, null);
   }
@@ -345,17 +418,12 @@ public final class KvMap<K, V> {
    * As {@link #stream()}, from {@code from}, inclusive, to {@code to}, exclusive; null is no bound.
    */
   public Stream<Map.Entry<K, V>> stream(@Nullable K from, @Nullable K to) {
-    return stream(format.range(from, to), false);
+    return stored(format.range(from, to)).stream().map(format::toEntry);
   }
 
   /** As {@link #stream(Object, Object)}, from the last entry downwards. */
   public Stream<Map.Entry<K, V>> reverseStream(@Nullable K from, @Nullable K to) {
-    return stream(format.range(from, to), true);
-  }
-
-  private Stream<Map.Entry<K, V>> stream(KeyRange range, boolean reverse) {
-    return StreamSupport.stream(() -> new EntryPages(kv, range, reverse), EntryPages.KIND, false)
-        .map(format::toEntry);
+    return stored(format.range(from, to)).reverse().stream().map(format::toEntry);
   }
 
   /** The number of entries. This call scans all of them. */
@@ -367,13 +435,7 @@ public final class KvMap<K, V> {
    * The number of entries from {@code from}, inclusive, to {@code to}, exclusive; null is no bound.
    */
   public long size(@Nullable K from, @Nullable K to) {
-    long size = 0;
-    try (MvccCursor cursor = kv.openCursor(format.range(from, to))) {
-      while (cursor.next()) {
-        size++;
-      }
-    }
-    return size;
+    return stored(format.range(from, to)).count();
   }
 
   /** See {@link #get(Object)}. */

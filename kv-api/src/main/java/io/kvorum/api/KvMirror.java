@@ -2,8 +2,10 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.StoreLifeCycle;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
@@ -69,14 +71,24 @@ public final class KvMirror<K, V> implements AutoCloseable {
   public interface Listener<K, V> {
 
     /**
-     * Called for each change, in the order of the commits, once it can be read. The mirror stands
-     * still until this returns. Anything thrown goes to the handler of uncaught exceptions, and the
-     * mirror goes on.
+     * Called for each change of a key's stored bytes, in commit order, once the mirror shows it.
+     * The mirror blocks until this returns. Anything thrown goes to the handler of uncaught
+     * exceptions, and the mirror goes on.
      *
-     * @param before null: there was no value
-     * @param now null: there is none any more; it was deleted or has expired
+     * @param before the last readable value since the key was added; null if there is none
+     * @param now null only if the key was deleted or has expired
      */
     void changed(K key, @Nullable V before, @Nullable V now);
+
+    /**
+     * Called instead of {@link #changed} for a value that cannot be read, such as one from a newer
+     * version of the application. The key exists. By default this logs a warning.
+     *
+     * @param why the {@link CodecException} or {@link LargeValueException} that a read throws
+     */
+    default void unreadable(K key, KvException why) {
+      System.getLogger(KvMirror.class.getName()).log(System.Logger.Level.WARNING, why.toString());
+    }
   }
 
   private final MirroredEntries<V> entries;
@@ -150,7 +162,10 @@ public final class KvMirror<K, V> implements AutoCloseable {
     return entries.size();
   }
 
-  /** All entries in the order of their keys; changes may appear while the stream goes on. */
+  /**
+   * All entries in the order of their keys; changes may appear while the stream goes on. An
+   * unreadable entry throws from its own {@code getKey} or {@code getValue}.
+   */
   public Stream<Map.Entry<K, V>> stream() {
     return stream(null, null);
   }
@@ -161,13 +176,9 @@ public final class KvMirror<K, V> implements AutoCloseable {
     MapFormat<K, V> format = map.format();
     return entries.within(format.range(from, to)).entrySet().stream()
         .map(
-            entry -> {
-              V value = entry.getValue().read();
-              if (value == null) {
-                throw new AssertionError("a mirrored entry has a value, or a reason for none");
-              }
-              return Map.entry(format.toKey(entry.getKey()), value);
-            });
+            entry ->
+                KvEntry.mirrored(
+                    format, entry.getKey(), () -> Objects.requireNonNull(entry.getValue().read())));
   }
 
   private void checkReadable() {
@@ -274,20 +285,13 @@ public final class KvMirror<K, V> implements AutoCloseable {
   /**
    * Tells a listener every present entry as a new one, in the calling thread, and then adds it as
    * {@link #onChange} does. No change is missed or told twice; the mirror stands still meanwhile.
-   * Values that cannot be read are left out. Throws as a read does, and then adds nothing.
+   * Throws as a read does, and then adds nothing.
    */
   public void replayAndListen(Listener<K, V> listener) {
     Preconditions.notNull(listener, "listener");
     synchronized (entries) {
       checkReadable();
-      entries
-          .within(KeyRange.all())
-          .forEach(
-              (key, present) -> {
-                if (present.value() != null) {
-                  tell(listener, key, null, present.value());
-                }
-              });
+      entries.within(KeyRange.all()).forEach((key, present) -> tell(listener, key, null, present));
       listeners.add(listener);
     }
   }
@@ -301,27 +305,28 @@ public final class KvMirror<K, V> implements AutoCloseable {
     listeners.remove(listener);
   }
 
-  private void tell(byte[] key, @Nullable V before, @Nullable V now) {
-    if (listeners.isEmpty() || timestamp < 0 || isSame(before, now)) {
+  private void tell(byte[] key, @Nullable V before, MirroredEntries.@Nullable Mirrored<V> now) {
+    if (listeners.isEmpty() || timestamp < 0) {
       return;
     }
     listeners.forEach(listener -> tell(listener, key, before, now));
   }
 
-  private void tell(Listener<K, V> listener, byte[] key, @Nullable V before, @Nullable V now) {
+  private void tell(
+      Listener<K, V> listener,
+      byte[] key,
+      @Nullable V before,
+      MirroredEntries.@Nullable Mirrored<V> now) {
     try {
-      listener.changed(map.format().toKey(key), before, now);
+      K decoded = map.format().toKey(key);
+      if (now != null && now.trouble() != null) {
+        listener.unreadable(decoded, now.trouble());
+      } else {
+        listener.changed(decoded, before, now == null ? null : now.value());
+      }
     } catch (Throwable e) { // of the listener, or of a key that is none of this map
       Thread current = Thread.currentThread();
       current.getUncaughtExceptionHandler().uncaughtException(current, e);
-    }
-  }
-
-  private boolean isSame(@Nullable V before, @Nullable V now) {
-    try {
-      return before != null && now != null && map.format().isSame(before, now);
-    } catch (Exception e) {
-      return false; // of a codec that only reads
     }
   }
 
@@ -382,7 +387,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
     try {
       KvMap<K, V> from = map;
       ReplicatedKv kv = from.kv();
-      if (mustLoad() || (kv != source && !kv.transact(source::owns))) {
+      // A watch from 0 does not report a gap.
+      if (mustLoad() || position == 0 || (kv != source && !kv.transact(source::owns))) {
         load(from, next);
       }
       source = kv;
@@ -430,28 +436,32 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   private MirroredEntries.Mirrored<V> mirrored(KvMap<K, V> from, byte[] key, MvccCursor cursor) {
     return cursor.isLarge()
-        ? large(key, cursor.valueLength(), cursor.expireAt())
+        ? large(key, cursor.valueLength(), cursor.commitTs(), cursor.expireAt())
         : mirrored(from, key, cursor.value(), cursor.expireAt());
   }
 
   private MirroredEntries.Mirrored<V> mirrored(
       KvMap<K, V> from, byte[] key, byte[] value, long expireAt) {
+    long fingerprint = ByteBuffer.wrap(Digest.of(Long.BYTES, value)).getLong();
     try {
-      return new MirroredEntries.Mirrored<>(from.format().toValue(key, value), null, expireAt);
+      return new MirroredEntries.Mirrored<>(
+          from.format().toValue(key, value), null, fingerprint, expireAt);
     } catch (CodecException e) {
-      return new MirroredEntries.Mirrored<>(null, e, expireAt);
+      return new MirroredEntries.Mirrored<>(null, e, fingerprint, expireAt);
     }
   }
 
-  private MirroredEntries.Mirrored<V> large(byte[] key, long length, long expireAt) {
-    return new MirroredEntries.Mirrored<>(null, new LargeValueException(key, length), expireAt);
+  /* Its bytes are not here, so each commit counts as a change. */
+  private MirroredEntries.Mirrored<V> large(byte[] key, long length, long commitTs, long expireAt) {
+    return new MirroredEntries.Mirrored<>(
+        null, new LargeValueException(key, length), commitTs, expireAt);
   }
 
-  private void apply(Change change) {
+  private void apply(Change change, long commitTs) {
     if (change instanceof Change.Put put) {
       entries.put(put.key(), mirrored(map, put.key(), put.value(), put.expireAt()));
     } else if (change instanceof Change.PutLarge put) {
-      entries.put(put.key(), large(put.key(), put.length(), put.expireAt()));
+      entries.put(put.key(), large(put.key(), put.length(), commitTs, put.expireAt()));
     } else if (change instanceof Change.Delete delete) {
       entries.remove(delete.key());
     } else if (change instanceof Change.DeletePrefix gone) {
@@ -503,7 +513,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
         }
         try {
           entries.expire(event.commitTs());
-          event.changes().forEach(KvMirror.this::apply);
+          event.changes().forEach(change -> apply(change, event.commitTs()));
           entries.checkLimit(); // not before: what the commit deletes makes room
           position = event.commitTs();
         } catch (Throwable e) { // too many entries; else a part of the commit is missing

@@ -2,13 +2,16 @@
 package io.kvorum.api;
 
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -18,30 +21,68 @@ import org.jspecify.annotations.Nullable;
  */
 final class MapFormat<K, V> {
 
+  /** The whole store as a map of bytes. */
+  static final MapFormat<byte[], byte[]> RAW =
+      new MapFormat<>(new byte[0], Codec.bytes(), Codec.bytes());
+
+  private static final int VERSION_BYTES = 16;
+
   private final byte[] prefix;
   private final Codec<K> keys;
   private final Codec<V> values;
+  private final ValueComparison<V> comparison = new ValueComparison<>(this);
 
   MapFormat(String prefix, Codec<K> keys, Codec<V> values) {
-    Preconditions.notNull(prefix, "prefix");
+    this(encodePrefix(prefix), keys, values);
+  }
+
+  private MapFormat(byte[] prefix, Codec<K> keys, Codec<V> values) {
     Preconditions.notNull(keys, "keys");
     Preconditions.notNull(values, "values");
+    this.prefix = prefix;
+    this.keys = keys;
+    this.values = values;
+  }
+
+  private static byte[] encodePrefix(String prefix) {
+    Preconditions.notNull(prefix, "prefix");
     if (prefix.isEmpty()) {
       throw new InvalidArgumentException(
           "prefix is empty, so the map would hold every key of the store; choose one such as"
               + " \"users/\"");
     }
-    this.prefix = Codec.utf8().encode(prefix);
-    this.keys = keys;
-    this.values = values;
+    return Codec.utf8().encode(prefix);
+  }
+
+  Codec<K> keys() {
+    return keys;
+  }
+
+  ValueComparison<V> comparison() {
+    return comparison;
   }
 
   byte[] key(K key) {
     Preconditions.notNull(key, "key");
-    byte[] own = keys.encode(key);
-    byte[] whole = Arrays.copyOf(prefix, prefix.length + own.length);
-    System.arraycopy(own, 0, whole, prefix.length, own.length);
+    return concat(prefix, keys.encode(key));
+  }
+
+  /** A key as the bound of a range. */
+  byte[] bound(K key) {
+    Codec<?> codec = keys;
+    return codec instanceof RecordCodec<?> records
+        ? concat(prefix, records.encodeBound(key))
+        : key(key);
+  }
+
+  static byte[] concat(byte[] head, byte[] tail) {
+    byte[] whole = Arrays.copyOf(head, head.length + tail.length);
+    System.arraycopy(tail, 0, whole, head.length, tail.length);
     return whole;
+  }
+
+  byte[] withoutPrefix(byte[] key) {
+    return Arrays.copyOfRange(key, prefix.length, key.length);
   }
 
   byte[] value(V value) {
@@ -51,7 +92,7 @@ final class MapFormat<K, V> {
 
   K toKey(byte[] key) {
     try {
-      return keys.decode(Arrays.copyOfRange(key, prefix.length, key.length));
+      return keys.decode(withoutPrefix(key));
     } catch (Exception e) {
       throw new CodecException("key", key, unchecked(e));
     }
@@ -74,24 +115,31 @@ final class MapFormat<K, V> {
     return value == null ? null : toValue(key, value);
   }
 
-  Map.Entry<K, V> toEntry(KeyValue entry) {
-    return Map.entry(toKey(entry.key()), toValue(entry.key(), entry.value()));
+  KvEntry<K, V> toEntry(KeyValue entry) {
+    return new KvEntry<>(this, entry);
   }
 
-  /**
-   * Whether the stored bytes decode to this value, even if the codec has two encodings for one
-   * value.
-   */
-  boolean isValue(byte[] key, byte @Nullable [] stored, V value) {
-    return stored != null
-        && (Arrays.equals(stored, value(value)) || value.equals(toValue(key, stored)));
+  /** Reads the entry of one key; null when there is none. */
+  @Nullable KvEntry<K, V> getEntry(K key, Function<List<byte[]>, List<KeyValue>> read) {
+    List<KeyValue> found = read.apply(List.of(key(key)));
+    return found.isEmpty() ? null : toEntry(found.get(0));
   }
 
-  /** As {@link #isValue}, for the value that an update expects. */
+  /** Whether the stored bytes stand for the value that an update expects. */
   boolean isExpected(Update update, byte @Nullable [] stored) {
-    return stored != null
-        && (Arrays.equals(stored, update.expected())
-            || toValue(update.key(), update.expected()).equals(toValue(update.key(), stored)));
+    return comparison.isExpected(update.key(), stored, update.expected());
+  }
+
+  /** See {@link KvEntry#version}. */
+  static String version(byte[] key, byte[] value) {
+    return Base64.getUrlEncoder()
+        .withoutPadding()
+        .encodeToString(Digest.of(VERSION_BYTES, key, value));
+  }
+
+  /** The time of an expiry timestamp; empty for 0, which means never. */
+  static Optional<Instant> expiry(long expireAt) {
+    return expireAt == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(expireAt >>> 16));
   }
 
   /**
@@ -106,14 +154,6 @@ final class MapFormat<K, V> {
     }
   }
 
-  /**
-   * Whether two values are equal, also for types such as arrays, whose {@code equals} compares
-   * identity.
-   */
-  boolean isSame(V one, V other) {
-    return one.equals(other) || Arrays.equals(value(one), value(other));
-  }
-
   byte[] prefix() {
     return prefix.clone();
   }
@@ -126,7 +166,8 @@ final class MapFormat<K, V> {
   /** The keys from {@code from}, inclusive, to {@code to}, exclusive; null is no bound. */
   KeyRange range(@Nullable K from, @Nullable K to) {
     KeyRange all = range();
-    return new KeyRange(from == null ? all.start() : key(from), to == null ? all.end() : key(to));
+    return new KeyRange(
+        from == null ? all.start() : bound(from), to == null ? all.end() : bound(to));
   }
 
   /** Reads the entries of these keys, in their order. */

@@ -20,10 +20,13 @@ final class MirroredEntries<V> {
   /**
    * A value.
    *
+   * @param value if there is trouble, the last readable value of the key, or null
    * @param trouble why it cannot be read; else null
+   * @param fingerprint differs whenever the stored bytes do
    * @param expireAt 0: never
    */
-  record Mirrored<V>(@Nullable V value, @Nullable RuntimeException trouble, long expireAt) {
+  record Mirrored<V>(
+      @Nullable V value, @Nullable KvException trouble, long fingerprint, long expireAt) {
 
     @Nullable V read() {
       if (trouble != null) {
@@ -33,9 +36,11 @@ final class MirroredEntries<V> {
     }
   }
 
-  /** Hears what was written, also if it was there before; null: no value. */
+  /**
+   * Hears of each change of bytes, with the last readable value; {@code now} is null for a removal.
+   */
   interface Listener<V> {
-    void written(byte[] key, @Nullable V before, @Nullable V now);
+    void changed(byte[] key, @Nullable V before, @Nullable Mirrored<V> now);
   }
 
   /** When a value expires. */
@@ -141,8 +146,13 @@ final class MirroredEntries<V> {
       endings.add(new Ending(now.expireAt(), key));
     }
     V old = before == null ? null : before.value();
-    if (old != null || now.value() != null) {
-      listener.written(key, old, now.value());
+    if (now.trouble() != null) {
+      entries.put(key, new Mirrored<>(old, now.trouble(), now.fingerprint(), now.expireAt()));
+    }
+    if (before == null
+        || before.fingerprint() != now.fingerprint()
+        || (before.trouble() == null) != (now.trouble() == null)) {
+      listener.changed(key, old, now);
     }
   }
 
@@ -155,9 +165,7 @@ final class MirroredEntries<V> {
     if (before.expireAt() != 0) {
       endings.remove(new Ending(before.expireAt(), key));
     }
-    if (before.value() != null) {
-      listener.written(key, before.value(), null);
-    }
+    listener.changed(key, before.value(), null);
   }
 
   /** Removes all with the prefix but those with the excluded one. */

@@ -5,7 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -18,6 +20,8 @@ import java.util.function.Function;
  *               with all bits turned over)
  *   uuid     := u64 high u64 low
  *   instant  := int64 seconds since 1970, u32 nanoseconds
+ *   duration := int64 seconds, u32 nanoseconds
+ *   date     := int64 days since 1970
  */
 
 /**
@@ -52,7 +56,7 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
       new OrderedCodec<>(
           Long.BYTES,
           value -> allocate(Long.BYTES).putLong(sortable(Double.doubleToLongBits(value))).array(),
-          in -> Double.longBitsToDouble(unsortable(in.getLong())));
+          OrderedCodec::toDouble);
 
   static final Codec<UUID> UUIDS =
       new OrderedCodec<>(
@@ -72,7 +76,30 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
                   .putLong(value.getEpochSecond() ^ Long.MIN_VALUE)
                   .putInt(value.getNano())
                   .array(),
-          in -> Instant.ofEpochSecond(in.getLong() ^ Long.MIN_VALUE, in.getInt()));
+          in -> Instant.ofEpochSecond(in.getLong() ^ Long.MIN_VALUE, nanos(in)));
+
+  static final Codec<Duration> DURATION =
+      new OrderedCodec<>(
+          Long.BYTES + Integer.BYTES,
+          value ->
+              allocate(Long.BYTES + Integer.BYTES)
+                  .putLong(value.getSeconds() ^ Long.MIN_VALUE)
+                  .putInt(value.getNano())
+                  .array(),
+          in -> Duration.ofSeconds(in.getLong() ^ Long.MIN_VALUE, nanos(in)));
+
+  static final Codec<LocalDate> DATE =
+      new OrderedCodec<>(
+          Long.BYTES,
+          value -> INT64.encode(value.toEpochDay()),
+          in -> LocalDate.ofEpochDay(in.getLong() ^ Long.MIN_VALUE));
+
+  /** Converts an int for a codec of longs, as the compiler would for a typed parameter. */
+  static Object widen(Object value, Codec<?> codec) {
+    return value instanceof Integer number && codec.equals(INT64)
+        ? (Object) number.longValue()
+        : value;
+  }
 
   @Override
   public byte[] encode(T value) {
@@ -98,6 +125,23 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
       throw new InvalidArgumentException("the byte " + value + " is no boolean");
     }
     return value == 1;
+  }
+
+  private static int nanos(ByteBuffer in) {
+    int nanos = in.getInt();
+    if (nanos < 0 || nanos > 999_999_999) {
+      throw new InvalidArgumentException(nanos + " nanoseconds are not a fraction of a second");
+    }
+    return nanos;
+  }
+
+  private static double toDouble(ByteBuffer in) {
+    long bits = unsortable(in.getLong());
+    double value = Double.longBitsToDouble(bits);
+    if (Double.doubleToLongBits(value) != bits) { // a NaN that encode never writes
+      throw new InvalidArgumentException("the bytes are not a double");
+    }
+    return value;
   }
 
   private static long sortable(long bits) {

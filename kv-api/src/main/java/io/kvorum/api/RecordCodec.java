@@ -2,12 +2,16 @@
 package io.kvorum.api;
 
 import java.io.ByteArrayOutputStream;
+import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
+import java.math.BigDecimal;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -15,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -46,6 +51,9 @@ final class RecordCodec<R extends Record> implements Codec<R> {
           Map.entry(Long.class, OrderedCodec.INT64),
           Map.entry(double.class, OrderedCodec.FLOAT64),
           Map.entry(Double.class, OrderedCodec.FLOAT64),
+          Map.entry(BigDecimal.class, DecimalCodec.INSTANCE),
+          Map.entry(LocalDate.class, OrderedCodec.DATE),
+          Map.entry(Duration.class, OrderedCodec.DURATION),
           Map.entry(UUID.class, OrderedCodec.UUIDS),
           Map.entry(Instant.class, OrderedCodec.INSTANT));
 
@@ -59,6 +67,46 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     /** The bytes in the place of a null. */
     byte[] lowest() {
       return new byte[Math.max(0, length())];
+    }
+
+    @Nullable Object of(Object record) {
+      return call(() -> accessor.invoke(record));
+    }
+
+    byte[] encode(@Nullable Object component) {
+      return component == null ? lowest() : codec.encode(component);
+    }
+
+    /** Checks the type of a component that does not come from a record. */
+    @Nullable Object checked(@Nullable Object given) {
+      Class<?> type = accessor.getReturnType();
+      Object component = given == null ? null : OrderedCodec.widen(given, codec);
+      Class<?> boxed = MethodType.methodType(type).wrap().returnType();
+      if (component == null ? type.isPrimitive() : !boxed.isInstance(component)) {
+        throw new InvalidArgumentException(
+            "component "
+                + name
+                + " of the key has the type "
+                + type.getTypeName()
+                + ", but got "
+                + (given == null ? "null" : given.getClass().getTypeName()));
+      }
+      return component;
+    }
+
+    void write(byte[] bytes, ByteArrayOutputStream out) {
+      if (length() >= 0) {
+        out.writeBytes(bytes);
+        return;
+      }
+      for (byte b : bytes) {
+        out.write(b);
+        if (b == 0) {
+          out.write(ESCAPED);
+        }
+      }
+      out.write(0);
+      out.write(END);
     }
 
     boolean isNull(byte[] bytes) {
@@ -122,8 +170,8 @@ final class RecordCodec<R extends Record> implements Codec<R> {
               + component.getDeclaringRecord().getName()
               + " is a "
               + part.getName()
-              + "; allowed are String, byte[], boolean, int, long, double, UUID, Instant, enums,"
-              + " and records of them");
+              + "; allowed are String, byte[], boolean, int, long, double, BigDecimal, UUID,"
+              + " Instant, LocalDate, Duration, enums, and records of them");
     }
     return (Codec<Object>) codec;
   }
@@ -151,28 +199,75 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     BitSet nulls = new BitSet();
     for (int i = 0; i < parts.size(); i++) {
       Part part = parts.get(i);
-      Object component = call(() -> part.accessor().invoke(record));
+      Object component = part.of(record);
       nulls.set(i, component == null);
-      byte[] bytes = component == null ? part.lowest() : part.codec().encode(component);
-      if (part.length() >= 0) {
-        out.writeBytes(bytes);
-      } else {
-        for (byte b : bytes) {
-          out.write(b);
-          if (b == 0) {
-            out.write(ESCAPED);
-          }
-        }
-        out.write(0);
-        out.write(END);
-      }
+      part.write(part.encode(component), out);
     }
     out.writeBytes(nulls.toByteArray());
     return out.toByteArray();
   }
 
+  /**
+   * A record as the bound of a range: without its set of nulls, so that it does not sort after the
+   * record with the lowest values. The same holds for a nested record that only nulls follow.
+   */
+  byte[] encodeBound(Object value) {
+    R record = constructor.getDeclaringClass().cast(value);
+    return encodeComponents(0, parts.stream().map(part -> part.of(record)).toArray(), true);
+  }
+
+  /** The bytes of consecutive components, of which the first has the index {@code first}. */
+  byte[] encodeComponents(int first, @Nullable Object[] components, boolean isBound) {
+    if (first + components.length > parts.size()) {
+      throw new InvalidArgumentException(
+          "the key has " + parts.size() + " components, but got " + (first + components.length));
+    }
+    int last = components.length - 1;
+    while (last > 0 && components[last] == null) {
+      last--;
+    }
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    for (int i = 0; i < components.length; i++) {
+      Part part = parts.get(first + i);
+      Object component = part.checked(components[i]);
+      Codec<?> codec = part.codec();
+      if (isBound && i == last && component != null && codec instanceof RecordCodec<?> nested) {
+        part.write(nested.encodeBound(component), out);
+      } else {
+        part.write(part.encode(component), out);
+      }
+    }
+    return out.toByteArray();
+  }
+
+  boolean isInstance(@Nullable Object value) {
+    return constructor.getDeclaringClass().isInstance(value);
+  }
+
+  /** Whether each of the leading components is null exactly if {@code expected} says so. */
+  boolean hasLeadingNulls(byte[] bytes, List<Boolean> expected) {
+    try {
+      BitSet nulls = split(bytes).nulls();
+      return IntStream.range(0, expected.size()).allMatch(i -> nulls.get(i) == expected.get(i));
+    } catch (InvalidArgumentException e) {
+      return true; // the listing reports this key as unreadable
+    }
+  }
+
   @Override
   public R decode(byte[] bytes) {
+    Split split = split(bytes);
+    @Nullable Object[] components = new Object[parts.size()];
+    for (int i = 0; i < components.length; i++) {
+      components[i] =
+          split.nulls().get(i) ? null : parts.get(i).codec().decode(split.encoded().get(i));
+    }
+    return call(() -> constructor.newInstance(components));
+  }
+
+  private record Split(List<byte[]> encoded, BitSet nulls) {}
+
+  private Split split(byte[] bytes) {
     List<byte[]> encoded = new ArrayList<>(parts.size());
     int at = 0;
     for (Part part : parts) {
@@ -184,12 +279,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
       encoded.add(part.length() >= 0 ? own : plain(own));
       at = part.length() >= 0 ? end : end + 2;
     }
-    BitSet nulls = nulls(Arrays.copyOfRange(bytes, at, bytes.length), encoded);
-    @Nullable Object[] components = new Object[parts.size()];
-    for (int i = 0; i < components.length; i++) {
-      components[i] = nulls.get(i) ? null : parts.get(i).codec().decode(encoded.get(i));
-    }
-    return call(() -> constructor.newInstance(components));
+    return new Split(encoded, nulls(Arrays.copyOfRange(bytes, at, bytes.length), encoded));
   }
 
   /** Reads the bytes behind the last component, which must be exactly what encode writes. */

@@ -382,28 +382,55 @@ public interface ReplicatedKv {
    */
   MvccCursor openCursor(KeyRange range, boolean reverse, ReadOptions options);
 
-  /** The first keys of the range and a token for the next page, linearizable. */
+  /** The entries of a range, to read in pages or as a stream, in either direction. */
+  default KvListing<KeyValue> entries(KeyRange range) {
+    Preconditions.notNull(range, "range");
+    return KvListing.of(this, MapFormat.RAW, range);
+  }
+
+  /**
+   * The first keys of the range and a token for the next page, linearizable.
+   *
+   * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
+   */
+  @Deprecated
   default ScanPage firstPage(KeyRange range, int limit) {
     return firstPage(range, limit, DefaultRead.OPTIONS);
   }
 
-  /** The first keys of the range that the read sees, and a token for the next page. */
+  /**
+   * The first keys of the range that the read sees, and a token for the next page.
+   *
+   * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
+   */
+  @Deprecated
   default ScanPage firstPage(KeyRange range, int limit, ReadOptions options) {
     return scanPage(range, false, limit, options);
   }
 
-  /** The last keys of the range, descending, and a token for the page before, linearizable. */
+  /**
+   * The last keys of the range, descending, and a token for the page before, linearizable.
+   *
+   * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
+   */
+  @Deprecated
   default ScanPage lastPage(KeyRange range, int limit) {
     return lastPage(range, limit, DefaultRead.OPTIONS);
   }
 
-  /** The last keys of the range that the read sees, descending, and a token for the page before. */
+  /**
+   * The last keys of the range that the read sees, descending, and a token for the page before.
+   *
+   * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
+   */
+  @Deprecated
   default ScanPage lastPage(KeyRange range, int limit, ReadOptions options) {
     return scanPage(range, true, limit, options);
   }
 
   /**
-   * The first page of a scan, with a token for the next one.
+   * The first page of a scan, with the range that remains and the timestamp that was read. For
+   * pagination use {@link #entries}.
    *
    * @param limit the maximum number of keys on the page, 1 or more
    */
@@ -413,7 +440,10 @@ public interface ReplicatedKv {
    * The next page of a scan, on this or any other replica.
    *
    * @throws ReadTimestampCompactedException if the watermark has passed the scan's timestamp
+   * @deprecated the token alone chooses the range and the timestamp, so a caller who supplies it
+   *     can read any key, including deleted values. Use {@link #entries} and {@link KvListing#page}
    */
+  @Deprecated
   ScanPage scanPage(ScanToken token, int limit);
 
   /**
@@ -521,7 +551,12 @@ public interface ReplicatedKv {
   CompletableFuture<ScanPage> scanPageAsync(
       KeyRange range, boolean reverse, int limit, ReadOptions options);
 
-  /** See {@link #scanPage(ScanToken, int)}. */
+  /**
+   * See {@link #scanPage(ScanToken, int)}.
+   *
+   * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
+   */
+  @Deprecated
   CompletableFuture<ScanPage> scanPageAsync(ScanToken token, int limit);
 
   /**

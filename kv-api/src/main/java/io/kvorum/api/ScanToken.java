@@ -18,9 +18,12 @@ import org.jspecify.annotations.Nullable;
  * timestamp. All pages of a scan show the state that the first page has read, without gaps or
  * repeats.
  *
+ * <p>A token grants a read of any range that it names, so never accept one from an untrusted
+ * caller. The tokens of {@link KvListing#page} are safe for that.
+ *
  * <pre>{@code
  * ScanPage first = kv.firstPage(range, 3);
- * byte[] token = first.next().orElseThrow().toBytes(); // to a client, who comes back with it
+ * byte[] token = first.next().orElseThrow().toBytes(); // for a trusted process only
  * ScanPage second = kv.scanPage(ScanToken.fromBytes(token), 3); // on any replica
  * }</pre>
  *
@@ -43,7 +46,7 @@ public record ScanToken(KeyRange remaining, long timestamp, boolean reverse) {
     }
   }
 
-  /** The token as bytes, to hand to a client or to another process. */
+  /** The token as bytes, for another trusted process. */
   public byte[] toBytes() {
     byte[] start = remaining.start();
     byte[] end = remaining.end();

@@ -2,9 +2,11 @@
 package io.kvorum.api;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -68,7 +70,37 @@ public final class TransactionMap<K, V> {
    * order of the keys; null is no bound.
    */
   public List<Map.Entry<K, V>> entries(@Nullable K from, @Nullable K to, int limit) {
-    return transaction.scan(format.range(from, to), limit).stream().map(format::toEntry).toList();
+    return transaction.scan(format.range(from, to), limit).stream()
+        .<Map.Entry<K, V>>map(format::toEntry)
+        .toList();
+  }
+
+  /** See {@link KvMap#entries} and {@link KvListing#in}. */
+  public KvListing<KvEntry<K, V>> entries() {
+    return KvListing.of(kv, format, format.range()).in(transaction).map(format::toEntry);
+  }
+
+  /** See {@link KvMap#keys} and {@link KvListing#in}. */
+  public KvListing<K> keys() {
+    return entries().map(KvEntry::getKey);
+  }
+
+  /** The number of entries. This scans all of them, so any change of the map is a conflict. */
+  public long size() {
+    return entries().count();
+  }
+
+  /** The entry of the key with its version; null when there is none. */
+  public @Nullable KvEntry<K, V> getEntry(K key) {
+    return format.getEntry(key, transaction::getAll);
+  }
+
+  /**
+   * When the value expires, see {@link Transaction#expireAt}; empty if there is none, or it never
+   * expires.
+   */
+  public Optional<Instant> expiryOf(K key) {
+    return MapFormat.expiry(transaction.expireAt(format.key(key)));
   }
 
   /** Writes a value. */
@@ -104,12 +136,12 @@ public final class TransactionMap<K, V> {
 
   /**
    * Writes a value if the key has the expected value, and keeps the expiry; returns false
-   * otherwise.
+   * otherwise. Compares as {@link KvMap#replace(Object, Object, Object)} does.
    */
   public boolean replace(K key, V expected, V value) {
     Preconditions.notNull(expected, "expected");
     byte[] stored = format.key(key);
-    boolean isExpected = format.isValue(stored, transaction.get(stored), expected);
+    boolean isExpected = hasValue(stored, expected);
     if (isExpected) {
       rewrite(stored, format.value(value));
     }
@@ -132,7 +164,7 @@ public final class TransactionMap<K, V> {
   public boolean replace(K key, V expected, V value, Duration timeToLive) {
     Preconditions.notNull(expected, "expected");
     byte[] stored = format.key(key);
-    boolean isExpected = format.isValue(stored, transaction.get(stored), expected);
+    boolean isExpected = hasValue(stored, expected);
     if (isExpected) {
       put(key, value, timeToLive);
     }
@@ -150,23 +182,63 @@ public final class TransactionMap<K, V> {
   public boolean remove(K key, V expected) {
     Preconditions.notNull(expected, "expected");
     byte[] stored = format.key(key);
-    boolean isExpected = format.isValue(stored, transaction.get(stored), expected);
+    boolean isExpected = hasValue(stored, expected);
     if (isExpected) {
       guarded().delete(stored);
     }
     return isExpected;
   }
 
+  private boolean hasValue(byte[] stored, V expected) {
+    return format.comparison().isExpected(stored, transaction.get(stored), format.value(expected));
+  }
+
+  /** See {@link KvMap#replaceIfVersion}. */
+  public boolean replaceIfVersion(K key, String version, V value) {
+    byte[] stored = format.key(key);
+    byte[] encoded = format.value(value);
+    boolean isCurrent = hasVersion(stored, version);
+    if (isCurrent) {
+      rewrite(stored, encoded);
+    }
+    return isCurrent;
+  }
+
+  /** See {@link KvMap#removeIfVersion}. */
+  public boolean removeIfVersion(K key, String version) {
+    byte[] stored = format.key(key);
+    boolean isCurrent = hasVersion(stored, version);
+    if (isCurrent) {
+      guarded().delete(stored);
+    }
+    return isCurrent;
+  }
+
+  private boolean hasVersion(byte[] stored, String version) {
+    Preconditions.notNull(version, "version");
+    byte[] found = transaction.get(stored);
+    return found != null && MapFormat.version(stored, found).equals(version);
+  }
+
+  boolean update(Update update) {
+    return guarded().update(update);
+  }
+
   /**
    * Passes the current value, or null if there is none, to the function, and writes the result. If
    * the function returns null, the value is removed. The expiry stays.
+   *
+   * <p>If the result encodes as the current value does, the stored bytes stay as they are,
+   * including fields that the codec skips. Use {@link #put} to rewrite a value in the codec's
+   * current format.
    *
    * @return the new value, or null
    */
   public @Nullable V compute(
       K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
     Preconditions.notNull(function, "function");
-    return change(format.key(key), found -> function.apply(key, found));
+    byte[] stored = format.key(key);
+    return change(stored, found -> function.apply(format.copyOf(key, stored), found));
   }
 
   /**
@@ -179,21 +251,29 @@ public final class TransactionMap<K, V> {
       Duration timeToLive) {
     Preconditions.notNull(timeToLive, "timeToLive");
     Preconditions.notNull(function, "function");
+    byte[] stored = format.key(key);
     return change(
-        format.key(key), found -> function.apply(key, found), made -> put(key, made, timeToLive));
+        stored,
+        found -> function.apply(format.copyOf(key, stored), found),
+        bytes -> guarded().put(stored, bytes, timeToLive));
   }
 
   /** As {@link #compute(Object, BiFunction)}, for an encoded key. */
   @Nullable V change(byte[] stored, Function<@Nullable V, ? extends @Nullable V> function) {
-    return change(stored, function, made -> rewrite(stored, format.value(made)));
+    return change(stored, function, bytes -> rewrite(stored, bytes));
   }
 
   private @Nullable V change(
-      byte[] stored, Function<@Nullable V, ? extends @Nullable V> function, Consumer<V> write) {
-    V found = format.toValueOrNull(stored, transaction.get(stored));
-    V made = function.apply(found);
+      byte[] stored,
+      Function<@Nullable V, ? extends @Nullable V> function,
+      Consumer<byte[]> write) {
+    byte[] found = transaction.get(stored);
+    V made = function.apply(found == null ? null : format.toValue(stored, found.clone()));
     if (made != null) {
-      write.accept(made);
+      byte[] encoded = format.value(made);
+      boolean isUnchanged =
+          found != null && format.comparison().isUnchanged(stored, found, encoded);
+      write.accept(isUnchanged ? found : encoded);
     } else if (found != null) {
       guarded().delete(stored);
     }
@@ -211,7 +291,8 @@ public final class TransactionMap<K, V> {
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
     Preconditions.notNull(value, "value");
     Preconditions.notNull(function, "function");
-    return compute(key, (same, found) -> found == null ? value : function.apply(found, value));
+    return compute(
+        key, (same, found) -> found == null ? value : function.apply(found, copyOf(key, value)));
   }
 
   /**
@@ -226,7 +307,9 @@ public final class TransactionMap<K, V> {
     Preconditions.notNull(value, "value");
     Preconditions.notNull(function, "function");
     return compute(
-        key, (same, found) -> found == null ? value : function.apply(found, value), timeToLive);
+        key,
+        (same, found) -> found == null ? value : function.apply(found, copyOf(key, value)),
+        timeToLive);
   }
 
   /**
@@ -235,6 +318,11 @@ public final class TransactionMap<K, V> {
    */
   public boolean expireAfter(K key, Duration timeToLive) {
     return guarded().update(Update.expireAfter(format.key(key), timeToLive));
+  }
+
+  /* A function may modify its argument, and the next run of the body needs the original. */
+  private V copyOf(K key, V value) {
+    return format.toValue(format.key(key), format.value(value).clone());
   }
 
   /* A put that keeps the expiry of a present value. */

@@ -4,11 +4,17 @@ package io.kvorum.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
+import java.util.Random;
 import java.util.UUID;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -154,6 +160,87 @@ class CodecProperties {
       assertThatThrownBy(() -> codec.decode(HexFormat.of().parseHex(hex)))
           .hasMessageContaining("more components");
     }
+  }
+
+  @Property(tries = 300)
+  void datesAndDurations(
+      @ForAll LocalDate a, @ForAll LocalDate b, @ForAll Duration c, @ForAll Duration d) {
+    check(Codec.date(), a, b, Comparator.naturalOrder());
+    check(Codec.date(), LocalDate.MIN, b, Comparator.naturalOrder());
+    check(Codec.duration(), c, d, Comparator.naturalOrder());
+  }
+
+  @Property(tries = 1_000)
+  void decimals(@ForAll BigInteger digits, @ForAll byte scale, @ForAll BigDecimal other) {
+    Codec<BigDecimal> codec = Codec.decimal();
+    BigDecimal a = new BigDecimal(digits, scale);
+    BigDecimal longer = a.add(a.ulp().movePointLeft(2));
+    assertThat(codec.decode(codec.encode(a))).isEqualByComparingTo(a);
+    for (BigDecimal b :
+        List.of(other, longer, a.negate(), a.setScale(scale + 2), a.movePointLeft(1))) {
+      assertThat(Integer.signum(Arrays.compareUnsigned(codec.encode(a), codec.encode(b))))
+          .as("%s and %s", a, b)
+          .isEqualTo(a.compareTo(b));
+    }
+  }
+
+  record Rate(BigDecimal price, LocalDate day, Duration length) {}
+
+  @Example
+  void theBytesOfDecimalsDatesAndDurationsAreFixed() {
+    Codec<Rate> codec = Codec.ofRecord(Rate.class);
+    Rate rate = new Rate(new BigDecimal("-150"), LocalDate.ofEpochDay(2), Duration.ofNanos(3));
+    assertThat(HexFormat.of().formatHex(codec.encode(rate)))
+        .isEqualTo("7e7ffffffccecad10001" + "8000000000000002" + "800000000000000000000003");
+    assertThat(codec.decode(codec.encode(rate))).isEqualTo(rate);
+    BigDecimal huge = new BigDecimal("1E+2000000000");
+    assertThat(Codec.decimal().decode(Codec.decimal().encode(huge))).isEqualTo(huge);
+  }
+
+  record Mixed(Rate rate, Instant at, double size, Loose loose) {}
+
+  @Property(tries = 2_000)
+  void onlyBytesThatEncodeWritesAreDecoded(@ForAll int where, @ForAll byte other) {
+    Codec<Mixed> codec = Codec.ofRecord(Mixed.class);
+    Rate rate = new Rate(new BigDecimal("10.5"), LocalDate.EPOCH, Duration.ZERO);
+    byte[] bytes =
+        codec.encode(
+            new Mixed(
+                rate, Instant.EPOCH, Double.NaN, new Loose(true, Colour.RED, null, null, "")));
+    bytes[Math.floorMod(where, bytes.length)] = other;
+    Mixed decoded;
+    try {
+      decoded = codec.decode(bytes);
+    } catch (InvalidArgumentException | java.time.DateTimeException refused) {
+      return;
+    }
+    assertThat(codec.encode(decoded)).isEqualTo(bytes);
+  }
+
+  record Folder(@Nullable String owner, @Nullable Long number, @Nullable String name) {}
+
+  @Property(tries = 1_000)
+  void leadingComponentsSelectExactlyTheirKeys(@ForAll long seed) {
+    Random random = new Random(seed);
+    Folder key = folder(random);
+    Folder wanted = folder(random);
+    var format = new MapFormat<>("f/", Codec.ofRecord(Folder.class), Codec.utf8());
+    KeySelection one =
+        new KeySelection(format, format.range()).under(new Object[] {wanted.owner()});
+    KeySelection two = one.under(new Object[] {wanted.number()});
+    byte[] stored = format.key(key);
+    boolean sameOwner = Objects.equals(key.owner(), wanted.owner());
+    assertThat(one.range().contains(stored) && one.includes(stored)).isEqualTo(sameOwner);
+    assertThat(two.range().contains(stored) && two.includes(stored))
+        .isEqualTo(sameOwner && Objects.equals(key.number(), wanted.number()));
+    assertThat(format.range(new Folder(key.owner(), null, null), null).contains(stored)).isTrue();
+  }
+
+  private static Folder folder(Random random) {
+    @Nullable String[] texts = {null, "", "\0", "a", "a\0\1", "ab"};
+    @Nullable Long[] numbers = {null, Long.MIN_VALUE, 255L, Long.MAX_VALUE};
+    return new Folder(
+        texts[random.nextInt(6)], numbers[random.nextInt(4)], texts[random.nextInt(6)]);
   }
 
   record Wrong(Thread thread) {}

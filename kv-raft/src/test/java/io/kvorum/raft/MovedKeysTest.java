@@ -133,6 +133,7 @@ class MovedKeysTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation")
   void earlierReadsGoOn() {
     for (String key : List.of("a", "n1", "n2", "n3", "x")) {
       kv.put(bytes(key), bytes("old"));

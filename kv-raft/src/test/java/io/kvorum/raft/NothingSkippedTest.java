@@ -122,6 +122,7 @@ class NothingSkippedTest {
     }
   }
 
+  @SuppressWarnings("deprecation")
   private static void checkRestored(ReplicatedKv kv, long kept, long lost)
       throws InterruptedException {
     Class<?> refused = ReadTimestampCompactedException.class;

@@ -86,6 +86,8 @@ final class RuntimeRuleTest {
           Map.entry("api.KvMirror", CLOCK),
           Map.entry("api.MirrorThreads", BOTH),
           Map.entry("api.ReplicatedKv", CLOCK),
+          Map.entry("api.internal.RetryLoop", EnumSet.of(Use.THREAD, Use.SLEEP)),
+          Map.entry("api.lock.LeaderLoop", EnumSet.of(Use.SLEEP)),
           Map.entry("api.lock.AnnouncedKey", CLOCK),
           Map.entry("api.lock.Claim", CLOCK),
           Map.entry("api.lock.LeaseRenewer", BOTH),

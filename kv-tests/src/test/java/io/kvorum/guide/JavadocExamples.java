@@ -35,7 +35,7 @@ final class JavadocExamples {
           STORE.resolve("rocks/RocksMvccStore.java"), 0,
           STORE.resolve("memory/InMemoryMvccStore.java"), 0,
           STORE.resolve("check/StoreCheck.java"), 0,
-          Path.of("src/main/java"), Integer.MAX_VALUE);
+          Path.of("../kv-testkit/src/main/java"), Integer.MAX_VALUE);
 
   private static final int FLAGS = Pattern.MULTILINE | Pattern.DOTALL;
   private static final Pattern TYPE =

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.guide;
 
+import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
@@ -27,13 +28,17 @@ final class LocksGuide {
   // guide ends
 
   // guide: leader
-  static void bill(Lease lease, ReplicatedKv kv, String host, Runnable step) {
-    try (HeldLock leadership = lease.lead("billing", host, Duration.ofHours(1))) {
-      leadership.onLost(() -> System.out.println("another host goes on"));
-      while (leadership.isHeld() && !Thread.interrupted()) {
-        step.run(); // writes through kv.guardedBy(leadership)
-      }
-    }
+  static BackgroundTask startBilling(Lease lease, String host, KvMap<String, String> orders) {
+    return lease.runAsLeader(
+        "billing",
+        host,
+        Duration.ofSeconds(10), // the pause between runs
+        leadership -> {
+          KvMap<String, String> guarded = orders.guardedBy(leadership);
+          orders.stream()
+              .filter(order -> order.getValue().equals("shipped"))
+              .forEach(order -> guarded.replace(order.getKey(), "shipped", "billed"));
+        });
   }
 
   // guide ends

@@ -20,7 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -64,27 +64,42 @@ class LocksGuideTest {
   }
 
   @Test
-  void aLeaderWorksUntilItIsStopped() {
-    AtomicInteger steps = new AtomicInteger();
-    LocksGuide.bill(
-        lease,
-        kv,
-        "host-1",
-        () -> {
-          assertThat(lease.leader("billing")).isEqualTo(Optional.of("host-1"));
-          if (steps.incrementAndGet() == 3) {
-            Thread.currentThread().interrupt();
-          }
+  void racingCallersShipOnce() {
+    AtomicInteger writes = new AtomicInteger();
+    Codec<String> counted =
+        Codec.utf8()
+            .as(
+                text -> text,
+                text -> {
+                  writes.incrementAndGet();
+                  return text;
+                });
+    kv.put(bytes("raced/3"), bytes("paid"));
+    Race.of(
+        4,
+        i -> {
+          LocksGuide.ship(lease, kv.map("raced/", Codec.utf8(), counted), "3");
+          return i;
         });
-    assertThat(steps).hasValue(3);
-    assertThat(lease.leader("billing")).isEmpty();
+    assertThat(writes).hasValue(1);
   }
 
   @Test
-  void aPermitForAnUpload() {
-    AtomicInteger uploads = new AtomicInteger();
-    LocksGuide.upload(lease, uploads::incrementAndGet);
-    assertThat(uploads).hasValue(1);
+  void fourUploadsRunAtOnce() {
+    Phaser four = new Phaser(4);
+    Race.of(
+        8,
+        i -> {
+          LocksGuide.upload(
+              lease,
+              () -> {
+                four.arriveAndAwaitAdvance();
+                HeldLock fifth = lease.tryPermit("uploads", 4);
+                four.arriveAndAwaitAdvance();
+                assertThat(fifth).isNull();
+              });
+          return i;
+        });
   }
 
   @Test

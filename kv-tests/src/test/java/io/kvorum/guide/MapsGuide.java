@@ -2,15 +2,15 @@
 package io.kvorum.guide;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
+import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.List;
-import java.util.Map;
-import java.util.UUID;
+import java.time.LocalDate;
+import org.jspecify.annotations.Nullable;
 
 /** The code of the page about maps. */
 final class MapsGuide {
@@ -18,10 +18,20 @@ final class MapsGuide {
   private MapsGuide() {}
 
   // guide: codes
-  static boolean sendAndCheck(ReplicatedKv kv, String user, String code, String typed) {
-    KvMap<String, String> codes = kv.map("codes/", Codec.utf8(), Codec.utf8());
-    codes.put(user, code, Duration.ofMinutes(10)); // gone ten minutes later, on every node
-    return codes.remove(user, typed); // true for one caller only, and only with the right code
+  static final class Codes {
+    private final KvMap<String, String> codes;
+
+    Codes(ReplicatedKv kv) {
+      codes = kv.map("codes/", Codec.utf8(), Codec.utf8());
+    }
+
+    void issue(String user, String code) {
+      codes.put(user, code, Duration.ofMinutes(10)); // its time to live (TTL)
+    }
+
+    boolean redeem(String user, String typed) {
+      return codes.remove(user, typed); // true for one caller only, and only with the right code
+    }
   }
 
   // guide ends
@@ -38,14 +48,18 @@ final class MapsGuide {
   // guide ends
 
   // guide: keys
-  record Reading(UUID sensor, Instant at) {} // sorted by sensor, then by time
+  record OrderKey(String customer, LocalDate day, long id) {} // sorted in this order
 
-  static List<Double> since(ReplicatedKv kv, UUID sensor, Instant from) {
-    KvMap<Reading, Double> map =
-        kv.map("readings/", Codec.ofRecord(Reading.class), Codec.float64());
-    return map.stream(new Reading(sensor, from), new Reading(sensor, Instant.MAX))
-        .map(Map.Entry::getValue)
-        .toList();
+  static KvMap<OrderKey, String> orders(ReplicatedKv kv) {
+    return kv.map("orders/", Codec.ofRecord(OrderKey.class), Codec.utf8());
+  }
+
+  static KvPage<String> newestFirst(ReplicatedKv kv, String customer, @Nullable String token) {
+    return orders(kv).entries().under(customer).reverse().map(KvEntry::getValue).page(token, 50);
+  }
+
+  static long countSince(ReplicatedKv kv, String customer, LocalDate day) {
+    return orders(kv).keys().under(customer).from(day).count();
   }
 
   // guide ends

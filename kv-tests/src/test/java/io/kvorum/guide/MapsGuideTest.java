@@ -3,28 +3,35 @@ package io.kvorum.guide;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.Commit;
 import io.kvorum.api.Counter;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
+import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Sequence;
 import io.kvorum.api.TransactionMap;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
+import io.kvorum.guide.MapsGuide.OrderKey;
 import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.Year;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -54,8 +61,11 @@ class MapsGuideTest {
 
   @Test
   void aCodeIsUsedUpOnlyIfItIsRight() {
-    assertThat(MapsGuide.sendAndCheck(kv, "ann", "4711", "4711")).isTrue();
-    assertThat(MapsGuide.sendAndCheck(kv, "bob", "4711", "0815")).isFalse();
+    MapsGuide.Codes codes = new MapsGuide.Codes(kv);
+    codes.issue("ann", "4711");
+    codes.issue("bob", "4711");
+    assertThat(Race.of(16, i -> codes.redeem("ann", "4711"))).containsOnlyOnce(true);
+    assertThat(codes.redeem("bob", "0815")).isFalse();
     assertThat(kv.map("codes/", Codec.utf8(), Codec.utf8()).stream())
         .containsExactly(Map.entry("bob", "4711"));
   }
@@ -101,15 +111,51 @@ class MapsGuideTest {
 
   @Test
   void keysOfSeveralParts() {
-    UUID sensor = new UUID(1, 2);
-    KvMap<MapsGuide.Reading, Double> map =
-        kv.map("readings/", Codec.ofRecord(MapsGuide.Reading.class), Codec.float64());
-    for (long second : List.of(30, 10, 20)) {
-      var unused =
-          map.put(new MapsGuide.Reading(sensor, Instant.ofEpochSecond(second)), second / 1.0);
-      unused = map.put(new MapsGuide.Reading(new UUID(1, 3), Instant.ofEpochSecond(second)), 0.0);
+    for (int day = 0; day < 52; day++) {
+      for (String customer : List.of("ann", "anna")) {
+        MapsGuide.orders(kv)
+            .put(new OrderKey(customer, LocalDate.ofEpochDay(day), 1), customer + day);
+      }
     }
-    assertThat(MapsGuide.since(kv, sensor, Instant.ofEpochSecond(15))).containsExactly(20.0, 30.0);
+    String token = MapsGuide.newestFirst(kv, "ann", null).next();
+    assertThat(MapsGuide.newestFirst(kv, "ann", token))
+        .isEqualTo(new KvPage<>(List.of("ann1", "ann0"), null));
+    assertThatThrownBy(() -> MapsGuide.newestFirst(kv, "anna", token))
+        .isInstanceOf(InvalidArgumentException.class);
+    assertThat(MapsGuide.countSince(kv, "ann", LocalDate.ofEpochDay(49))).isEqualTo(3);
+
+    KvMap<OrderKey, String> orders = MapsGuide.orders(kv);
+    // javadoc: KvListing
+    // record OrderKey(String customer, LocalDate day, long id) {}
+    KvListing<OrderKey> newestFirst = orders.keys().under("ann").reverse();
+    KvPage<OrderKey> first = newestFirst.page(null, 50);
+    KvPage<OrderKey> second = newestFirst.page(first.next(), 50); // if next() is not null
+    // javadoc ends
+    assertThat(second.items()).hasSize(2);
+  }
+
+  @Test
+  void oneOfManyEditorsSaves() {
+    KvMap<String, String> articles = kv.map("articles/", Codec.utf8(), Codec.utf8());
+    articles.put("tea", "Tea is hot.");
+    // javadoc: KvEntry
+    KvEntry<String, String> read = Objects.requireNonNull(articles.getEntry("tea"));
+    String edited = read.getValue() + " Add milk.";
+    boolean saved = articles.replaceIfVersion("tea", read.version(), edited); // false if outdated
+    // javadoc ends
+    assertThat(saved).isTrue();
+    String version = Objects.requireNonNull(articles.getEntry("tea")).version();
+    assertThat(Race.of(64, i -> articles.replaceIfVersion("tea", version, "" + i)))
+        .containsOnlyOnce(true);
+  }
+
+  @Test
+  void racingCallersStayWithinLimits() {
+    long unused = kv.counter("calls/eve").add(99);
+    assertThat(Race.of(16, i -> MapsGuide.isWithinLimit(kv, "eve"))).containsOnlyOnce(true);
+    kv.map("accounts/", Codec.utf8(), Codec.int64()).put("eve", 80L);
+    assertThat(Race.of(16, i -> MapsGuide.transfer(kv, "eve", "to" + i, 50)))
+        .containsOnlyOnce(true);
   }
 
   @Test
@@ -185,14 +231,14 @@ class MapsGuideTest {
     // javadoc: Codec
     // record Visit(String page, Instant at) {} is sorted by page, then by time
     KvMap<Visit, String> visits = kv.map("visitors/", Codec.ofRecord(Visit.class), Codec.utf8());
-    Codec<LocalDate> date = Codec.int64().as(LocalDate::ofEpochDay, LocalDate::toEpochDay);
-    KvMap<LocalDate, Long> days = kv.map("days/", date, Codec.int64());
+    Codec<Year> year = Codec.int32().as(Year::of, Year::getValue);
+    KvMap<Year, Long> totals = kv.map("totals/", year, Codec.int64());
     // javadoc ends
     Visit visit = new Visit("/", Instant.EPOCH);
     var unused = visits.put(visit, "ann");
-    unused = days.put(LocalDate.EPOCH, 7L);
+    unused = totals.put(Year.of(2000), 7L);
     assertThat(visits.stream()).containsExactly(Map.entry(visit, "ann"));
-    assertThat(days.stream()).containsExactly(Map.entry(LocalDate.EPOCH, 7L));
+    assertThat(totals.stream()).containsExactly(Map.entry(Year.of(2000), 7L));
   }
 
   @Test

@@ -4,12 +4,11 @@ package io.kvorum.guide;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvPage;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.ScanPage;
-import io.kvorum.api.ScanToken;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -67,9 +66,9 @@ final class ReadsGuide {
   // guide ends
 
   // guide: pages
-  /** One page of a listing; the token goes to the client and comes back with its next request. */
-  ScanPage page(KeyRange range, byte @Nullable [] token) {
-    return token == null ? kv.firstPage(range, 50) : kv.scanPage(ScanToken.fromBytes(token), 50);
+  /** The token is null at first, and then {@code next()} of the previous page. */
+  KvPage<KeyValue> page(KeyRange range, @Nullable String token) {
+    return kv.entries(range).page(token, 50);
   }
 
   // guide ends

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.ScanPage;
-import io.kvorum.api.ScanToken;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
@@ -53,14 +53,12 @@ class ReadsGuideTest {
 
   private static Set<String> pagesFromAllReplicas(LocalCluster cluster, KeyRange range) {
     Set<String> seen = new HashSet<>();
-    byte[] token = null;
+    String token = null;
     for (int page = 0; page == 0 || token != null; page++) {
       ReadsGuide guide = new ReadsGuide(cluster.running().get(page % 3).kv());
-      ScanPage found = guide.page(range, token);
-      found
-          .entries()
-          .forEach(entry -> assertThat(seen.add(new String(entry.key(), UTF_8))).isTrue());
-      token = found.next().map(ScanToken::toBytes).orElse(null);
+      KvPage<KeyValue> found = guide.page(range, token);
+      found.items().forEach(entry -> assertThat(seen.add(new String(entry.key(), UTF_8))).isTrue());
+      token = found.next();
     }
     return seen;
   }

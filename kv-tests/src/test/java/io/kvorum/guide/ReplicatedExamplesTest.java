@@ -177,6 +177,7 @@ class ReplicatedExamplesTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation")
   void pages() {
     for (int i = 0; i < 5; i++) {
       kv.put(bytes("page/" + i), value);
@@ -184,7 +185,7 @@ class ReplicatedExamplesTest {
     KeyRange range = KeyRange.prefix(bytes("page/"));
     // javadoc: ScanToken
     ScanPage first = kv.firstPage(range, 3);
-    byte[] token = first.next().orElseThrow().toBytes(); // to a client, who comes back with it
+    byte[] token = first.next().orElseThrow().toBytes(); // for a trusted process only
     ScanPage second = kv.scanPage(ScanToken.fromBytes(token), 3); // on any replica
     // javadoc ends
     assertThat(first.entries()).hasSize(3);
@@ -208,6 +209,7 @@ class ReplicatedExamplesTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation")
   void aCursorTellsItsTimestamp() {
     KeyRange range = KeyRange.prefix(bytes("told/"));
     Commit first = kv.put(bytes("told/1"), value);

@@ -1,109 +1,139 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.guide;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.Change;
-import io.kvorum.api.CommitEvent;
-import io.kvorum.api.KeyRange;
-import io.kvorum.api.MvccCursor;
-import io.kvorum.api.ReadTimestampCompactedException;
-import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.BackgroundTask;
+import io.kvorum.api.Codec;
+import io.kvorum.api.FeedHandler;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.MapChange;
+import io.kvorum.api.lock.Lease;
+import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the page about watches shows, done. */
+/** The recipes of the page about feeds. */
+@Simulated
 class WatchGuideTest {
 
-  private static final KeyRange USERS = KeyRange.prefix(bytes("user/"));
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   @TempDir Path folder;
 
-  /** Remembers what it was told. */
-  private static final class Log implements WatchGuide.Index {
+  /** Refuses every seventh call. */
+  private static final class FlakySearch implements WatchGuide.Search {
+    final Map<String, String> texts = new ConcurrentHashMap<>();
+    final AtomicInteger calls = new AtomicInteger(3);
+    volatile long position;
 
-    private final List<String> lines = new ArrayList<>();
-    private long timestamp;
-
-    @Override
-    public synchronized long timestamp() {
-      return timestamp;
-    }
-
-    @Override
-    public synchronized void load(MvccCursor state, long at) {
-      lines.clear();
-      while (state.next()) {
-        lines.add("has " + text(state.key()));
+    private void call() {
+      if (calls.incrementAndGet() % 7 == 0) {
+        throw new IllegalStateException("connection reset");
       }
-      timestamp = at;
     }
 
     @Override
-    public synchronized void apply(CommitEvent event) {
-      for (Change change : event.changes()) {
-        lines.add(
-            change instanceof Change.Put put
-                ? "put " + text(put.key())
-                : change.getClass().getSimpleName());
-      }
-      timestamp = event.commitTs();
+    public void put(String id, String text) {
+      call();
+      texts.put(id, text);
     }
 
-    synchronized List<String> lines() {
-      return List.copyOf(lines);
+    @Override
+    public void delete(String id) {
+      call();
+      texts.remove(id);
+    }
+
+    @Override
+    public void deleteAll() {
+      call();
+      texts.clear();
+    }
+
+    @Override
+    public long loadPosition() {
+      call();
+      return position;
+    }
+
+    @Override
+    public void savePosition(long at) {
+      call();
+      position = at;
+    }
+  }
+
+  private static KvMap<String, String> articles(KvNode node) {
+    return node.kv().withTimeout(PATIENCE).map("articles/", Codec.utf8(), Codec.utf8());
+  }
+
+  @Test
+  void anotherNodeGoesOnIndexing() throws InterruptedException {
+    FlakySearch search = new FlakySearch();
+    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+      KvNode first = cluster.awaitLeader();
+      KvNode second = cluster.awaitFollower();
+      KvMap<String, String> articles = articles(second);
+      articles.put("old", "text");
+      try (Lease one = Lease.open(first.kv(), Duration.ofSeconds(10));
+          Lease two = Lease.open(second.kv(), Duration.ofSeconds(10));
+          BackgroundTask leading = WatchGuide.startIndexing(one, "one", articles(first), search)) {
+        await().atMost(PATIENCE).until(() -> search.position > 0);
+        try (BackgroundTask unused = WatchGuide.startIndexing(two, "two", articles, search)) {
+          cluster.stop(first.id());
+          leading.join();
+          IntStream.range(0, 10).forEach(i -> articles.put("a" + i, "text"));
+          articles.remove("old");
+          await().atMost(PATIENCE).until(() -> search.texts.equals(articles.asMap()));
+          articles.clear();
+          await().atMost(PATIENCE).until(search.texts::isEmpty);
+        }
+      }
     }
   }
 
   @Test
-  void anIndexFollowsTheStore() {
+  void aFeedEndsWithItsNode() throws InterruptedException {
+    Map<String, String> copy = new ConcurrentHashMap<>();
     try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
-      ReplicatedKv kv = cluster.awaitKv();
-      put(kv, "user/1");
-      put(kv, "other");
-      Log log = new Log();
-      WatchGuide.Feed feed = new WatchGuide.Feed(kv, USERS, log);
-      feed.follow();
-      put(kv, "user/2");
-      awaitLines(log, "has user/1", "put user/2");
+      KvMap<String, String> articles = articles(cluster.awaitLeader());
+      @SuppressWarnings("MissingOverride") // an annotation cannot begin a line of Javadoc
+      // javadoc: FeedHandler
+      class Copier implements FeedHandler<String, String> {
+        long position; // keep it wherever the copy is kept
 
-      feed.stop(); // at the next event
-      put(kv, "user/3");
-      put(kv, "user/4");
-      WatchGuide.Feed next = new WatchGuide.Feed(kv, USERS, log);
-      next.follow();
-      awaitLines(log, "has user/1", "put user/2", "put user/3", "put user/4");
+        public long position() {
+          return position;
+        }
 
-      next.stop();
-      WatchGuide.Feed late = new WatchGuide.Feed(kv, USERS, log);
-      late.onError(new ReadTimestampCompactedException(1, 2));
-      awaitLines(log, "has user/1", "has user/2", "has user/3", "has user/4");
-      late.stop();
+        public void reload(Stream<MapChange<String, String>> entries, long at) {
+          copy.clear();
+          apply(entries.toList(), at);
+        }
+
+        public void apply(List<MapChange<String, String>> changes, long at) {
+          changes.forEach(change -> copy.compute(change.key(), (key, old) -> change.value()));
+          position = at;
+        }
+      }
+
+      BackgroundTask feed = articles.feed(new Copier());
+      // javadoc ends
+      articles.put("tea", "hot");
+      await().atMost(PATIENCE).until(() -> copy.equals(Map.of("tea", "hot")));
+      cluster.stop("n1");
+      feed.join();
     }
-  }
-
-  private static void awaitLines(Log log, String... expected) {
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .untilAsserted(() -> assertThat(log.lines()).containsExactly(expected));
-  }
-
-  private static void put(ReplicatedKv kv, String key) {
-    var unused = kv.put(bytes(key), bytes("v"));
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
-  }
-
-  private static String text(byte[] bytes) {
-    return new String(bytes, UTF_8);
   }
 }

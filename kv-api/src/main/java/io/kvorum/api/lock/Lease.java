@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.lock;
 
+import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.LockBusyException;
@@ -10,11 +11,13 @@ import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.internal.LockKeys.Seat;
 import io.kvorum.api.internal.LockKeys.SeatKey;
 import io.kvorum.api.internal.LockKeys.Ticket;
+import io.kvorum.api.internal.RetryLoop;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -149,6 +152,34 @@ public final class Lease implements AutoCloseable {
     return take(election, 1, candidate, wait);
   }
 
+  /**
+   * Runs a task repeatedly in one process at a time. Every process makes this call, which returns
+   * at once. The leader of the election runs the task, and the others stand by without a time
+   * limit.
+   *
+   * <p>When the leadership is lost, the task is interrupted. When the task throws, this process
+   * resigns and backs off. In both cases another process takes over, and this one stands by again.
+   * That goes on until the result or this lease is closed.
+   *
+   * @param candidate as in {@link #lead}
+   * @param pause between the end of one run and the start of the next, zero or more. A new leader
+   *     starts at once
+   */
+  public BackgroundTask runAsLeader(
+      String election, String candidate, Duration pause, LeaderTask task) {
+    given(election, "election");
+    given(candidate, "candidate");
+    given(task, "task");
+    LeaderLoop loop =
+        new LeaderLoop(
+            keeper, () -> lead(election, candidate, MAX_WAIT), checked(pause, "pause"), task);
+    checkClaim("runAsLeader", election, candidate, keeper.nextId());
+    if (keeper.isClosing()) {
+      throw closed();
+    }
+    return RetryLoop.start("kvorum-leader-" + election, kv, loop);
+  }
+
   /** The candidate that leads; empty if there is none. */
   public Optional<String> leader(String election) {
     given(election, "election");
@@ -208,11 +239,15 @@ public final class Lease implements AutoCloseable {
       throw new InvalidArgumentException(
           "permits is " + permits + ", allowed are 1 to " + MOST_PERMITS);
     }
-    Claim claim = new Claim(keeper, new Claim.Wish(name, permits, holder, checked(wait)), answers);
-    keeper.checkCall(
-        "lock", new Ticket(name, 0, claim.id).encode(), new Seat(claim.id, holder, 0).encode());
+    Claim claim =
+        new Claim(keeper, new Claim.Wish(name, permits, holder, checked(wait, "wait")), answers);
+    checkClaim("lock", name, holder, claim.id);
     keeper.add(claim, claim::start);
     return claim.result();
+  }
+
+  private void checkClaim(String call, String name, String holder, UUID id) {
+    keeper.checkCall(call, new Ticket(name, 0, id).encode(), new Seat(id, holder, 0).encode());
   }
 
   private HeldLock take(String name, int permits, String holder, Duration wait) {
@@ -242,11 +277,11 @@ public final class Lease implements AutoCloseable {
     return new IllegalStateException("the lease is closed");
   }
 
-  private static Duration checked(Duration wait) {
-    given(wait, "wait");
+  private static Duration checked(Duration wait, String name) {
+    given(wait, name);
     if (wait.isNegative() || wait.compareTo(MAX_WAIT) > 0) {
       throw new InvalidArgumentException(
-          "wait is " + wait + ", allowed are 0 to " + MAX_WAIT.toDays() + " days");
+          name + " is " + wait + ", allowed are 0 to " + MAX_WAIT.toDays() + " days");
     }
     return wait;
   }
@@ -255,5 +290,16 @@ public final class Lease implements AutoCloseable {
     if (value == null) {
       throw new InvalidArgumentException(name + " is null; it must not be");
     }
+  }
+
+  /** The work of {@link #runAsLeader}. */
+  @FunctionalInterface
+  public interface LeaderTask {
+
+    /**
+     * Does one round of the work. A paused process may still be here when another has taken over,
+     * so write through {@code guardedBy(leadership)}.
+     */
+    void run(HeldLock leadership) throws Exception;
   }
 }

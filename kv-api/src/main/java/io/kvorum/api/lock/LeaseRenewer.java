@@ -107,6 +107,10 @@ final class LeaseRenewer implements SkippedTime.Renewer {
 
   // ---- any thread ----------------------------------------------------------------------------
 
+  boolean isClosing() {
+    return isClosing;
+  }
+
   UUID nextId() {
     long low = (firstId.getLeastSignificantBits() >>> 2) + ids.incrementAndGet();
     return new UUID(firstId.getMostSignificantBits(), low);

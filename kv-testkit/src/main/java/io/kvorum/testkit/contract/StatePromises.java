@@ -87,6 +87,7 @@ final class StatePromises {
     }
   }
 
+  @SuppressWarnings("deprecation")
   private static void backwards(List<ReplicatedKv> replicas, String prefix) {
     List<Mutation> mutations = new ArrayList<>();
     for (String key : List.of("a", "b", "c")) {

@@ -157,6 +157,7 @@ final class BadCallsTest {
     }
   }
 
+  @SuppressWarnings("deprecation")
   private static List<BadInput> reads() {
     return List.of(
         of("get", "key null", kv -> kv.get(null)),

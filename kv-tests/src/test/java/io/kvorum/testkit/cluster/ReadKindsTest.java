@@ -201,6 +201,7 @@ class ReadKindsTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation")
   void pagesNeitherRepeatNorSkipOnWhicheverReplicaAndWhateverIsWrittenMeanwhile() {
     List<String> expected = new ArrayList<>();
     ReplicatedKv first = cluster.running().get(0).kv();

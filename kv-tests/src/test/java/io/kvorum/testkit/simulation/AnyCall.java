@@ -144,6 +144,7 @@ record AnyCall(Session session, Random random) implements BasicKv {
     };
   }
 
+  @SuppressWarnings("deprecation")
   private List<KeyValue> pages(KeyRange range, boolean reverse, ReadOptions options) {
     int size = 2 + random.nextInt(4);
     boolean waits = random.nextBoolean();

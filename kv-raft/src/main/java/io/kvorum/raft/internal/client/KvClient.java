@@ -579,6 +579,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
   }
 
   @Override
+  @Deprecated
   public ScanPage scanPage(ScanToken token, int limit) {
     ArgumentChecks.notNull(token, "token");
     return scanPage(token.remaining(), token.reverse(), limit, ReadOptions.at(token.timestamp()));
@@ -611,6 +612,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
   }
 
   @Override
+  @Deprecated
   public CompletableFuture<ScanPage> scanPageAsync(ScanToken token, int limit) {
     ArgumentChecks.notNull(token, "token");
     return scanPageAsync(

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The keys that a {@link KvListing} covers. Immutable. */
+final class KeySelection {
+
+  private final MapFormat<?, ?> format;
+
+  /** The map's prefix, followed by the components that were given to {@link #under}. */
+  private final byte[] prefix;
+
+  /** Which of those components are null. A null has the bytes of the lowest value of its type. */
+  private final List<Boolean> nulls;
+
+  private final KeyRange scope;
+  private final KeyRange bounds;
+
+  KeySelection(MapFormat<?, ?> format, KeyRange scope) {
+    this(format, format.prefix(), List.of(), scope, KeyRange.all());
+  }
+
+  private KeySelection(
+      MapFormat<?, ?> format, byte[] prefix, List<Boolean> nulls, KeyRange scope, KeyRange bounds) {
+    this.format = format;
+    this.prefix = prefix;
+    this.nulls = nulls;
+    this.scope = scope;
+    this.bounds = bounds;
+  }
+
+  KeySelection under(@Nullable Object[] components) {
+    checkGiven(components);
+    if (!bounds.equals(KeyRange.all())) {
+      throw new InvalidArgumentException("call under before from and to");
+    }
+    Codec<?> keys = format.keys();
+    List<Boolean> allNulls = new ArrayList<>(nulls);
+    byte[] longer;
+    if (keys instanceof RecordCodec<?> records) {
+      longer = MapFormat.concat(prefix, records.encodeComponents(nulls.size(), components, false));
+      Arrays.stream(components).forEach(component -> allNulls.add(component == null));
+    } else if (keys.equals(Codec.utf8()) || keys.equals(Codec.bytes())) {
+      longer = wholeKey(format, components);
+    } else {
+      throw new InvalidArgumentException(
+          "under needs keys of Codec.ofRecord, utf8 or bytes; use from and to for other keys");
+    }
+    return new KeySelection(
+        format, longer, allNulls, scope.intersection(KeyRange.prefix(longer)), bounds);
+  }
+
+  KeySelection from(@Nullable Object[] components) {
+    return within(KeyRange.from(bound(components)));
+  }
+
+  KeySelection to(@Nullable Object[] components) {
+    return within(KeyRange.of(null, bound(components)));
+  }
+
+  private KeySelection within(KeyRange range) {
+    return new KeySelection(format, prefix, nulls, scope, bounds.intersection(range));
+  }
+
+  /** The range without {@link #from} and {@link #to}. A page token belongs to this range. */
+  KeyRange scope() {
+    return scope;
+  }
+
+  /** The range to scan. */
+  KeyRange range() {
+    return scope.intersection(bounds);
+  }
+
+  /** Whether a key of the range is selected. Only the end of a key tells null from "". */
+  boolean includes(byte[] key) {
+    return nulls.isEmpty()
+        || ((RecordCodec<?>) format.keys()).hasLeadingNulls(format.withoutPrefix(key), nulls);
+  }
+
+  private byte[] bound(@Nullable Object[] components) {
+    checkGiven(components);
+    return format.keys() instanceof RecordCodec<?> records && !records.isInstance(components[0])
+        ? MapFormat.concat(prefix, records.encodeComponents(nulls.size(), components, true))
+        : wholeKey(format, components);
+  }
+
+  @SuppressWarnings("unchecked") // the codec checks the type
+  private static <K> byte[] wholeKey(MapFormat<K, ?> format, @Nullable Object[] components) {
+    Object key = components[0];
+    if (components.length > 1 || key == null) {
+      throw new InvalidArgumentException("expected exactly one key, which must not be null");
+    }
+    try {
+      return format.bound((K) OrderedCodec.widen(key, format.keys()));
+    } catch (ClassCastException e) {
+      throw new InvalidArgumentException(
+          "a " + key.getClass().getTypeName() + " is not a key of this listing");
+    }
+  }
+
+  private static void checkGiven(@Nullable Object[] components) {
+    Preconditions.notNull(components, "components");
+    if (components.length == 0) {
+      throw new InvalidArgumentException("components is empty; give at least one");
+    }
+  }
+}

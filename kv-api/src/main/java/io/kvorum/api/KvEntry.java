@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An entry of a {@link KvMap} as it was read. Its key and value are decoded on first use, so an
+ * entry that cannot be decoded does not end a listing. Thread-safe.
+ *
+ * <pre>{@code
+ * KvEntry<String, String> read = Objects.requireNonNull(articles.getEntry("tea"));
+ * String edited = read.getValue() + " Add milk.";
+ * boolean saved = articles.replaceIfVersion("tea", read.version(), edited); // false if outdated
+ * }</pre>
+ */
+public final class KvEntry<K, V> implements Map.Entry<K, V> {
+
+  private final MapFormat<K, V> format;
+  private final KeyValue stored;
+  private final Supplier<V> decoder;
+
+  // guarded by this
+  private @Nullable K key;
+  private @Nullable V value;
+
+  KvEntry(MapFormat<K, V> format, KeyValue stored) {
+    this(format, stored, () -> format.toValue(stored.key(), stored.value().clone()));
+  }
+
+  private KvEntry(MapFormat<K, V> format, KeyValue stored, Supplier<V> decoder) {
+    this.format = format;
+    this.stored = stored;
+    this.decoder = decoder;
+  }
+
+  /** An entry of a mirror, which keeps no bytes of values. So it is no source of a version. */
+  static <K, V> Map.Entry<K, V> mirrored(MapFormat<K, V> format, byte[] key, Supplier<V> value) {
+    return new KvEntry<>(format, new KeyValue(key, new byte[0]), value);
+  }
+
+  /**
+   * The key.
+   *
+   * @throws CodecException if it cannot be decoded
+   */
+  @Override
+  public synchronized K getKey() {
+    if (key == null) {
+      key = format.toKey(stored.key());
+    }
+    return key;
+  }
+
+  /**
+   * The value.
+   *
+   * @throws CodecException if it cannot be decoded
+   * @throws LargeValueException if it is a large value
+   */
+  @Override
+  public synchronized V getValue() {
+    if (value == null) {
+      value = decoder.get();
+    }
+    return value;
+  }
+
+  /** Whether {@link #getKey} and {@link #getValue} return normally. */
+  public boolean isReadable() {
+    return failure() == null;
+  }
+
+  /** Why the entry is not readable; null if it is. */
+  @Nullable KvException failure() {
+    try {
+      Object unusedKey = getKey();
+      Object unusedValue = getValue();
+      return null;
+    } catch (CodecException | LargeValueException e) {
+      return e;
+    }
+  }
+
+  /**
+   * The version to pass to {@link KvMap#replaceIfVersion} or {@link KvMap#removeIfVersion}: a
+   * short, URL-safe text that also serves as an HTTP ETag.
+   *
+   * <p>It is a hash of the stored key and value. It changes with any byte of the value, including
+   * fields that the codec skips, and is the same on every node. It does not count writes: a value
+   * that is changed back has its earlier version, and a new expiry leaves the version alone.
+   *
+   * @throws LargeValueException if the value is a large value
+   */
+  public String version() {
+    return MapFormat.version(stored.key(), stored.value());
+  }
+
+  KeyValue stored() {
+    return stored;
+  }
+
+  /** Throws {@link UnsupportedOperationException}; write through the map. */
+  @Override
+  public V setValue(V newValue) {
+    throw new UnsupportedOperationException("an entry is read-only; write through its map");
+  }
+
+  @Override
+  public boolean equals(@Nullable Object o) {
+    return o == this
+        || (o instanceof Map.Entry<?, ?> other
+            && getKey().equals(other.getKey())
+            && getValue().equals(other.getValue()));
+  }
+
+  @Override
+  public int hashCode() {
+    return getKey().hashCode() ^ getValue().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return isReadable() ? getKey() + "=" + getValue() : "unreadable " + stored;
+  }
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import io.kvorum.api.internal.DefaultRead;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Entries or keys in key order, to read in pages, stream or count. A listing comes from {@link
+ * KvMap#entries}, {@link KvMap#keys} or {@link ReplicatedKv#entries}.
+ *
+ * <p>A listing is an immutable description. Only {@link #page}, {@link #stream} and {@link #count}
+ * read the store. Unless {@link #with} chooses another read, they are linearizable, and a
+ * transaction checks them if its body makes them.
+ *
+ * <pre>{@code
+ * // record OrderKey(String customer, LocalDate day, long id) {}
+ * KvListing<OrderKey> newestFirst = orders.keys().under("ann").reverse();
+ * KvPage<OrderKey> first = newestFirst.page(null, 50);
+ * KvPage<OrderKey> second = newestFirst.page(first.next(), 50); // if next() is not null
+ * }</pre>
+ */
+public final class KvListing<T> {
+
+  private final ReplicatedKv kv;
+  private final KeySelection keys;
+  private final boolean reverse;
+  private final RangeReader reader;
+  private final Function<KeyValue, ? extends T> toItem;
+
+  private KvListing(
+      ReplicatedKv kv,
+      KeySelection keys,
+      boolean reverse,
+      RangeReader reader,
+      Function<KeyValue, ? extends T> toItem) {
+    this.kv = kv;
+    this.keys = keys;
+    this.reverse = reverse;
+    this.reader = reader;
+    this.toItem = toItem;
+  }
+
+  static KvListing<KeyValue> of(ReplicatedKv kv, MapFormat<?, ?> format, KeyRange range) {
+    RangeReader reader = new RangeReader.OfStore(kv, DefaultRead.OPTIONS);
+    return new KvListing<>(kv, new KeySelection(format, range), false, reader, Function.identity());
+  }
+
+  /**
+   * Only the {@linkplain Codec#ofRecord record keys} whose leading components have exactly these
+   * values. A second call names the components that follow. For keys of {@link Codec#utf8} or
+   * {@link Codec#bytes}, the single argument is a prefix of the key, such as {@code "ann/"}.
+   *
+   * @throws InvalidArgumentException if the components do not fit the key, or the call comes after
+   *     {@link #from} or {@link #to}
+   */
+  public KvListing<T> under(@Nullable Object... components) {
+    return new KvListing<>(kv, keys.under(components), reverse, reader, toItem);
+  }
+
+  /**
+   * Sets the lower bound, inclusive, whatever the direction.
+   *
+   * @param components one whole key, or the components of a record key that follow those given to
+   *     {@link #under}. A null component stands for the lowest value of its type
+   * @throws InvalidArgumentException if the components do not fit the key
+   */
+  public KvListing<T> from(@Nullable Object... components) {
+    return new KvListing<>(kv, keys.from(components), reverse, reader, toItem);
+  }
+
+  /** Sets the upper bound, exclusive. The arguments are as for {@link #from}. */
+  public KvListing<T> to(@Nullable Object... components) {
+    return new KvListing<>(kv, keys.to(components), reverse, reader, toItem);
+  }
+
+  /** The same items in the opposite order. */
+  public KvListing<T> reverse() {
+    return new KvListing<>(kv, keys, !reverse, reader, toItem);
+  }
+
+  /** Reads with these options. No transaction checks such a read. */
+  public KvListing<T> with(ReadOptions options) {
+    return new KvListing<>(kv, keys, reverse, new RangeReader.OfStore(kv, options), toItem);
+  }
+
+  /**
+   * Reads through a transaction. The listing sees the transaction's writes, and the commit checks
+   * the keys and gaps that were fetched. Consume a stream before the body returns.
+   *
+   * @throws InvalidArgumentException if the transaction belongs to another store
+   */
+  public KvListing<T> in(Transaction transaction) {
+    GuardedKv.checkOwns(kv, transaction, keys.scope()::toString);
+    return new KvListing<>(kv, keys, reverse, new RangeReader.OfTransaction(transaction), toItem);
+  }
+
+  /** Applies a function to each item as it is read. Page tokens stay the same. */
+  public <U> KvListing<U> map(Function<? super T, ? extends U> function) {
+    Preconditions.notNull(function, "function");
+    return new KvListing<U>(kv, keys, reverse, reader, toItem.andThen(function));
+  }
+
+  /**
+   * Reads one page.
+   *
+   * <p>A token is URL-safe, works on every node and never expires. It is safe to accept from a
+   * browser: it holds only a position, so it can neither leave this listing nor choose an older
+   * state. It is not encrypted, and reveals the last key of its page. The limit and the bounds of
+   * {@link #from} and {@link #to} may change between pages.
+   *
+   * <p>Each page is a read of its own. A key that exists throughout appears exactly once. To read
+   * all pages from one snapshot, pass {@link ReadOptions#at} to {@link #with}.
+   *
+   * @param token {@link KvPage#next} of the previous page; null or empty for the first page
+   * @param limit the maximum number of items, 1 or more
+   * @throws InvalidArgumentException if the token is damaged, or belongs to another map, range,
+   *     prefix or direction
+   */
+  public KvPage<T> page(@Nullable String token, int limit) {
+    if (limit < 1) {
+      throw new InvalidArgumentException("limit is " + limit + "; it must be positive");
+    }
+    PageTokens tokens = new PageTokens(keys.scope(), reverse);
+    KeyRange rest = tokens.remaining(token).intersection(keys.range());
+    int wanted = Math.max(limit, limit + 1); // one more shows whether a page follows
+    List<KeyValue> found = reader.scan(rest, reverse, wanted);
+    if (!found.stream().allMatch(entry -> keys.includes(entry.key()))) {
+      found = stored(rest).limit(wanted).toList();
+    }
+    String next = found.size() > limit ? tokens.after(found.get(limit - 1).key()) : null;
+    return new KvPage<>(found.stream().limit(limit).<T>map(toItem).toList(), next);
+  }
+
+  /**
+   * All items, read from one snapshot as the stream is consumed. The stream need not be closed, and
+   * its memory does not grow with the listing. It throws {@link ReadTimestampCompactedException} if
+   * it is consumed for longer than the store's retention; use pages for such work.
+   */
+  public Stream<T> stream() {
+    return stored(keys.range()).map(toItem);
+  }
+
+  /** The number of items. This call scans all of them, and decodes none. */
+  public long count() {
+    return reader.count(keys.range(), keys::includes);
+  }
+
+  private Stream<KeyValue> stored(KeyRange range) {
+    return StreamSupport.stream(() -> reader.walk(range, reverse), EntryPages.KIND, false)
+        .filter(entry -> keys.includes(entry.key()));
+  }
+}

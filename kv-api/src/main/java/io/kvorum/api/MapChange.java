@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** A write or removal of one key, as a {@link FeedHandler} receives it. Decoded on first use. */
+public final class MapChange<K, V> {
+
+  private final MapFormat<K, V> format;
+  private final byte[] key;
+  private final @Nullable KvEntry<K, V> written;
+  private final long expireAt;
+
+  private MapChange(
+      MapFormat<K, V> format, byte[] key, @Nullable KvEntry<K, V> written, long expireAt) {
+    this.format = format;
+    this.key = key;
+    this.written = written;
+    this.expireAt = expireAt;
+  }
+
+  static <K, V> MapChange<K, V> write(MapFormat<K, V> format, KeyValue entry, long expireAt) {
+    return new MapChange<>(format, entry.key(), format.toEntry(entry), expireAt);
+  }
+
+  static <K, V> MapChange<K, V> removal(MapFormat<K, V> format, byte[] key) {
+    return new MapChange<>(format, key, null, 0);
+  }
+
+  /** The key. Throws as {@link KvEntry#getKey} does. */
+  public K key() {
+    return format.toKey(key);
+  }
+
+  /** The new value; null for a removal. Throws as {@link KvEntry#getValue} does. */
+  public @Nullable V value() {
+    return written == null ? null : written.getValue();
+  }
+
+  /** Whether the key was removed. It may have been absent before. */
+  public boolean isRemoval() {
+    return written == null;
+  }
+
+  /**
+   * Whether {@link #key} and {@link #value} return normally. A handler that lets their exception
+   * escape is retried, so its feed stays at this commit.
+   */
+  public boolean isReadable() {
+    try {
+      Object unusedKey = key();
+      return written == null || written.isReadable();
+    } catch (CodecException e) {
+      return false;
+    }
+  }
+
+  /** When the value expires, if it does. An expiry is not a commit, so no removal follows. */
+  public Optional<Instant> expiry() {
+    return MapFormat.expiry(expireAt);
+  }
+
+  @Override
+  public String toString() {
+    return written != null
+        ? written.toString()
+        : (isReadable() ? key() : "unreadable key") + " removed";
+  }
+}

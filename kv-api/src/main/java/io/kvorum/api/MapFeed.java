@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import io.kvorum.api.internal.RetryLoop;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.StreamSupport;
+
+/**
+ * See {@link KvMap#feed}. Each attempt is one watch from the handler's position. The handler runs
+ * on the feed's thread, so it holds up no thread of the node.
+ */
+final class MapFeed<K, V> implements RetryLoop.Attempt {
+
+  private static final Duration PROGRESS = Duration.ofSeconds(10);
+  private static final long IDLE_SECONDS = 5;
+  private static final int PREFETCHED_EVENTS = 16;
+
+  private final ReplicatedKv kv;
+  private final MapFormat<K, V> format;
+  private final FeedHandler<K, V> handler;
+
+  /** Commits are missing, or a reload has begun and not finished. */
+  private boolean mustReload;
+
+  MapFeed(ReplicatedKv kv, MapFormat<K, V> format, FeedHandler<K, V> handler) {
+    this.kv = kv;
+    this.format = format;
+    this.handler = handler;
+  }
+
+  @Override
+  public void run(RetryLoop loop) throws Exception {
+    long position = handler.position();
+    if (position == 0 || mustReload) {
+      position = kv.readTimestamp(format.range(), ReadOptions.linearizable());
+      reload(position);
+    }
+    try (Inbox inbox = new Inbox()) {
+      kv.watch(format.range(), position, PROGRESS).subscribe(inbox);
+      while (loop.isRunning()) {
+        Object signal = inbox.signals.poll(IDLE_SECONDS, TimeUnit.SECONDS);
+        if (signal instanceof Throwable error) {
+          mustReload = error instanceof ReadTimestampCompactedException;
+          throw error instanceof Exception known
+              ? known
+              : new KvException("the watch failed", error);
+        } else if (signal instanceof CommitEvent event) {
+          if (position == 0) { // the store was new, and a watch from 0 does not report a gap
+            reload(event.commitTs());
+          } else {
+            deliver(event);
+          }
+          position = event.commitTs();
+          inbox.subscription.join().request(1);
+        }
+        loop.succeeded();
+      }
+    }
+  }
+
+  private void deliver(CommitEvent event) throws Exception {
+    List<MapChange<K, V>> changes = new ArrayList<>();
+    for (Change change : event.changes()) {
+      if (change instanceof Change.Put put) {
+        changes.add(MapChange.write(format, new KeyValue(put.key(), put.value()), put.expireAt()));
+      } else if (change instanceof Change.PutLarge put) {
+        changes.add(
+            MapChange.write(format, KeyValue.large(put.key(), put.length()), put.expireAt()));
+      } else if (change instanceof Change.Delete delete) {
+        changes.add(MapChange.removal(format, delete.key()));
+      } else { // a deleted prefix does not name its keys, which may be millions
+        reload(event.commitTs());
+        return;
+      }
+    }
+    handler.apply(changes, event.commitTs());
+  }
+
+  private void reload(long timestamp) throws Exception {
+    mustReload = true;
+    try (MvccCursor cursor = kv.openCursor(format.range(), ReadOptions.at(timestamp))) {
+      var entries =
+          new Spliterators.AbstractSpliterator<MapChange<K, V>>(
+              Long.MAX_VALUE, Spliterator.ORDERED) {
+            @Override
+            public boolean tryAdvance(Consumer<? super MapChange<K, V>> action) {
+              boolean hasNext = cursor.next();
+              if (hasNext) {
+                action.accept(MapChange.write(format, cursor.entry(), cursor.expireAt()));
+              }
+              return hasNext;
+            }
+          };
+      handler.reload(StreamSupport.stream(entries, false), timestamp);
+    }
+    mustReload = false;
+  }
+
+  /** The events and the final error of one watch. The demand bounds the queue. */
+  private static final class Inbox implements Flow.Subscriber<CommitEvent>, AutoCloseable {
+
+    final BlockingQueue<Object> signals = new LinkedBlockingQueue<>();
+    final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
+
+    @Override
+    public void onSubscribe(Flow.Subscription given) {
+      subscription.complete(given);
+      given.request(PREFETCHED_EVENTS);
+    }
+
+    @Override
+    public void onNext(CommitEvent event) {
+      signals.add(event);
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      signals.add(error);
+    }
+
+    @Override
+    public void onComplete() {} // a watch never completes
+
+    @Override
+    public void close() {
+      var unused = subscription.thenAccept(Flow.Subscription::cancel);
+    }
+  }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import java.util.List;
+import java.util.Spliterator;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+
+/** The state that a {@link KvListing} reads: that of a store, or of a transaction. */
+sealed interface RangeReader {
+
+  /** The first entries, in one call. */
+  List<KeyValue> scan(KeyRange range, boolean reverse, int limit);
+
+  /** All entries of one snapshot, fetched in batches. */
+  Spliterator<KeyValue> walk(KeyRange range, boolean reverse);
+
+  /** The number of keys that pass the filter. */
+  long count(KeyRange range, Predicate<byte[]> filter);
+
+  record OfStore(ReplicatedKv kv, ReadOptions options) implements RangeReader {
+    public OfStore {
+      Preconditions.notNull(kv, "kv");
+      Preconditions.notNull(options, "options");
+    }
+
+    @Override
+    public List<KeyValue> scan(KeyRange range, boolean reverse, int limit) {
+      return reverse ? kv.reverseScan(range, limit, options) : kv.scan(range, limit, options);
+    }
+
+    @Override
+    public Spliterator<KeyValue> walk(KeyRange range, boolean reverse) {
+      return new EntryPages(kv, range, reverse, options);
+    }
+
+    @Override
+    public long count(KeyRange range, Predicate<byte[]> filter) {
+      long count = 0;
+      try (MvccCursor cursor = kv.openCursor(range, options)) {
+        while (cursor.next()) {
+          count += filter.test(cursor.key()) ? 1 : 0;
+        }
+      }
+      return count;
+    }
+  }
+
+  record OfTransaction(Transaction transaction) implements RangeReader {
+
+    private static final int BATCH = 256;
+
+    public OfTransaction {
+      Preconditions.notNull(transaction, "transaction");
+    }
+
+    @Override
+    public List<KeyValue> scan(KeyRange range, boolean reverse, int limit) {
+      return reverse ? transaction.reverseScan(range, limit) : transaction.scan(range, limit);
+    }
+
+    @Override
+    public Spliterator<KeyValue> walk(KeyRange range, boolean reverse) {
+      return Stream.iterate(
+              scan(range, reverse, BATCH),
+              batch -> !batch.isEmpty(),
+              batch ->
+                  batch.size() < BATCH
+                      ? List.of()
+                      : scan(range.after(batch.get(BATCH - 1).key(), reverse), reverse, BATCH))
+          .flatMap(List::stream)
+          .spliterator();
+    }
+
+    @Override
+    public long count(KeyRange range, Predicate<byte[]> filter) {
+      return StreamSupport.stream(walk(range, false), false)
+          .map(KeyValue::key)
+          .filter(filter)
+          .count();
+    }
+  }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.internal;
+
+import io.kvorum.api.BackgroundTask;
+import io.kvorum.api.ReplicatedKv;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Runs an attempt again and again on one thread, with a backoff after each failure. */
+public final class RetryLoop implements BackgroundTask {
+
+  private static final System.Logger LOG = System.getLogger(BackgroundTask.class.getName());
+  private static final long FIRST_BACKOFF_MILLIS = 100;
+  private static final long MAX_BACKOFF_MILLIS = 10_000;
+  private static final long CLOSE_MILLIS = 10_000;
+
+  /** Works for as long as the loop {@link RetryLoop#isRunning}, or until it has to start over. */
+  public interface Attempt {
+    void run(RetryLoop loop) throws Exception;
+  }
+
+  private final Thread thread;
+  private final ReplicatedKv kv;
+  private volatile boolean isClosed;
+  private volatile @Nullable Throwable failure;
+  private long backoffMillis = FIRST_BACKOFF_MILLIS; // the loop's thread only
+
+  private RetryLoop(String name, ReplicatedKv kv, Attempt attempt) {
+    this.kv = kv;
+    this.thread = new Thread(() -> run(attempt), name);
+    thread.setDaemon(true);
+  }
+
+  /** Starts a loop that also ends when the store is closed. */
+  public static BackgroundTask start(String name, ReplicatedKv kv, Attempt attempt) {
+    RetryLoop loop = new RetryLoop(name, kv, attempt);
+    loop.thread.start();
+    return loop;
+  }
+
+  /** Check this before each wait, because a user's code may swallow the interrupt of a close. */
+  public boolean isRunning() {
+    return !isClosed && !(kv instanceof StoreLifeCycle store && store.isClosedForGood());
+  }
+
+  /** Clears the failure and resets the backoff. */
+  public void succeeded() {
+    failure = null;
+    backoffMillis = FIRST_BACKOFF_MILLIS;
+  }
+
+  private void run(Attempt attempt) {
+    long pauseMillis = 0;
+    while (isRunning()) {
+      try {
+        if (pauseMillis > 0) {
+          Thread.sleep(pauseMillis);
+        }
+        pauseMillis = 0;
+        attempt.run(this);
+      } catch (Throwable e) {
+        if (isRunning()) {
+          failure = e;
+          pauseMillis = backoffMillis;
+          backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
+          LOG.log(
+              System.Logger.Level.WARNING,
+              thread.getName() + " failed; retrying in " + pauseMillis + " ms",
+              e);
+        }
+      }
+      boolean unused = Thread.interrupted(); // it was meant for the attempt that has ended
+    }
+  }
+
+  @Override
+  public Optional<Throwable> failure() {
+    return Optional.ofNullable(failure);
+  }
+
+  @Override
+  public void join() throws InterruptedException {
+    if (Thread.currentThread() == thread) {
+      throw new IllegalStateException("a task cannot wait for its own end");
+    }
+    thread.join();
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    if (Thread.currentThread() == thread) {
+      return;
+    }
+    thread.interrupt();
+    boolean wasInterrupted = Thread.interrupted();
+    try {
+      thread.join(CLOSE_MILLIS);
+    } catch (InterruptedException e) {
+      wasInterrupted = true;
+    }
+    if (thread.isAlive()) {
+      LOG.log(System.Logger.Level.WARNING, thread.getName() + " was closed, but is still running");
+    }
+    if (wasInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

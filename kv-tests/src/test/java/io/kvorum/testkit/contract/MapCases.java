@@ -1,0 +1,538 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.BackgroundTask;
+import io.kvorum.api.Codec;
+import io.kvorum.api.CodecException;
+import io.kvorum.api.FeedHandler;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvException;
+import io.kvorum.api.KvListing;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.KvMirror;
+import io.kvorum.api.KvPage;
+import io.kvorum.api.MapChange;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.api.Transaction;
+import io.kvorum.raft.KvGroups;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
+import io.kvorum.testkit.LocalCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Listings, comparisons, mirrors and feeds of maps. Each subclass reaches the store another way.
+ */
+@Timeout(300)
+@SuppressWarnings("NullAway.Init") // each subclass calls start
+abstract class MapCases {
+
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Codec<String> TEXT = Codec.utf8();
+
+  record Usage(@Nullable String tenant, long number) {}
+
+  record Folder(long tenant, @Nullable String name) {}
+
+  /** An older version of "city;credit". */
+  record City(String name) {
+    static final Codec<City> CODEC = TEXT.as(text -> new City(text.split(";", -1)[0]), City::name);
+  }
+
+  /** All products are equal, as entities with one id are. */
+  record Product(long price) {
+    static final Codec<Product> CODEC =
+        TEXT.as(text -> new Product(Long.parseLong(text)), product -> "" + product.price());
+
+    @Override
+    public boolean equals(Object o) {
+      return o instanceof Product;
+    }
+
+    @Override
+    public int hashCode() {
+      return 0;
+    }
+  }
+
+  /** Mutable, without equals, and with a field that old rows lack. */
+  private static final Codec<StringBuilder> BEAN =
+      TEXT.as(
+          text -> new StringBuilder(text.contains(";") ? text : text + ";"),
+          StringBuilder::toString);
+
+  private static LocalCluster cluster;
+  private static @Nullable KvorumClient client;
+  private static ReplicatedKv kv;
+  private static KvMap<String, String> texts;
+
+  static void start(Path folder, boolean asClient, boolean spread) {
+    cluster = LocalCluster.start(folder, 1, node -> node.retention(Duration.ofSeconds(20)));
+    KvNode node = cluster.awaitLeader();
+    if (spread) {
+      var unused = node.groups().add("right", cluster.group()).awaitLeader(PATIENCE);
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      node.groups().move(KeyRange.from(TEXT.encode("m/b")), "right", PATIENCE);
+    }
+    client = asClient ? KvorumClient.builder().seeds(cluster.address("n1")).start() : null;
+    kv = (client == null ? node.kv() : client.kv()).withTimeout(PATIENCE);
+    texts = map(TEXT);
+  }
+
+  @AfterAll
+  static void stop() {
+    if (client != null) {
+      client.close();
+    }
+    cluster.close();
+  }
+
+  @BeforeEach
+  void clear() {
+    texts.clear();
+  }
+
+  private static <V> KvMap<String, V> map(Codec<V> values) {
+    return kv.map("m/", TEXT, values);
+  }
+
+  private static KvMap<Usage, String> usage(int each, @Nullable String... tenants) {
+    KvMap<Usage, String> map = kv.map("m/", Codec.ofRecord(Usage.class), TEXT);
+    for (String tenant : tenants) {
+      map.putAll(usages(tenant, 0, each).stream().collect(Collectors.toMap(key -> key, key -> "")));
+    }
+    return map;
+  }
+
+  private static List<Usage> usages(@Nullable String tenant, int from, int to) {
+    return IntStream.range(from, to).mapToObj(i -> new Usage(tenant, i)).toList();
+  }
+
+  private static <T> void assertLists(KvListing<T> listing, List<T> rising) {
+    List<T> expected = new ArrayList<>(rising);
+    for (KvListing<T> way : List.of(listing, listing.reverse())) {
+      List<T> paged = new ArrayList<>();
+      String token = "";
+      while (token != null) {
+        KvPage<T> page = way.page(token, Math.max(1, expected.size() / 3));
+        assertThat(page.items().isEmpty()).isEqualTo(expected.isEmpty());
+        paged.addAll(page.items());
+        token = page.next();
+      }
+      assertThat(paged).isEqualTo(expected);
+      assertThat(way.page(null, Integer.MAX_VALUE).items()).isEqualTo(expected);
+      assertThat(way.stream().toList()).isEqualTo(expected);
+      assertThat(way.count()).isEqualTo(expected.size());
+      Collections.reverse(expected);
+    }
+  }
+
+  // ---- listings ------------------------------------------------------------------------------
+
+  @Test
+  void componentsSelectKeys() {
+    KvListing<Usage> keys = usage(7, null, "", "ann", "anna", "bob").keys();
+    for (String tenant : Arrays.asList(null, "", "ann", "bob")) {
+      assertLists(keys.under(tenant), usages(tenant, 0, 7));
+    }
+    assertLists(keys.under("ann").from(2).to(5L), usages("ann", 2, 5));
+    assertLists(keys.under("ann").from(5).to(2), List.of());
+    assertLists(keys.under("ann", 3), usages("ann", 3, 4));
+    assertLists(
+        keys.from(new Usage("anna", 6)).to("bob", 1),
+        List.of(new Usage("anna", 6), new Usage("bob", 0)));
+  }
+
+  @Test
+  void textsAndBytesHavePrefixes() {
+    long first = texts.putAll(Map.of("a/1", "x", "a/2", "y", "ab", "z")).timestamp();
+    texts.remove("a/1");
+    ReadOptions then = ReadOptions.at(first);
+    assertLists(texts.keys().under("a/").with(then), List.of("a/1", "a/2"));
+    assertThat(texts.getAll(List.of("a/1"), then)).isEqualTo(Map.of("a/1", "x"));
+    assertLists(
+        kv.entries(KeyRange.prefix(TEXT.encode("m/a/")))
+            .under(TEXT.encode("m"))
+            .map(entry -> TEXT.decode(entry.value())),
+        List.of("y"));
+  }
+
+  @Test
+  void aNullInABoundIsTheLowestValue() {
+    KvMap<Folder, String> map = kv.map("m/", Codec.ofRecord(Folder.class), TEXT);
+    List<Folder> own = List.of(new Folder(1, ""), new Folder(1, null), new Folder(1, "docs"));
+    own.forEach(folder -> map.putAll(Map.of(folder, "", new Folder(2, folder.name()), "")));
+    assertThat(map.stream(new Folder(1, null), new Folder(2, null)).map(Map.Entry::getKey))
+        .isEqualTo(own);
+  }
+
+  @Test
+  void foreignTokensAndBadComponentsAreRefused() {
+    KvListing<Usage> keys = usage(3, "ann", "bob").keys();
+    String bobs = keys.under("bob").page(null, 1).next();
+    for (Runnable bad :
+        List.<Runnable>of(
+            () -> keys.under("ann").page(bobs, 1),
+            () -> keys.under("bob").reverse().page(bobs, 1),
+            () -> keys.page(bobs, 1),
+            () -> keys.page("?", 1),
+            () -> keys.page(null, 0),
+            () -> keys.under(),
+            () -> keys.under(1),
+            () -> keys.under("ann", null),
+            () -> keys.under("ann", 1).from(1),
+            () -> keys.from("a").under("ann"),
+            () -> texts.keys().from(1),
+            () -> texts.keys().to("a", "b"),
+            () -> kv.map("m/", Codec.int32(), TEXT).keys().under(1))) {
+      assertThatThrownBy(bad::run).isInstanceOf(InvalidArgumentException.class);
+    }
+    assertThat(keys.under("bob").from(2).page(bobs, 9).items()).isEqualTo(usages("bob", 2, 3));
+  }
+
+  @Test
+  void aTransactionListsItsOwnWrites() {
+    KvMap<Usage, String> map = usage(300, "ann", "bob");
+    kv.transact(
+        tx -> {
+          map.in(tx).remove(new Usage("ann", 0));
+          map.in(tx).put(new Usage("ann", 300), "", Duration.ofDays(1));
+          assertLists(map.in(tx).keys().under("ann"), usages("ann", 1, 301));
+          assertThat(map.in(tx).size()).isEqualTo(600);
+          assertThat(map.in(tx).expiryOf(new Usage("ann", 300))).isPresent();
+          return true;
+        });
+  }
+
+  @Test
+  void theCommitChecksEachKindOfRead() {
+    for (var read :
+        List.<Function<Transaction, Boolean>>of(
+            tx -> texts.in(tx).size() == 0,
+            tx -> texts.in(tx).keys().reverse().page(null, 1).items().isEmpty(),
+            tx -> texts.in(tx).getEntry("c") == null,
+            tx -> texts.size() == 0,
+            tx -> texts.getEntry("c") == null,
+            tx -> texts.keys().reverse().stream().findAny().isEmpty(),
+            tx -> texts.keys().page(null, 1).items().isEmpty())) {
+      texts.clear();
+      Runnable rival = once(() -> texts.put("c", ""));
+      kv.transact(
+          tx -> {
+            texts.in(tx).put("a", read.apply(tx) ? "alone" : "second");
+            rival.run();
+            return true;
+          });
+      assertThat(texts.get("a")).isEqualTo("second");
+    }
+  }
+
+  /* A write by another thread, during the first run of a body. */
+  private static Runnable once(Runnable write) {
+    AtomicBoolean isDone = new AtomicBoolean();
+    return () -> {
+      if (!isDone.getAndSet(true)) {
+        CompletableFuture.runAsync(write, task -> new Thread(task).start()).join();
+      }
+    };
+  }
+
+  // ---- comparisons ---------------------------------------------------------------------------
+
+  @Test
+  void anOlderVersionErasesNoField() {
+    KvMap<String, City> old = map(City.CODEC);
+    City rome = new City("Rome");
+    texts.put("a", "Rome;100");
+    assertThat(old.replace("a", rome, new City("Oslo"))).isFalse();
+    assertThatThrownBy(() -> old.replace("a", rome, new City("Oslo")))
+        .as("a retry loop ends")
+        .isInstanceOf(CodecException.class);
+    assertThat(map(City.CODEC).replaceAsync("a", rome, new City("Oslo")).join()).isFalse();
+    assertThat(map(City.CODEC).remove("a", rome)).isFalse();
+    old.compute("a", (key, same) -> same);
+    old.computeAsync("a", (key, same) -> rome).join();
+    old.merge("a", rome, (found, given) -> found, Duration.ofDays(1));
+    old.asMap().replaceAll((key, same) -> same);
+    assertThat(texts.get("a")).isEqualTo("Rome;100");
+    assertThat(texts.expiryOf("a")).isPresent();
+  }
+
+  @Test
+  void aVersionCoversAllStoredBytes() {
+    KvMap<String, City> old = map(City.CODEC);
+    Supplier<String> version = () -> Objects.requireNonNull(old.getEntry("a")).version();
+    texts.put("a", "Rome;1");
+    String outdated = version.get();
+    texts.put("a", "Rome;2", Duration.ofDays(1));
+    assertThat(old.replaceIfVersion("a", outdated, new City("Oslo"))).isFalse();
+    assertThat(old.removeIfVersion("a", outdated)).isFalse();
+    String current = version.get();
+    old.expireAfter("a", Duration.ofDays(2));
+    assertThat(old.entries().map(KvEntry::version).stream()).containsExactly(current);
+    assertThat(old.replaceIfVersion("a", current, new City("Oslo"))).isTrue();
+    assertThat(old.expiryOf("a")).isPresent();
+    assertThat(old.removeIfVersion("a", version.get())).isTrue();
+    assertThat(old.replaceIfVersion("a", current, new City("Oslo"))).isFalse();
+    assertThat(old.getEntry("a")).isNull();
+  }
+
+  @Test
+  void equalValuesWithOtherContentDoNotMatch() {
+    texts.putAll(Map.of("a", "12", "b", "2", "c", "3", "d", "4"));
+    ConcurrentMap<String, Product> map = map(Product.CODEC).asMap();
+    Product other = new Product(21);
+    assertThat(
+            List.of(
+                map.replace("a", other, other),
+                map.remove("a", other),
+                map.containsValue(other),
+                map.values().remove(other),
+                map.values().removeAll(Set.of(other)),
+                map.entrySet().contains(Map.entry("a", other)),
+                map.entrySet().removeAll(Set.of(Map.entry("a", other)))))
+        .containsOnly(false);
+    map.compute("a", (key, found) -> other);
+    map.values().retainAll(List.of(other, new Product(2)));
+    map.entrySet().retainAll(Map.of("a", other, "b", other).entrySet());
+    assertThat(texts.stream()).containsExactly(Map.entry("a", "21"));
+  }
+
+  @Test
+  void valuesNeedNoEqualsAndMayBeModified() {
+    texts.putAll(Map.of("a", "1", "b", "2", "c", "3", "d", "4"));
+    ConcurrentMap<String, StringBuilder> map = map(BEAN).asMap();
+    assertThat(map.replace("a", map.get("a"), new StringBuilder("1;x"))).isTrue();
+    assertThat(map.values().removeIf(value -> value.append("!").charAt(0) == '2')).isTrue();
+    assertThat(map.entrySet().removeIf(entry -> entry.getKey().equals("c"))).isTrue();
+    map.replaceAll((key, value) -> value.append("y"));
+    Runnable rival = once(() -> texts.put("d", "5"));
+    map.merge(
+        "d",
+        new StringBuilder("given;"),
+        (found, given) -> {
+          rival.run();
+          return given.append(found);
+        });
+    assertThat(texts.stream()).containsExactly(Map.entry("a", "1;xy"), Map.entry("d", "given;5;"));
+    assertThat(map.values().removeIf(value -> texts.putAll(Map.of("a", "new", "d", "new")) != null))
+        .as("values that the filter has not seen")
+        .isFalse();
+  }
+
+  @Test
+  void codecsWithoutOneEncodingStillCompare() {
+    AtomicInteger nonce = new AtomicInteger(1000);
+    KvMap<String, City> salted =
+        map(
+            TEXT.as(
+                text -> new City(text.substring(4)),
+                city -> nonce.incrementAndGet() + city.name()));
+    salted.put("a", new City("Rome"));
+    assertThat(salted.remove("a", new City("Oslo"))).isFalse();
+    assertThat(salted.remove("a", new City("Rome"))).isTrue();
+    KvMap<String, Set<String>> sets =
+        map(
+            TEXT.as(
+                text -> new LinkedHashSet<>(List.of(text.split(",", -1))),
+                set -> String.join(",", set)));
+    texts.putAll(Map.of("a", "y,x", "b", " Rome\n"));
+    assertThat(sets.remove("a", new LinkedHashSet<>(List.of("x", "y")))).isTrue();
+    assertThat(
+            map(TEXT.as(text -> new City(text.strip()), City::name)).remove("b", new City("Rome")))
+        .isTrue();
+  }
+
+  @Test
+  void anUnreadableValueHidesNoOtherEntry() {
+    texts.putAll(Map.of("a", "free", "b", "2"));
+    KvMap<String, Product> map = map(Product.CODEC);
+    assertLists(map.entries().map(KvEntry::isReadable), List.of(false, true));
+    assertLists(map.keys(), List.of("a", "b"));
+    assertThat(map.asMap().keySet()).containsExactly("a", "b");
+    assertThat(map.asMap().entrySet().stream().map(Map.Entry::getKey)).containsExactly("a", "b");
+    assertThatThrownBy(map.stream().toList().get(0)::getValue).isInstanceOf(CodecException.class);
+    assertThatThrownBy(() -> map.asMap().values().removeIf(any -> true))
+        .isInstanceOf(CodecException.class);
+    assertThat(map.asMap().keySet().remove("a")).isTrue();
+    assertThat(map.size()).isZero();
+  }
+
+  // ---- mirrors and feeds ---------------------------------------------------------------------
+
+  @Test
+  void aListenerHearsEachChangeOfBytes() {
+    texts.put("a", "free");
+    List<String> heard = new CopyOnWriteArrayList<>();
+    try (KvMirror<String, Product> mirror = map(Product.CODEC).mirror(9, PATIENCE)) {
+      mirror.replayAndListen(
+          new KvMirror.Listener<>() {
+            @Override
+            public void changed(String key, @Nullable Product before, @Nullable Product now) {
+              heard.add(
+                  key
+                      + " "
+                      + (before == null ? "-" : before.price())
+                      + " "
+                      + (now == null ? "-" : now.price()));
+            }
+
+            @Override
+            public void unreadable(String key, KvException why) {
+              heard.add(key + "?");
+            }
+          });
+      for (String value : List.of("new", "1", "1", "2", "free", "3")) {
+        mirror.await(texts.put("b", value).timestamp(), PATIENCE);
+      }
+      assertThat(mirror.stream().map(Map.Entry::getKey)).containsExactly("a", "b");
+      mirror.await(texts.remove("a").timestamp(), PATIENCE);
+      assertThat(heard).containsExactly("a?", "b?", "b - 1", "b 1 2", "b?", "b 2 3", "a - -");
+    }
+  }
+
+  /** Logs its calls, and fails them while it is broken. */
+  private static final class Receiver implements FeedHandler<String, Long> {
+    final List<String> log = new CopyOnWriteArrayList<>();
+    final AtomicBoolean losesReply = new AtomicBoolean();
+    volatile boolean isBroken;
+    volatile long position;
+
+    BackgroundTask start() {
+      return map(TEXT.<Long>as(Long::valueOf, String::valueOf)).feed(this);
+    }
+
+    @Override
+    public long position() {
+      return position;
+    }
+
+    @Override
+    public void reload(Stream<MapChange<String, Long>> entries, long at) throws IOException {
+      store(List.of("reload " + entries.map(Receiver::show).toList()), at);
+    }
+
+    @Override
+    public void apply(List<MapChange<String, Long>> changes, long at) throws IOException {
+      store(changes.stream().map(Receiver::show).toList(), at);
+    }
+
+    private void store(List<String> lines, long at) throws IOException {
+      if (isBroken) {
+        throw new IOException("connection refused");
+      }
+      position = at;
+      log.addAll(lines);
+      if (losesReply.getAndSet(false)) {
+        throw new IOException("connection reset");
+      }
+    }
+
+    private static String show(MapChange<String, Long> change) {
+      return change.isReadable()
+          ? change + change.expiry().map(at -> " expires").orElse("")
+          : change.key() + "?";
+    }
+
+    void awaitCalls(String... expected) {
+      await().atMost(PATIENCE).untilAsserted(() -> assertThat(log).containsExactly(expected));
+      log.clear();
+    }
+  }
+
+  @Test
+  void aFeedRetriesAndResumes() {
+    Receiver receiver = new Receiver();
+    receiver.isBroken = true;
+    texts.put("b", "1", Duration.ofDays(1));
+    try (BackgroundTask feed = receiver.start()) {
+      await().atMost(PATIENCE).until(() -> feed.failure().isPresent());
+      receiver.isBroken = false;
+      receiver.awaitCalls("reload [b=1 expires]");
+      await().atMost(PATIENCE).until(() -> feed.failure().isEmpty());
+
+      receiver.isBroken = true;
+      receiver.losesReply.set(true);
+      IntStream.range(0, 40).forEach(i -> texts.put("a", "" + i));
+      await().atMost(PATIENCE).until(() -> feed.failure().isPresent());
+      receiver.isBroken = false;
+      receiver.awaitCalls(IntStream.range(0, 40).mapToObj(i -> "a=" + i).toArray(String[]::new));
+    }
+    texts.remove("b");
+    texts.put("c", "free");
+    texts.put("c", "2", Duration.ofDays(1));
+    try (BackgroundTask unused = receiver.start()) {
+      receiver.awaitCalls("b removed", "c?", "c=2 expires");
+      kv.deletePrefix(TEXT.encode("m/c"));
+      texts.put("c", "3");
+      receiver.awaitCalls("reload [a=39]", "c=3");
+    }
+  }
+
+  @Test
+  void tokensAndFeedsOutliveTheRetention() {
+    texts.putAll(Map.of("a", "1", "b", "2", "c", "3"));
+    String token = texts.keys().page(null, 1).next();
+    Receiver stopped = new Receiver();
+    stopped.position = kv.readTimestamp();
+    texts.remove("b");
+    assertThat(texts.keys().page(token, 9).items()).as("no older state").containsExactly("c");
+
+    Receiver running = new Receiver();
+    try (BackgroundTask unused = running.start()) {
+      running.awaitCalls("reload [a=1, c=3]");
+      ReadOptions loaded = ReadOptions.at(running.position);
+      await()
+          .atMost(PATIENCE.multipliedBy(3))
+          .pollInterval(Duration.ofSeconds(1))
+          .untilAsserted(
+              () -> {
+                kv.counter("elsewhere").increment();
+                assertThatThrownBy(() -> texts.get("a", loaded))
+                    .isInstanceOf(ReadTimestampCompactedException.class);
+              });
+    }
+    assertThat(texts.keys().page(token, 9).items()).containsExactly("c");
+    try (BackgroundTask unusedLate = stopped.start();
+        BackgroundTask unused = running.start()) {
+      stopped.awaitCalls("reload [a=1, c=3]");
+      texts.put("d", "4");
+      stopped.awaitCalls("d=4");
+      running.awaitCalls("d=4");
+    }
+  }
+}
