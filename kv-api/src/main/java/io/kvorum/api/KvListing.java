@@ -84,6 +84,7 @@ public final class KvListing<T> {
 
   /** Reads with these options. No transaction checks such a read. */
   public KvListing<T> with(ReadOptions options) {
+    Preconditions.notNull(options, "options");
     return new KvListing<>(kv, keys, reverse, new RangeReader.OfStore(kv, options), toItem);
   }
 

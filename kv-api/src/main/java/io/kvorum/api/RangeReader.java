@@ -20,11 +20,6 @@ sealed interface RangeReader {
   long count(KeyRange range, Predicate<byte[]> filter);
 
   record OfStore(ReplicatedKv kv, ReadOptions options) implements RangeReader {
-    public OfStore {
-      Preconditions.notNull(kv, "kv");
-      Preconditions.notNull(options, "options");
-    }
-
     @Override
     public List<KeyValue> scan(KeyRange range, boolean reverse, int limit) {
       return reverse ? kv.reverseScan(range, limit, options) : kv.scan(range, limit, options);
@@ -50,10 +45,6 @@ sealed interface RangeReader {
   record OfTransaction(Transaction transaction) implements RangeReader {
 
     private static final int BATCH = 256;
-
-    public OfTransaction {
-      Preconditions.notNull(transaction, "transaction");
-    }
 
     @Override
     public List<KeyValue> scan(KeyRange range, boolean reverse, int limit) {

@@ -36,7 +36,8 @@ final class PublicTypes {
     for (String file : files == null ? new String[0] : files) {
       if (file.endsWith(".class") && !file.startsWith("package-info")) {
         Class<?> type = load("io.kvorum.api." + file.substring(0, file.length() - 6));
-        if (Modifier.isPublic(type.getModifiers())) {
+        if (Modifier.isPublic(type.getModifiers())
+            && Modifier.isPublic(type.getNestHost().getModifiers())) {
           types.add(type);
         }
       }
