@@ -36,6 +36,7 @@
     <module>kv-store</module>
     <module>kv-fsm</module>
     <module>kv-raft</module>
+    <module>kv-client</module>
     <module>kv-metrics</module>
     <module>kv-testkit</module>
     <module>kv-s3</module>
@@ -110,11 +111,9 @@
     <!-- How often tests that try at random try: a factor. Read it with Integer.getInteger. -->
     <kvorum.effort>1</kvorum.effort>
     <kvorum.excludedTags>slow | nightly</kvorum.excludedTags>
-
-    <!-- Tests that run once more in another language: those with the tag, in modules that set the
-         second to false. -->
-    <kvorum.localeTag>locales</kvorum.localeTag>
-    <kvorum.skipLocales>true</kvorum.skipLocales>
+    <kvorum.tests>**/*Test.java,**/*Properties.java</kvorum.tests>
+    <kvorum.testOrder>alphabetical</kvorum.testOrder>
+    <surefire.printSummary>false</surefire.printSummary>
 
     <jazzer.hooks>false</jazzer.hooks>
     <pitest.version>1.30.2</pitest.version>                <!-- mutation tests, profile pit -->
@@ -296,6 +295,7 @@
               <include>src/main/java/**/*.java</include>
               <include>src/test/java/**/*.java</include>
               <include>src/fixtures/java/**/*.java</include>
+              <include>src/it/src/**/*.java</include>
               <include>test-rules/java/**/*.java</include>
             </includes>
             <googleJavaFormat>
@@ -315,7 +315,9 @@
                from one queue. -->
           <forkCount>${kvorum.testJvms}</forkCount>
           <!-- The default is the order of the file system, in which the longest class may come last. -->
-          <runOrder>alphabetical</runOrder>
+          <runOrder>${kvorum.testOrder}</runOrder>
+          <!-- Into target/surefire-reports. -->
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <argLine>${kvorum.testJvm} ${surefire.extraArgs}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <!-- Not copied as resources: they would replace a module's own lists of services. -->
@@ -333,24 +335,9 @@
           </systemPropertyVariables>
           <excludedGroups>${kvorum.excludedTags}</excludedGroups>
           <includes>
-            <include>**/*Test.java</include>
-            <include>**/*Properties.java</include>
+            <include>${kvorum.tests}</include>
           </includes>
         </configuration>
-        <executions>
-          <execution>
-            <!-- Turkish, whose upper and lower case of i differ from ASCII's, with Arabic digits. -->
-            <id>in-turkish-with-arabic-digits</id>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <skipExec>${kvorum.skipLocales}</skipExec>
-              <groups>${kvorum.localeTag}</groups>
-              <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-              <argLine>${kvorum.testJvm} ${surefire.extraArgs} -Duser.language=tr -Duser.country=TR -Duser.extensions=u-nu-arab</argLine>
-              <reportNameSuffix>tr</reportNameSuffix>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <!-- Always: a development environment of a user finds the comments in it. -->
@@ -387,10 +374,12 @@
 
   <profiles>
     <profile>
-      <!-- Static analysis and the format check: part of every build without -DskipTests. -->
+      <!-- mvn -Panalysis: static analysis and the format check. Error Prone makes the compiler five
+           times slower, so it has a build and a folder of its own, and can run beside the tests. -->
       <id>analysis</id>
-      <activation><property><name>skipTests</name><value>!true</value></property></activation>
       <build>
+        <defaultGoal>test-compile</defaultGoal>
+        <directory>${project.basedir}/target/analysis</directory>
         <plugins>
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
@@ -401,7 +390,7 @@
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-Xlint:all,-processing,-serial,-options,-try,-classfile</arg>
                 <arg>-Werror</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/analysis/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -416,35 +405,6 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
-          </plugin>
-          <plugin>
-            <!-- The compiler takes the classes of a quick build for up to date, and would leave
-                 their sources unchecked. So classes newer than the last analysis are deleted. -->
-            <artifactId>maven-antrun-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>drop-unanalysed-classes</id>
-                <phase>initialize</phase>
-                <goals><goal>run</goal></goals>
-                <configuration>
-                  <target>
-                    <delete>
-                      <fileset dir="${project.build.directory}" includes="classes/**/*.class">
-                        <depend targetdir="${project.build.directory}"><mapper type="merge" to="analysed"/></depend>
-                      </fileset>
-                    </delete>
-                  </target>
-                </configuration>
-              </execution>
-              <execution>
-                <id>note-analysis</id>
-                <phase>process-classes</phase>
-                <goals><goal>run</goal></goals>
-                <configuration>
-                  <target><touch file="${project.build.directory}/analysed" verbose="false"/></target>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
           <plugin>
             <!-- What a call returns must not hang on the machine: String.format writes other digits in
@@ -471,7 +431,7 @@
             <executions>
               <execution>
                 <id>format</id>
-                <phase>verify</phase>
+                <phase>test-compile</phase>
                 <goals><goal>check</goal></goals>
               </execution>
             </executions>
@@ -485,14 +445,6 @@
       <activation><property><name>skipTests</name><value>true</value></property></activation>
       <properties>
         <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <!-- Only the tests tagged slow, which mvn verify leaves out. -->
-      <id>slow</id>
-      <properties>
-        <kvorum.excludedTags>!slow | nightly</kvorum.excludedTags>
-        <surefire.reportNameSuffix>slow</surefire.reportNameSuffix>
       </properties>
     </profile>
     <profile>
@@ -607,31 +559,6 @@
               <environmentVariables>
                 <JAZZER_FUZZ>1</JAZZER_FUZZ>
               </environmentVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- All tests, with new seeds and more tries, and in the other language too. -->
-      <id>nightly</id>
-      <properties>
-        <kvorum.effort>10</kvorum.effort>
-        <kvorum.excludedTags/>
-        <kvorum.localeTag/>
-        <kvorum.skipLocales>false</kvorum.skipLocales>
-        <kvorum.seed>random</kvorum.seed>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables>
-                <kvorum.seed>${kvorum.seed}</kvorum.seed>
-                <!-- The tests that CI runs in the simulation meet the real Ratis here. -->
-                <kvorum.simulated>false</kvorum.simulated>
-              </systemPropertyVariables>
             </configuration>
           </plugin>
         </plugins>

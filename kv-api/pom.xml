@@ -14,6 +14,10 @@
   <name>Kvorum API</name>
   <description>What a user compiles against: interfaces, records, exceptions.</description>
 
+  <properties>
+    <kvorum.testJvms>1</kvorum.testJvms> <!-- too few tests to pay for another JVM -->
+  </properties>
+
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
   </dependencies>

@@ -19,6 +19,7 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <kvorum.testJvms>2</kvorum.testJvms> <!-- the tests of the starter run at the same time -->
   </properties>
 
   <dependencies>

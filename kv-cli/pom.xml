@@ -16,7 +16,7 @@
 
   <properties>
     <kv.classpath.skip>true</kv.classpath.skip>
-    <kvorum.skipLocales>false</kvorum.skipLocales>
+    <kvorum.testJvms>2</kvorum.testJvms> <!-- the tests of the starter run at the same time -->
   </properties>
 
   <dependencies>

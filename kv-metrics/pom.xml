@@ -14,6 +14,10 @@
   <name>Kvorum metrics</name>
   <description>Shows a replica in Micrometer.</description>
 
+  <properties>
+    <kvorum.testJvms>1</kvorum.testJvms> <!-- too few tests to pay for another JVM -->
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-raft</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>

@@ -14,10 +14,6 @@
   <name>Kvorum node</name>
   <description>KvNode: the embedded replica.</description>
 
-  <properties>
-    <!-- Replicas start, elect and close: all of that waits. -->
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-api</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-fsm</artifactId></dependency>

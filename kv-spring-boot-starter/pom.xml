@@ -14,6 +14,10 @@
   <name>Kvorum Spring Boot starter</name>
   <description>A replica as a bean, with its settings, health and metrics.</description>
 
+  <properties>
+    <kvorum.skipSpringBoot3>true</kvorum.skipSpringBoot3> <!-- .ci/long runs these tests -->
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <!-- First: the JUnit of Spring Boot does not run jqwik. -->
@@ -105,6 +109,7 @@
             <id>on-spring-boot-3</id>
             <goals><goal>test</goal></goals>
             <configuration>
+              <skipExec>${kvorum.skipSpringBoot3}</skipExec>
               <includes combine.self="override"><include>io/kvorum/spring/*Test.java</include></includes>
               <excludes><exclude>**/ShedLockSuiteTest.java</exclude></excludes>
               <reportNameSuffix>boot3</reportNameSuffix>

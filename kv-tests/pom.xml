@@ -16,7 +16,6 @@
 
   <properties>
     <kv.classpath.skip>true</kv.classpath.skip>
-    <kvorum.skipLocales>false</kvorum.skipLocales>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
     <maven.install.skip>true</maven.install.skip>
@@ -29,8 +28,6 @@
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-fsm</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-raft</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId></dependency>
-    <!-- The architecture rules read the classes of every module. -->
-    <dependency><groupId>io.kvorum</groupId><artifactId>kv-bench</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
@@ -44,6 +41,21 @@
 
   <build>
     <plugins>
+      <plugin>
+        <!-- This module has only tests, and the compiler warns if the folder of classes is missing. -->
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>compile</phase>
+            <goals><goal>run</goal></goals>
+            <configuration><target><mkdir dir="${project.build.outputDirectory}"/></target></configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration><skipIfEmpty>true</skipIfEmpty></configuration>
+      </plugin>
       <plugin>
         <!-- Code that the tests of two modules share, without a jar between them. -->
         <groupId>org.codehaus.mojo</groupId>
@@ -86,4 +98,27 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- ArchitectureTest reads the classes of all modules, so Maven must build them first. These
+           dependencies add nothing to the class path, which earlier releases share in upgrade tests. -->
+      <id>after-all-modules</id>
+      <activation><activeByDefault>true</activeByDefault></activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.kvorum</groupId><artifactId>kv-bench</artifactId><version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId><artifactId>kvorum-spring-boot-starter</artifactId><version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -12,8 +12,11 @@ jobs:
   tests:
     uses: ./.github/workflows/ci.yml
 
+  long-tests:
+    uses: ./.github/workflows/long.yml
+
   publish:
-    needs: tests
+    needs: [tests, long-tests]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     environment: release
@@ -42,7 +45,7 @@ jobs:
           DEVELOPER_EMAIL: ${{ vars.DEVELOPER_EMAIL }}
         run: |
           url="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
-          mvn -B -ntp -Prelease,central -DskipTests deploy \
+          mvn -B -ntp -T1 -Prelease,central -DskipTests deploy \
             -Dkvorum.url="$url" -Dkvorum.scm="scm:git:$url.git" \
             -Dkvorum.developer.name="$DEVELOPER_NAME" -Dkvorum.developer.email="$DEVELOPER_EMAIL"
       - name: Draft a release with kv.jar

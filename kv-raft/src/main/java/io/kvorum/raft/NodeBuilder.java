@@ -417,6 +417,11 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
 
   /** Checks what only the whole description tells. */
   GroupSettings settings() {
+    if (NodeBuilder.class.getClassLoader().getResource("org/rocksdb/RocksDB.class") == null) {
+      throw new InvalidArgumentException(
+          "a node needs org.rocksdb:rocksdbjni on the class path, which kv-client excludes;"
+              + " start a KvorumClient (kvorum.client=true), or depend on kv-raft instead");
+    }
     Path dir = dataDir;
     if (dir == null) {
       throw new InvalidArgumentException(

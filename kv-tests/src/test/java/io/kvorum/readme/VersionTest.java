@@ -23,6 +23,7 @@ class VersionTest {
     "docs/tutorial.md, spring-boot-starter-parent</artifactId>\\s*<version>, spring.boot.version",
     "samples/spring-boot/pom.xml, <kvorum.version>, revision",
     "samples/spring-boot/pom.xml, <shedlock.version>, shedlock.version",
+    "kv-client/src/it/pom.xml, spring-boot-starter-parent</artifactId>\\s*<version>, spring.boot.version",
     "samples/kubernetes/pom.xml, <kvorum.version>, revision",
     "docs/guide/store.md, kv-store</artifactId>\\s*<version>, revision",
     "docs/guide/testing.md, kv-testkit</artifactId>\\s*<version>, revision"

@@ -54,7 +54,7 @@ class RocksContractTest
     return store;
   }
 
-  /** Each costs a database; every bit is flipped by the nightly run. */
+  /** Each costs a database; every bit is flipped with more effort. */
   @Override
   public int bitsBetweenFlips() {
     return Integer.getInteger("kvorum.effort", 1) > 1 ? 1 : 7;

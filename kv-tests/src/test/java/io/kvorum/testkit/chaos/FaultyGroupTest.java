@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A short run of what {@code kv chaos} does. */
 @Timeout(1800)
 @Tag("slow")
+@Tag("gate")
 class FaultyGroupTest {
 
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A leader that the others cannot hear, and that does not know it yet. */
 @Timeout(400)
 @Tag("slow")
+@Tag("gate")
 class PartitionTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(900)
 @Tag("slow")
+@Tag("gate")
 class StaleReadTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);

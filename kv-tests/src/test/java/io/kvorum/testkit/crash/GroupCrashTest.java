@@ -49,8 +49,15 @@ final class GroupCrashTest {
   /** What the controls change. */
   private static @Nullable GroupRun controlled;
 
+  /** The mode that relies most on the Raft log. */
+  @Test
+  @Tag("gate")
+  void nothingAcknowledgedIsLostWithoutAWal() throws Exception {
+    nothingAcknowledgedIsLost(SyncMode.NOWAL);
+  }
+
   @ParameterizedTest
-  @EnumSource(SyncMode.class)
+  @EnumSource(names = "NOWAL", mode = EnumSource.Mode.EXCLUDE)
   void nothingAcknowledgedIsLost(SyncMode mode) throws Exception {
     Random random = new Random(SEED + mode.name().hashCode());
     List<String> wrong = new ArrayList<>();
@@ -157,6 +164,7 @@ final class GroupCrashTest {
 
   /** The control that must fail: without the fsyncs of the Raft log the judge finds a loss. */
   @Test
+  @Tag("gate")
   void withoutTheSyncsOfTheLogALossIsFound() throws Exception {
     GroupRun deaf = controlled().withoutLogSyncs();
     // More commits than lie between two checkpoints, so one of them is in the log alone.

@@ -22,7 +22,7 @@ record ModelCheck(String found, boolean deeper, String output) {
   /** The largest model takes over a minute beside other tests, and a slow machine much longer. */
   private static final Duration LIMIT = Duration.ofMinutes(15);
 
-  private static final boolean DEEPER = Integer.getInteger("kvorum.effort", 1) > 1;
+  static final boolean DEEPER = Integer.getInteger("kvorum.effort", 1) > 1;
 
   /** The exit statuses of TLC that are verdicts. */
   private static final int HOLDS = 0;
@@ -71,7 +71,7 @@ record ModelCheck(String found, boolean deeper, String output) {
           Files.copy(configuration.resolveSibling("Members.tla"), work.resolve("Members.tla"));
     }
     String text = Files.readString(configuration);
-    boolean deeper = DEEPER && text.contains("MaxIndex = 3");
+    boolean deeper = DEEPER && canGrow(text);
     Path used = work.resolve(name);
     Files.writeString(used, deeper ? text.replace("MaxIndex = 3", "MaxIndex = 4") : text);
     List<String> arguments =
@@ -89,6 +89,10 @@ record ModelCheck(String found, boolean deeper, String output) {
       String output = child.output();
       return new ModelCheck(verdict(status, output, text), deeper, output);
     }
+  }
+
+  static boolean canGrow(String configuration) {
+    return configuration.contains("MaxIndex = 3");
   }
 
   /** What must have been found; the number of states is that of the usual bounds. */

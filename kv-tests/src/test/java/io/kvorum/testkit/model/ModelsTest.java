@@ -8,13 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,11 +45,14 @@ final class ModelsTest {
   private static final Map<String, Future<ModelCheck>> CHECKS = new TreeMap<>();
   private static ExecutorService threads = Executors.newFixedThreadPool(PROCESSES);
 
-  @BeforeAll
-  static void start() throws IOException {
+  /** With more effort, only the configurations that the effort enlarges are checked. */
+  static Set<String> startedChecks() throws IOException {
     for (String name : configurations()) {
-      CHECKS.put(name, threads.submit(() -> ModelCheck.run(MODELS.resolve(name), folder)));
+      if (!ModelCheck.DEEPER || ModelCheck.canGrow(Files.readString(MODELS.resolve(name)))) {
+        CHECKS.put(name, threads.submit(() -> ModelCheck.run(MODELS.resolve(name), folder)));
+      }
     }
+    return CHECKS.keySet();
   }
 
   @AfterAll
@@ -72,7 +75,7 @@ final class ModelsTest {
   }
 
   @ParameterizedTest
-  @MethodSource("configurations")
+  @MethodSource("startedChecks")
   void findsWhatItsFirstLineSays(String name) throws Exception {
     verify(name, CHECKS.get(name).get()); // each check has its own limit
   }

@@ -5,6 +5,7 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
@@ -12,11 +13,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * real nodes: the nodes and clients that it builds get the simulated Raft, network and stores, and
  * all its clocks and waits are simulated. So it does the same on every machine.
  *
- * <p>With {@code -Dkvorum.simulated=false}, as in the nightly run, the test has real nodes. {@code
+ * <p>With {@code -Dkvorum.simulated=false}, as in {@code .ci/long}, the test has real nodes. {@code
  * -Dkvorum.seed} chooses another schedule.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
+@Tag("simulated")
 @ExtendWith(InSimulation.class)
 public @interface Simulated {
 

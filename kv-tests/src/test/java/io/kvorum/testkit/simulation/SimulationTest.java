@@ -19,15 +19,18 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 final class SimulationTest {
 
-  private static final int SEEDS = 30 * Integer.getInteger("kvorum.effort", 1);
+  private static final int SEEDS = 10;
+  private static final int FURTHER_SEEDS = 30 * Integer.getInteger("kvorum.effort", 1) - SEEDS;
   private static final int REPEATED = 3;
 
   /** A control ends at its first failing seed. */
   private static final int SEEDS_OF_A_CONTROL = 49 * Integer.getInteger("kvorum.effort", 1);
 
+  private final long first = Math.abs(Seeds.of(SimulationTest.class) / 2);
+
   @Test
+  @Tag("gate")
   void seedsPassAndGiveTheSameHashInAnotherJvm() {
-    long first = Math.abs(Seeds.of(SimulationTest.class) / 2);
     Run all = SimulationJvm.of(Scenario.class).run(first, SEEDS);
     assertThat(all.hasPassed()).as(all.output()).isTrue();
 
@@ -35,6 +38,12 @@ final class SimulationTest {
     Path jdk = Path.of(System.getProperty("kvorum.otherJdk", System.getProperty("java.home")));
     Run again = SimulationJvm.of(Scenario.class).javaHome(jdk).run(later, REPEATED);
     assertThat(again.hashes()).hasSize(REPEATED).isEqualTo(all.hashes().tailMap(later));
+  }
+
+  @Test
+  void furtherSeedsPass() {
+    Run run = SimulationJvm.of(Scenario.class).run(first + SEEDS, FURTHER_SEEDS);
+    assertThat(run.hasPassed()).as(run.output()).isTrue();
   }
 
   @Test
@@ -50,10 +59,11 @@ final class SimulationTest {
     assertThat(run.hasFailedSeed()).as(run.output()).isTrue();
   }
 
-  /* But the specimen, with which the kernel is tested. */
+  /* Except the kernel's specimen and the targeted plants, which have scenarios of their own. */
   static List<String> plants() throws IOException {
     try (Stream<Path> files = Files.list(Path.of("src/test/resources/simulation/plants"))) {
       return files
+          .filter(Files::isRegularFile)
           .map(file -> file.getFileName().toString().replace(".txt", ""))
           .filter(name -> !name.startsWith("specimen"))
           .sorted()

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Every step of Raft's procedures meets every fault, at every replica, on real nodes. {@code
@@ -62,6 +64,7 @@ final class EveryStepTest {
 
   @Test
   @Tag("slow")
+  @Tag("gate")
   void aSamplePassesAndNoProcedureHasAStepThatTheListLacks() throws Exception {
     List<Case> sample = SAMPLE.stream().map(Case::parse).toList();
     assertThat(matrix()).containsAll(sample);
@@ -82,13 +85,15 @@ final class EveryStepTest {
         .isSubsetOf(listed);
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
   @Tag("nightly")
-  void theWholeMatrixPasses() throws Exception {
+  void theWholeMatrixPasses(int third) throws Exception {
     Pattern chosen = Pattern.compile(System.getProperty("kvorum.steps", ""));
     List<Case> cases = new ArrayList<>(matrix());
     cases.removeIf(one -> !chosen.matcher(one.toString()).find());
     Collections.shuffle(cases, new Random(1)); // an early failure shows early
+    cases = cases.subList(third * cases.size() / 3, (third + 1) * cases.size() / 3);
     List<Result> results = new ArrayList<>();
 
     for (int from = 0; from < cases.size(); from += CASES_OF_A_PROCESS) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Apache Ratis behind the seam of the package {@code raft}, with every workaround. {@code
+ * Apache Ratis behind the seam of the package {@code group.raft}, with every workaround. {@code
  * docs/design/ratis.md} lists what this package relies on.
  */
 @NullMarked

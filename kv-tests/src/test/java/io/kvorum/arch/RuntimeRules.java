@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.arch;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
@@ -8,7 +9,7 @@ import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
+import com.tngtech.archunit.junit.ArchTest;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Arrays;
@@ -23,13 +24,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Test;
 
 /**
  * Only the runtime starts threads, sleeps, reads the time or draws random numbers. Above the seams,
  * kv-raft gets the runtime as an argument. The exceptions in other modules are named here.
  */
-final class RuntimeRuleTest {
+final class RuntimeRules {
 
   private static final String RUNTIME = "io.kvorum.raft.internal.runtime";
 
@@ -114,24 +114,23 @@ final class RuntimeRuleTest {
           Map.entry("metrics.NodeGauges", CLOCK),
           Map.entry("metrics.Readings", CLOCK));
 
-  @Test
-  void onlyTheRuntimeAndTheNamedClassesDo() {
+  @ArchTest
+  void onlyTheRuntimeAndTheNamedClassesDo(JavaClasses product) {
     JavaClasses library =
-        new ClassFileImporter()
-            .withImportOption(new DoNotIncludeTests())
-            .importPackages(
-                "io.kvorum.api",
-                "io.kvorum.store",
-                "io.kvorum.fsm",
-                "io.kvorum.raft",
-                "io.kvorum.metrics");
+        product.that(
+            resideInAnyPackage(
+                "io.kvorum.api..",
+                "io.kvorum.store..",
+                "io.kvorum.fsm..",
+                "io.kvorum.raft..",
+                "io.kvorum.metrics.."));
 
     assertThat(EXCEPTIONS.keySet()).allMatch(name -> library.contain("io.kvorum." + name));
     assertThat(breaches(library)).isEmpty();
   }
 
-  @Test
-  void plantedUsesAreFound() {
+  @ArchTest
+  void plantedUsesAreFound(JavaClasses product) {
     assertThat(breaches(new ClassFileImporter().importClasses(Planted.class))).hasSize(10);
   }
 

@@ -12,33 +12,34 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaModifier;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
+import com.tngtech.archunit.core.domain.JavaPackage;
+import com.tngtech.archunit.junit.ArchTest;
 import io.kvorum.api.ReplicatedKv;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 
 /** One client and one protocol in kv-raft, and its API apart from the rest. */
-final class NodeRulesTest {
+final class NodeRules {
 
   private static final String INTERNAL = "io.kvorum.raft.internal.";
-  private static final JavaClasses RAFT =
-      new ClassFileImporter()
-          .withImportOption(new DoNotIncludeTests())
-          .importPackages("io.kvorum.raft");
 
   /** From the bottom up. A package uses only those of earlier lines. */
   private static final List<String> LAYERS =
       List.of(
           "runtime",
-          "net.protocol net.tls",
+          "net net.protocol net.tls",
           "net.legacy",
           "net.rpc",
-          "group.log",
+          "group group.log",
           "group.raft group.clock",
           "group.member group.write group.read group.maintenance",
           "group.watch group.blob",
@@ -58,10 +59,10 @@ final class NodeRulesTest {
           "cluster cluster.admin",
           "cluster.services");
 
-  @Test
-  void eachPackageUsesOnlyThoseBelowIt() {
+  @ArchTest
+  void eachPackageUsesOnlyThoseBelowIt(JavaClasses product) {
     List<String> upward =
-        RAFT.stream()
+        raft(product).stream()
             .filter(type -> layerOf(type).isPresent())
             .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
             .filter(
@@ -78,6 +79,37 @@ final class NodeRulesTest {
     assertThat(upward).isEmpty();
   }
 
+  /** The page draws a layer as a line with its name and, in brackets, its subpackages. */
+  @ArchTest
+  void theArchitecturePageShowsTheseLayers(JavaClasses product) throws IOException {
+    List<String> layers = new ArrayList<>();
+    Set<String> packages = new HashSet<>();
+    Matcher line =
+        Pattern.compile("(?m)^  (\\w+)/ +(?:\\[(.*?)])?")
+            .matcher(Files.readString(ArchitectureTest.PAGE));
+    while (line.find()) {
+      layers.add(0, line.group(1));
+      packages.add(INTERNAL + line.group(1));
+      if (line.group(2) != null) {
+        for (String nested : line.group(2).split(" ", -1)) {
+          packages.add(INTERNAL + line.group(1) + "." + nested);
+        }
+      }
+    }
+
+    assertThat(LAYERS.stream().flatMap(Pattern.compile(" ")::splitAsStream))
+        .map(name -> layers.indexOf(name.replaceFirst("[.].*", "")))
+        .doesNotContain(-1)
+        .isSorted();
+    assertThat(product.getPackage("io.kvorum.raft.internal").getSubpackagesInTree())
+        .map(JavaPackage::getName)
+        .containsExactlyInAnyOrderElementsOf(packages);
+  }
+
+  private static JavaClasses raft(JavaClasses product) {
+    return product.that(resideInAPackage("io.kvorum.raft.."));
+  }
+
   /* Empty outside the internal packages. */
   private static Optional<Integer> layerOf(JavaClass type) {
     if (!type.getPackageName().startsWith(INTERNAL)) {
@@ -91,8 +123,8 @@ final class NodeRulesTest {
             .orElseThrow(() -> new AssertionError("package " + name + " is in no layer")));
   }
 
-  @Test
-  void onlyTheEntryPointsChooseRatis() {
+  @ArchTest
+  void onlyTheEntryPointsChooseRatis(JavaClasses product) {
     noClasses()
         .that()
         .resideOutsideOfPackages(INTERNAL + "ratis", INTERNAL + "group.log")
@@ -100,38 +132,38 @@ final class NodeRulesTest {
         .dependOnClassesThat(
             resideInAPackage("org.apache.ratis..")
                 .and(resideOutsideOfPackage("org.apache.ratis.thirdparty..")))
-        .check(RAFT);
-    classes()
+        .check(raft(product));
+    noClasses()
         .that()
-        .resideInAPackage(INTERNAL + "ratis")
+        .resideOutsideOfPackages(INTERNAL + "ratis", "io.kvorum.raft")
         .should()
-        .onlyHaveDependentClassesThat()
-        .resideInAnyPackage(INTERNAL + "ratis", "io.kvorum.raft")
-        .check(RAFT);
+        .dependOnClassesThat()
+        .resideInAPackage(INTERNAL + "ratis")
+        .check(raft(product));
   }
 
-  @Test
-  void thereIsOneClient() {
+  @ArchTest
+  void thereIsOneClient(JavaClasses product) {
     classes()
         .that()
         .implement(ReplicatedKv.class)
         .should()
         .haveFullyQualifiedName(INTERNAL + "client.KvClient")
-        .check(RAFT);
+        .check(raft(product));
   }
 
-  @Test
-  void onlyCodeOfUsersRunsOnTheirThreads() {
+  @ArchTest
+  void onlyCodeOfUsersRunsOnTheirThreads(JavaClasses product) {
     noClasses()
         .that()
         .doNotHaveFullyQualifiedName(INTERNAL + "client.Transactions")
         .should()
         .callMethod(INTERNAL + "runtime.CallThreads", "users")
-        .check(RAFT);
+        .check(raft(product));
   }
 
-  @Test
-  void theRemoteSideNeedsNoStoreAndNoReplica() {
+  @ArchTest
+  void theRemoteSideNeedsNoStoreAndNoReplica(JavaClasses product) {
     noClasses()
         .that()
         .resideInAnyPackage(
@@ -142,11 +174,11 @@ final class NodeRulesTest {
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("io.kvorum.store.rocks..", INTERNAL + "node.replica")
-        .check(RAFT);
+        .check(raft(product));
   }
 
-  @Test
-  void aNodeAndItsReplicasKnowNothingOfShardingPlacementOrBackups() {
+  @ArchTest
+  void aNodeAndItsReplicasKnowNothingOfShardingPlacementOrBackups(JavaClasses product) {
     noClasses()
         .that()
         .resideInAnyPackage(INTERNAL + "node", INTERNAL + "node.replica")
@@ -158,37 +190,34 @@ final class NodeRulesTest {
             INTERNAL + "cluster",
             INTERNAL + "backup",
             INTERNAL + "cluster.services")
-        .check(RAFT);
+        .check(raft(product));
   }
 
-  @Test
-  void theCommandReachesNodesOnlyThroughTheClient() {
+  @ArchTest
+  void theCommandReachesNodesOnlyThroughTheClient(JavaClasses product) {
     noClasses()
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
             INTERNAL + "net.rpc", INTERNAL + "net.protocol", INTERNAL + "net.legacy")
-        .check(
-            new ClassFileImporter()
-                .withImportOption(new DoNotIncludeTests())
-                .importPackages("io.kvorum.cli"));
+        .check(product.that(resideInAPackage("io.kvorum.cli..")));
   }
 
-  @Test
-  void onlyTheTransportKnowsTheReleasedGrammars() {
+  @ArchTest
+  void onlyTheTransportKnowsTheReleasedGrammars(JavaClasses product) {
     classes()
         .that()
         .resideInAPackage(INTERNAL + "net.legacy")
         .should()
         .onlyHaveDependentClassesThat()
         .resideInAnyPackage(INTERNAL + "net.legacy", INTERNAL + "net.rpc")
-        .check(RAFT);
+        .check(raft(product));
   }
 
-  @Test
-  void onlyTheProtocolTestsTheTypeOfAnAnswer() {
+  @ArchTest
+  void onlyTheProtocolTestsTheTypeOfAnAnswer(JavaClasses product) {
     Set<String> testing =
-        RAFT.stream()
+        raft(product).stream()
             .flatMap(type -> type.getInstanceofChecks().stream())
             .filter(
                 check -> check.getRawType().isAssignableTo(INTERNAL + "net.protocol.PeerAnswer"))
@@ -199,26 +228,25 @@ final class NodeRulesTest {
         .containsOnly(INTERNAL + "net.protocol", INTERNAL + "net.legacy", INTERNAL + "net.rpc");
   }
 
-  @Test
-  void allThatUsersMayNotCallIsInternal() {
+  @ArchTest
+  void allThatUsersMayNotCallIsInternal(JavaClasses product) {
     classes()
         .that()
         .resideOutsideOfPackage(INTERNAL + ".")
         .should()
         .resideInAnyPackage("io.kvorum.raft", "io.kvorum.raft.observe", "io.kvorum.raft.backup")
-        .check(RAFT);
+        .check(raft(product));
   }
 
-  @Test
-  void theSignaturesForUsersNameNothingInternal() {
+  @ArchTest
+  void theSignaturesForUsersNameNothingInternal(JavaClasses product) {
     List<String> leaks =
-        RAFT.stream()
+        raft(product).stream()
             .filter(type -> !isInternal(type) && isPublic(type))
             .flatMap(type -> type.getCodeUnits().stream())
             .filter(member -> member.getModifiers().contains(JavaModifier.PUBLIC))
             .filter(
-                member ->
-                    member.getAllInvolvedRawTypes().stream().anyMatch(NodeRulesTest::isInternal))
+                member -> member.getAllInvolvedRawTypes().stream().anyMatch(NodeRules::isInternal))
             .map(JavaCodeUnit::getFullName)
             .toList();
 
@@ -232,6 +260,6 @@ final class NodeRulesTest {
 
   private static boolean isPublic(JavaClass type) {
     return type.getModifiers().contains(JavaModifier.PUBLIC)
-        && type.getEnclosingClass().map(NodeRulesTest::isPublic).orElse(true);
+        && type.getEnclosingClass().map(NodeRules::isPublic).orElse(true);
   }
 }

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.rules;
+package io.kvorum.arch;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.resolvers.SelectedClassResolverFromClasspath;
+import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
@@ -20,32 +18,29 @@ import io.kvorum.api.LargeReference;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.RaftBatch;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.Test;
 
 /**
  * Only a write that the Raft log can replay may skip its fsync, so only the state machine may use
  * the raft family: every method of a store with "Raft" in its name, and all of {@link RaftBatch}.
- * Each module runs this test on its own classes.
  */
-final class RaftFamilyTest {
+final class RaftFamilyRules {
 
   /** The stores implement the family, and the benchmarks measure it. */
   private static final String ALLOWED =
       "io[.]kvorum[.](fsm[.]apply[.]EntryBatch([$].*)?|(fsm[.]interpret|store|bench)[.].*)";
 
-  private static final ArchRule RULE =
+  @ArchTest
+  static final ArchRule ONLY_THE_STATE_MACHINE_USES_IT =
       noClasses()
           .that()
           .haveNameNotMatching(ALLOWED)
           .should()
           .accessTargetWhere(
               DescribedPredicate.describe(
-                  "it is of the raft family", RaftFamilyTest::isOfTheFamily))
-          .allowEmptyShould(true);
+                  "it is of the raft family", RaftFamilyRules::isOfTheFamily));
 
   private static boolean isOfTheFamily(JavaAccess<?> access) {
     if (access.getOrigin().getModifiers().contains(JavaModifier.BRIDGE)) {
@@ -56,31 +51,11 @@ final class RaftFamilyTest {
         || (owner.isAssignableTo(MvccStore.class) && access.getName().contains("Raft"));
   }
 
-  /* No library has a store, and reading their classes takes longer than the rest. */
-  private static JavaClasses withoutLibraries(Supplier<JavaClasses> reading) {
-    return ArchConfiguration.withThreadLocalScope(
-        settings -> {
-          settings.setClassResolver(SelectedClassResolverFromClasspath.class);
-          settings.setClassResolverArguments("io.kvorum");
-          return reading.get();
-        });
-  }
+  @ArchTest
+  void plantedCallsAndMethodReferencesAreFound(JavaClasses product) {
+    JavaClasses planted = new ClassFileImporter().importClasses(Planted.class);
 
-  @Test
-  void onlyTheStateMachineUsesIt() {
-    JavaClasses module =
-        withoutLibraries(() -> new ClassFileImporter().importPath(Path.of("target", "classes")));
-
-    assertThat(module).isNotEmpty();
-    RULE.check(module);
-  }
-
-  @Test
-  void plantedCallsAndMethodReferencesAreFound() {
-    JavaClasses planted =
-        withoutLibraries(() -> new ClassFileImporter().importClasses(Planted.class));
-
-    assertThatThrownBy(() -> RULE.check(planted))
+    assertThatThrownBy(() -> ONLY_THE_STATE_MACHINE_USES_IT.check(planted))
         .hasMessageContainingAll(
             "(5 times)",
             "applyMutationsRaft",

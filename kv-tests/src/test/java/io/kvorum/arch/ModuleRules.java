@@ -8,15 +8,24 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
-import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.io.IOException;
+import java.nio.file.Files;
 
 /** Who may depend on whom. */
-@AnalyzeClasses(packages = "io.kvorum", importOptions = DoNotIncludeTests.class)
-final class ModulesTest {
+final class ModuleRules {
+
+  @ArchTest
+  void theArchitecturePageShowsEachModule(JavaClasses product) throws IOException {
+    assertThat(Files.readAllLines(ArchitectureTest.PAGE))
+        .filteredOn(line -> line.matches("kv-[\\w-]+/ .*"))
+        .map(line -> line.substring(0, line.indexOf('/')))
+        .containsExactlyInAnyOrderElementsOf(ArchitectureTest.modules());
+  }
 
   @ArchTest
   static final ArchRule ARROWS_RUN_ONE_WAY =
@@ -36,6 +45,10 @@ final class ModulesTest {
           .definedBy("io.kvorum.s3..")
           .layer("testkit")
           .definedBy("io.kvorum.testkit..")
+          .optionalLayer("records")
+          .definedBy("io.kvorum.records..")
+          .layer("spring")
+          .definedBy("io.kvorum.spring..")
           .layer("cli")
           .definedBy("io.kvorum.cli..")
           .layer("bench")
@@ -54,6 +67,10 @@ final class ModulesTest {
           .mayOnlyAccessLayers("api", "raft")
           .whereLayer("testkit")
           .mayOnlyAccessLayers("api", "store", "fsm", "raft")
+          .whereLayer("records")
+          .mayOnlyAccessLayers("api")
+          .whereLayer("spring")
+          .mayOnlyAccessLayers("api", "store", "raft", "metrics", "s3", "testkit", "records")
           .whereLayer("cli")
           .mayOnlyAccessLayers("api", "store", "fsm", "raft", "s3", "testkit")
           .whereLayer("bench")

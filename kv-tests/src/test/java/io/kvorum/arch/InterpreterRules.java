@@ -6,19 +6,16 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.theClass;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
-import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.kvorum.api.RaftBatch;
 
 /** What the package that carries commands out may use. */
-@AnalyzeClasses(packages = "io.kvorum.fsm", importOptions = DoNotIncludeTests.class)
-final class InterpreterRulesTest {
+final class InterpreterRules {
 
   private static final String INTERPRETER = "io.kvorum.fsm.interpret";
 
-  /** {@code RaftFamilyTest} exempts this package for a reason. */
+  /** {@code RaftFamilyRules} exempts this package for a reason. */
   @ArchTest
   static final ArchRule THE_INTERPRETER_USES_THE_RAFT_FAMILY =
       theClass(INTERPRETER + ".Interpreter")
@@ -36,7 +33,7 @@ final class InterpreterRulesTest {
           .dependOnClassesThat(
               DescribedPredicate.describe(
                   "are clocks, random numbers, the environment, threads or IO",
-                  InterpreterRulesTest::isOutsideWorld))
+                  InterpreterRules::isOutsideWorld))
           .orShould()
           .accessTargetWhere(
               DescribedPredicate.describe(
