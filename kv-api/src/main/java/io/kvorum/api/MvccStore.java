@@ -85,9 +85,11 @@ public interface MvccStore extends AutoCloseable {
    *
    * <p>A series of these writes shares one timestamp, and so leaves no old versions behind. The
    * series ends when the store is closed, with any other write or a snapshot, and with a call that
-   * shows commit timestamps: {@link #lastCommitTs}, {@link #latestCommitTs} or {@link #openCursor}.
-   * Such a call waits for a write of the series that is under way. The versions of an earlier
-   * series stay until the next {@link #compact}.
+   * shows commit timestamps: {@link #lastCommitTs}, {@link #latestCommitTs}, {@link
+   * MvccCursor#commitTs}, or {@link #openCursor} below {@link #LATEST}. These calls, and the
+   * opening of any cursor, wait for a write of the series that is under way. The series also ends
+   * at a write into the range of a cursor that is still being read, because that cursor may yet
+   * show the timestamp. The versions of an earlier series stay until the next {@link #compact}.
    *
    * <p>A third-party store must override this method and {@link #delete}, or delegate them. The
    * default takes a new timestamp each time, and is not safe beside other writers.

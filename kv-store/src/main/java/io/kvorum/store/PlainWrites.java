@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store;
 
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.MvccStore;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.LongConsumer;
@@ -12,6 +17,10 @@ import java.util.function.Supplier;
  * that its caller knows. So plain writes share one timestamp until a call shows it, or writes in
  * another way. A store that was just opened shares no timestamp: its last timestamp may have been
  * shown before the close.
+ *
+ * A cursor at LATEST shows a timestamp only when it is asked for one. It may be asked after a write
+ * has replaced its version, and that write must then conflict. So a write into the range of an open
+ * cursor begins a new series.
  */
 
 /** Chooses the timestamps of {@code put} and {@code delete}, in both stores. Thread-safe. */
@@ -25,21 +34,27 @@ public final class PlainWrites {
   /** A timestamp that only plain writes have used, and that no call has shown. */
   private volatile long shared = NONE;
 
+  /** The cursors that may yet show the shared timestamp. */
+  private final Set<LatestCursor> cursors = ConcurrentHashMap.newKeySet();
+
   /**
    * Runs a plain write with its timestamp. The caller is the store's only writer.
    *
    * @param write has made the version visible when it returns
    */
-  public void write(long lastCommitTs, long minRetainedTs, LongConsumer write) {
+  public void write(byte[] key, long lastCommitTs, long minRetainedTs, LongConsumer write) {
     long highest = Math.max(lastCommitTs, minRetainedTs);
     long next = highest == Long.MAX_VALUE ? highest : highest + 1;
     lock.writeLock().lock();
     try {
-      if (shared == lastCommitTs && lastCommitTs > minRetainedTs) {
+      if (shared == lastCommitTs
+          && lastCommitTs > minRetainedTs
+          && cursors.stream().noneMatch(open -> open.range.contains(key))) {
         write.accept(lastCommitTs); // under the lock: this changes what a read at it finds
         return;
       }
       shared = next;
+      cursors.clear();
     } finally {
       lock.writeLock().unlock();
     }
@@ -59,10 +74,86 @@ public final class PlainWrites {
     }
   }
 
+  /** Opens a caller's cursor. Waits as {@link #showing} does. */
+  public MvccCursor cursor(KeyRange range, long ts, Supplier<MvccCursor> open) {
+    if (ts != MvccStore.LATEST) {
+      return showing(open);
+    }
+    lock.readLock().lock();
+    try {
+      LatestCursor cursor = new LatestCursor(open.get(), range);
+      cursors.add(cursor);
+      return cursor;
+    } finally {
+      lock.readLock().unlock();
+    }
+  }
+
   /** The next plain write takes a new timestamp. For the store's only writer. */
   public void endSharing() {
     if (shared != NONE) {
       shared = NONE;
+    }
+  }
+
+  private final class LatestCursor implements MvccCursor {
+
+    private final MvccCursor cursor;
+    private final KeyRange range;
+
+    LatestCursor(MvccCursor cursor, KeyRange range) {
+      this.cursor = cursor;
+      this.range = range;
+    }
+
+    @Override
+    public long commitTs() {
+      return cursors.contains(this) ? showing(cursor::commitTs) : cursor.commitTs();
+    }
+
+    @Override
+    public boolean next() {
+      boolean hasNext = cursor.next();
+      if (!hasNext) {
+        cursors.remove(this);
+      }
+      return hasNext;
+    }
+
+    @Override
+    public void close() {
+      cursors.remove(this);
+      cursor.close();
+    }
+
+    @Override
+    public long readTimestamp() {
+      return cursor.readTimestamp();
+    }
+
+    @Override
+    public byte[] key() {
+      return cursor.key();
+    }
+
+    @Override
+    public byte[] value() {
+      return cursor.value();
+    }
+
+    @Override
+    public boolean isLarge() {
+      return cursor.isLarge();
+    }
+
+    @Override
+    public long valueLength() {
+      return cursor.valueLength();
+    }
+
+    @Override
+    public long expireAt() {
+      return cursor.expireAt();
     }
   }
 }

@@ -114,11 +114,15 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   @Override
   public MvccCursor openCursor(KeyRange range, long ts, boolean reverse) {
     return call(
-        () -> {
-          MemoryCursor cursor = plain.showing(() -> cursor(range, ts, reverse));
-          handles.add(cursor);
-          return cursor;
-        });
+        () ->
+            plain.cursor(
+                range,
+                ts,
+                () -> {
+                  MemoryCursor cursor = cursor(range, ts, reverse);
+                  handles.add(cursor);
+                  return cursor;
+                }));
   }
 
   @Override
@@ -175,6 +179,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
             inTurn(
                 now -> {
                   plain.write(
+                      key,
                       now.lastCommitTs(),
                       now.minRetainedTs(),
                       commitTs -> content = now.write(key, version.apply(commitTs)));

@@ -242,7 +242,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   public MvccCursor openCursor(KeyRange range, long ts, boolean reverse) {
     ArgumentChecks.range(range);
     ArgumentChecks.timestamp(ts, "ts");
-    return showingTimestamps(() -> cursor(range, ts, reverse));
+    return live.reading(() -> plain.cursor(range, ts, () -> cursor(range, ts, reverse)));
   }
 
   /** Under a lease. */
@@ -345,6 +345,7 @@ public final class RocksMvccStore implements CheckpointableStore {
           Engine engine = live.get();
           Timestamps now = engine.timestamps();
           plain.write(
+              key,
               now.lastCommitTs(),
               now.minRetainedTs(),
               commitTs -> {

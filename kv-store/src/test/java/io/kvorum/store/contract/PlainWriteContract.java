@@ -41,6 +41,42 @@ public interface PlainWriteContract extends StoreSuite {
   }
 
   @Test
+  default void cursorsThatShowNoTimestampDoNotEndASeries() {
+    store().putAt(b("k"), b("first"), 10, 0);
+    for (int i = 0; i < 3; i++) {
+      store().put(b("k"), b("" + i));
+      try (MvccCursor cursor = store().openCursor(KeyRange.prefix(b("k")), LATEST, false)) {
+        assertThat(cursor.next()).isTrue();
+        store().put(b("outside"), cursor.value());
+      }
+      try (MvccCursor cursor = store().openCursor(KeyRange.prefix(b("new")), LATEST, false)) {
+        assertThat(cursor.next()).isFalse();
+        store().delete(b("new"));
+      }
+    }
+    store().putAt(b("k"), b("last"), 11, 0);
+
+    assertThat(store().get(b("k"))).isEqualTo(b("last"));
+    assertThat(store().lastCommitTs()).isEqualTo(11);
+  }
+
+  @Test
+  default void aPlainWriteConflictsWithATimestampThatAnOpenCursorShowsLater() {
+    store().put(b("k"), b("old"));
+    try (MvccCursor cursor = store().openCursor(KeyRange.all(), LATEST, false)) {
+      store().put(b("k"), b("new"));
+      assertThat(cursor.next()).isTrue();
+      long seen = cursor.commitTs();
+      store().put(b("k"), b("newer"));
+
+      assertThat(store().getAt(b("k"), seen)).isEqualTo(b("old"));
+      assertThat(store().lastCommitTs()).as("one further series").isEqualTo(seen + 1);
+      assertThatThrownBy(() -> store().applyMutations(List.of(), List.of(b("k")), seen, seen + 2))
+          .isInstanceOf(WriteConflictException.class);
+    }
+  }
+
+  @Test
   default void aPlainWriteConflictsWithEveryTimestampThatTheCallerKnows() {
     byte[] key = b("k");
     List<Mutation> put = List.of(Mutation.put(key, b("old")));
