@@ -90,6 +90,9 @@
     <jazzer.version>0.30.0</jazzer.version>                <!-- fuzz tests of the decoders -->
     <archunit.version>1.5.0</archunit.version>
     <pkitesting.version>4.2.16.Final</pkitesting.version>  <!-- certificates for tests of TLS -->
+    <kafka.version>3.9.1</kafka.version>                   <!-- a test runs Kafka Streams beside Kvorum -->
+    <kafka.rocksdb.version>7.9.2</kafka.rocksdb.version>   <!-- the one that Kafka Streams brings; a start must refuse it -->
+    <older.ratis.version>3.2.1</older.ratis.version>       <!-- a start must refuse it -->
     <tlatools.version>1.1.0</tlatools.version>             <!-- TLC, for the model in docs/design/tla -->
     <guava-testlib.version>33.4.8-jre</guava-testlib.version> <!-- the ConcurrentMap suite, for KvMap.asMap -->
     <asm.version>9.9.1</asm.version>                       <!-- rewrites classes for the simulation -->

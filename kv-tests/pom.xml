@@ -85,6 +85,27 @@
             </configuration>
           </execution>
           <execution>
+            <!-- ForeignLibrariesTest puts these in front of a child JVM's class path. -->
+            <id>foreign-libraries</id>
+            <phase>generate-test-resources</phase>
+            <goals><goal>copy</goal></goals>
+            <configuration>
+              <skip>${maven.test.skip}</skip>
+              <artifactItems>
+                <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></artifactItem>
+                <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-streams</artifactId><version>${kafka.version}</version></artifactItem>
+                <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-streams-test-utils</artifactId><version>${kafka.version}</version></artifactItem>
+                <artifactItem><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${kafka.rocksdb.version}</version></artifactItem>
+                <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-common</artifactId><version>${older.ratis.version}</version></artifactItem>
+                <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${older.ratis.version}</version></artifactItem>
+                <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-proto</artifactId><version>${older.ratis.version}</version></artifactItem>
+                <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><version>${older.ratis.version}</version></artifactItem>
+                <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-server-api</artifactId><version>${older.ratis.version}</version></artifactItem>
+              </artifactItems>
+              <outputDirectory>${project.build.directory}/foreign</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
             <!-- For .ci/simulate, which runs the test classes without Maven. -->
             <id>test-classpath</id>
             <phase>process-test-classes</phase>

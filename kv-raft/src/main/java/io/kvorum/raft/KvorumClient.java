@@ -41,7 +41,7 @@ import java.util.stream.Stream;
  * and end with UnavailableException at their deadline.
  *
  * <p>A client stays with the first history that it has seen. After the cluster was restored,
- * recovered or founded anew, its calls end with UnavailableException: start another client.
+ * recovered or founded anew, its calls end with StoreFailedException: start another client.
  *
  * <p>Thread-safe. One client serves a whole process.
  */

@@ -391,11 +391,13 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   @Override
   public Commit restore(Path source, long commitTs) {
     ArgumentChecks.notNull(source, "source");
+    environment.checkLibraries();
     return RestoredDirectory.fill(settings(), source, commitTs);
   }
 
   @Override
   public void init() {
+    environment.checkLibraries();
     DataDirectory.init(settings());
   }
 
@@ -412,7 +414,12 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
               + " another one, or clear the flag with Thread.interrupted()",
           null);
     }
-    return scheduler.call("kvorum-" + id + "-start", () -> new KvNode(settings));
+    return scheduler.call(
+        "kvorum-" + id + "-start",
+        () -> {
+          environment.checkLibraries();
+          return new KvNode(settings);
+        });
   }
 
   /** Checks what only the whole description tells. */

@@ -163,6 +163,7 @@ public final class Recovery implements AutoCloseable {
     if (!ReplicaCheck.isReplica(dir)) {
       throw new InvalidArgumentException(dir + " is no replica's data directory");
     }
+    environment.checkLibraries();
     try {
       DirectoryLock lock = DirectoryLock.takeExisting(dir);
       try {

@@ -19,6 +19,7 @@ class VersionTest {
     "README.md, kv-raft</artifactId>\\s*<version>, revision",
     "docs/reference/platforms.md, kv-raft</artifactId>\\s*<version>, revision",
     "docs/reference/platforms.md, rocksdbjni</artifactId>\\s*<version>, rocksdb.version",
+    "docs/installing.md, rocksdbjni</artifactId>\\s*<version>, rocksdb.version",
     "docs/guide/spring-boot.md, kvorum-spring-boot-starter</artifactId>\\s*<version>, revision",
     "docs/tutorial.md, spring-boot-starter-parent</artifactId>\\s*<version>, spring.boot.version",
     "samples/spring-boot/pom.xml, <kvorum.version>, revision",

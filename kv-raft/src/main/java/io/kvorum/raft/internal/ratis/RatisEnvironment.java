@@ -15,6 +15,7 @@ import io.kvorum.raft.internal.node.bootstrap.Member;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.db.BlockCache;
+import io.kvorum.store.rocks.db.RocksLibrary;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -39,6 +40,12 @@ public final class RatisEnvironment implements Environment {
 
   public RatisEnvironment() {
     HostProcess.protect();
+  }
+
+  @Override
+  public void checkLibraries() {
+    RatisVersion.check(RatisEnvironment.class.getClassLoader());
+    RocksLibrary.load();
   }
 
   @Override

@@ -37,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built otherwise a
+ * Things that Ratis 3.3.0 offers no call for, by reflection. If the JVM forbids the access, a
  * replica works without them, and the log says so once. {@link RatisElection} has the reflective
  * calls that a replica cannot do without.
  */
@@ -322,7 +322,10 @@ final class RatisInternals {
 
   private static void missed(String consequence, Exception cause) {
     if (MISSED.add(consequence)) {
-      LOG.warn("this Ratis is not the one that Kvorum was built with: {}", consequence, cause);
+      LOG.warn(
+          "Kvorum cannot adjust Ratis, so {}. On JDK 26 and later, pass --enable-final-field-mutation=ALL-UNNAMED",
+          consequence,
+          cause);
     }
   }
 }

@@ -5,11 +5,13 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.Platform;
+import io.kvorum.store.RequiredLibrary;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
@@ -43,18 +45,44 @@ public final class RocksLibrary {
   /** A younger copy may belong to a process that is about to load it. */
   private static final long MAX_LOAD_MILLIS = 10 * 60 * 1000;
 
+  /** Recovery after a crash relies on this version's behaviour, see docs/design/rocksdb.md. */
+  private static final RequiredLibrary REQUIRED =
+      new RequiredLibrary("org.rocksdb", "rocksdbjni", "11.8.1");
+
   private RocksLibrary() {}
 
   /**
    * Loads the library if that has not happened yet. A library in a folder of {@code
    * java.library.path} comes first, and then nothing is written.
    *
-   * @throws StoreFailedException if the library cannot be loaded; the call may be tried again
+   * @throws StoreFailedException if the library has another version than required, or cannot be
+   *     loaded; the call may be tried again
    */
   public static synchronized void load() {
-    if (RocksDB.rocksdbVersion() != null) {
-      return;
+    if (loadedVersion() == null) {
+      loadNative();
     }
+    String version = loadedVersion();
+    if (!REQUIRED.version().equals(version)) {
+      String source =
+          isOnLibraryPath()
+              ? "java.library.path"
+              : String.valueOf(RocksDB.class.getResource("RocksDB.class"));
+      throw RequiredLibrary.mismatch(Map.of(REQUIRED, version + " (from " + source + ")"));
+    }
+  }
+
+  /* The jar does not name its version; only the loaded library does. */
+  private static @Nullable String loadedVersion() {
+    try {
+      Object version = RocksDB.rocksdbVersion();
+      return version == null ? null : version.toString();
+    } catch (NoSuchMethodError e) {
+      return "a much older version";
+    }
+  }
+
+  private static void loadNative() {
     String folder = folder(System.getProperty(FOLDER_PROPERTY), System.getenv(FOLDER_ENV));
     try {
       if (isOnLibraryPath()) {

@@ -72,6 +72,11 @@ public interface Environment {
     void close();
   }
 
+  /**
+   * Throws StoreFailedException if a library has a wrong version. Call it before any file changes.
+   */
+  default void checkLibraries() {}
+
   /** For connections that go out. */
   Network network(Transport transport);
 
