@@ -3,6 +3,7 @@ package io.kvorum.spring;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.raft.KvNode;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
@@ -60,6 +61,9 @@ final class KvorumSessionAutoConfiguration {
   static final String FLUSH_MODE = "session.flush-mode";
   static final String FORMAT = "session.format";
 
+  /** The feature level of release 0.3, which cannot read sessions of format 2. */
+  private static final int LEVEL_OF_FORMAT_1 = 3;
+
   @Bean
   SessionEventRelay kvorumSessionEvents(ApplicationEventPublisher context) {
     return new SessionEventRelay(context);
@@ -73,6 +77,7 @@ final class KvorumSessionAutoConfiguration {
       KvorumProperties bound,
       Environment environment,
       SessionEventRelay events,
+      ObjectProvider<KvNode> nodes,
       ObjectProvider<SessionIdGenerator> ids,
       ObjectProvider<IndexResolver<Session>> users,
       @Qualifier("springSessionConversionService") ObjectProvider<ConversionService> conversion,
@@ -92,6 +97,11 @@ final class KvorumSessionAutoConfiguration {
       Optional.ofNullable(save).ifPresent(sessions::setSaveMode);
       Optional.ofNullable(flush).ifPresent(sessions::setFlushMode);
       Optional.ofNullable(format).ifPresent(sessions::setFormat);
+      Integer hold = values.of("hold-feature-level", Integer.class, "whole numbers from 1");
+      if (hold != null && hold <= LEVEL_OF_FORMAT_1) {
+        KvNode node = nodes.getIfUnique();
+        sessions.holdFormatWhile(() -> node == null || node.featureLevel() <= LEVEL_OF_FORMAT_1);
+      }
       sessions.setApplicationEventPublisher(events::publish);
       ids.ifAvailable(sessions::setSessionIdGenerator);
       users.ifUnique(sessions::setIndexResolver);

@@ -27,6 +27,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -96,6 +97,7 @@ public final class KvorumSessionRepository
   private volatile ConversionService javaSerialization;
   private volatile @Nullable ConversionService conversion;
   private volatile @Nullable Integer format;
+  private volatile BooleanSupplier isHeld = () -> false;
   private volatile boolean hasCleanUpFailed; // a failure is logged once
 
   /**
@@ -175,6 +177,11 @@ public final class KvorumSessionRepository
     format = number;
   }
 
+  /** While the condition holds, this instance does not introduce format 2 into the store. */
+  void holdFormatWhile(BooleanSupplier condition) {
+    isHeld = condition;
+  }
+
   @Override
   public Session createSession() {
     StoredSession session = new StoredSession(this, newId(), timeout);
@@ -214,7 +221,17 @@ public final class KvorumSessionRepository
   /* Null unless a new session gets format 1. */
   private @Nullable Instant lastShared() {
     Integer chosen = format;
-    return chosen == null ? whole.lastShared() : chosen == 1 ? Instant.EPOCH : null;
+    if (chosen != null) {
+      return chosen == 1 ? Instant.EPOCH : null;
+    }
+    // A service with a serializer needs format 2: its attributes may not be Serializable.
+    if (conversion == null && isHeld.getAsBoolean()) {
+      if (split.isEmpty()) {
+        return Instant.EPOCH;
+      }
+      isHeld = () -> false; // format 2 stays, also when its last session has ended
+    }
+    return whole.lastShared();
   }
 
   private SessionChanges changes(StoredSession session) {

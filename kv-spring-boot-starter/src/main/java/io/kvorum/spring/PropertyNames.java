@@ -14,6 +14,8 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
@@ -28,6 +30,7 @@ import org.springframework.boot.context.properties.source.UnboundElementsSourceF
  */
 final class PropertyNames {
 
+  private static final Logger LOG = LoggerFactory.getLogger(PropertyNames.class);
   private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("kvorum");
   private static final String IGNORED = "ignore-unknown";
 
@@ -42,9 +45,36 @@ final class PropertyNames {
           "tls.allow-admin",
           IGNORED);
 
+  /**
+   * Names that are newer than {@code ignore-unknown}. A service that lists one there has used it
+   * first, and keeps it. A new name belongs here, unless it protects data during an upgrade: an
+   * operator lists such a name only so that the older release starts.
+   */
+  private static final List<String> CLAIMABLE =
+      List.of(
+          "zone",
+          "election-timeout.min",
+          "election-timeout.max",
+          "checkpoint.entries",
+          "checkpoint.size",
+          "in-flight.writes",
+          "in-flight.size",
+          "outcome-time-to-live",
+          "upload-time-to-live",
+          "backup.folder",
+          "backup.every",
+          "backup.prune.keep",
+          "backup.prune.older-than",
+          "backup.s3.endpoint",
+          "backup.s3.region",
+          "backup.s3.access-key",
+          "backup.s3.secret-key",
+          "session.save-mode",
+          "session.flush-mode");
+
   static final List<String> ALL =
       Stream.concat(
-              LISTS.stream(),
+              Stream.concat(LISTS.stream(), CLAIMABLE.stream()),
               Stream.of(
                   "enabled",
                   "client",
@@ -53,7 +83,6 @@ final class PropertyNames {
                   "address",
                   "bind",
                   "replicas",
-                  "zone",
                   "start-timeout",
                   "hold-feature-level",
                   "cluster",
@@ -68,27 +97,9 @@ final class PropertyNames {
                   "max-value-size",
                   "disk-reserve",
                   "sync-mode",
-                  "election-timeout.min",
-                  "election-timeout.max",
-                  "checkpoint.entries",
-                  "checkpoint.size",
-                  "in-flight.writes",
-                  "in-flight.size",
-                  "outcome-time-to-live",
-                  "upload-time-to-live",
-                  "backup.folder",
-                  "backup.every",
-                  "backup.prune.keep",
-                  "backup.prune.older-than",
-                  "backup.s3.endpoint",
-                  "backup.s3.region",
-                  "backup.s3.access-key",
-                  "backup.s3.secret-key",
                   "lock-registry.time-to-live",
                   "shedlock.time-to-live",
                   "session.enabled",
-                  "session.save-mode",
-                  "session.flush-mode",
                   "session.format"))
           .toList();
 
@@ -125,11 +136,17 @@ final class PropertyNames {
   /** Names of the service's own, in their plain form. */
   private final Set<String> foreign = new HashSet<>();
 
+  private final List<String> claimed;
+
   PropertyNames(Binder binder, Iterable<ConfigurationPropertySource> sources) {
     this.sources = sources;
     binder
         .bind(full(IGNORED), Bindable.listOf(String.class))
         .ifBound(names -> names.forEach(name -> foreign.add(plain(name))));
+    claimed = CLAIMABLE.stream().filter(name -> foreign.contains(plain(name))).toList();
+    claimed.forEach(
+        name ->
+            LOG.warn("Kvorum does not read {}, because {} lists it", full(name), full(IGNORED)));
     for (ConfigurationPropertySource source : sources) {
       all(source)
           .filter(ROOT::isAncestorOf)
@@ -140,6 +157,11 @@ final class PropertyNames {
 
   static ConfigurationPropertyName full(String name) {
     return ROOT.append(name);
+  }
+
+  /** Whether the service uses the name of this property for a setting of its own. */
+  boolean isClaimed(String name) {
+    return claimed.contains(name);
   }
 
   /** The names of a source below one name. */

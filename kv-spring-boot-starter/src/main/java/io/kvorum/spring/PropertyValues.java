@@ -48,9 +48,9 @@ final class PropertyValues {
   PropertyValues(
       Binder binder, Iterable<ConfigurationPropertySource> sources, Predicate<String> isRead) {
     this.binder = binder;
-    this.isRead = isRead;
     this.sources = sources;
     this.names = new PropertyNames(binder, sources);
+    this.isRead = isRead.and(Predicate.not(names::isClaimed));
   }
 
   PropertyNames names() {

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /*
  * Implementation notes. Version 0.3 reads only this format, and does not announce its presence. Its
  * records reveal it: version 0.3 drops the field "shared" whenever it saves. This version passes
- * the time of that evidence on to the sessions that it creates, so a small sample of records is
- * enough to find it.
+ * the time of that evidence on to the sessions that it creates, so a small sample of records
+ * usually finds it. A sample cannot prove its absence. So an instance searches all records before
+ * it first uses format 2, and repeats that each hour for as long as the search finds a sign.
  */
 
 /**
@@ -48,6 +49,9 @@ final class WholeSessions {
   private final SessionEvents events;
   private final KvMap<String, SessionState> sessions;
 
+  /** The sign that the last search has found; null if it found none. Guarded by this. */
+  private @Nullable Instant searched = Instant.EPOCH;
+
   WholeSessions(ReplicatedKv kv, SessionIndex index, SessionEvents events) {
     this.kv = kv;
     this.index = index;
@@ -57,10 +61,22 @@ final class WholeSessions {
 
   /** When there was last a sign of version 0.3; null unless that was recently. */
   @Nullable Instant lastShared() {
+    Instant sampled = signAmong(SAMPLE);
+    return sampled != null ? sampled : search();
+  }
+
+  private synchronized @Nullable Instant search() {
+    if (searched != null && !isRecent(searched)) {
+      searched = signAmong(Long.MAX_VALUE);
+    }
+    return searched;
+  }
+
+  private @Nullable Instant signAmong(long count) {
     Instant now = Instant.now();
     Instant last = Instant.EPOCH;
     try (MvccCursor cursor = kv.openCursor(KeyRange.prefix(Codec.utf8().encode(PREFIX)))) {
-      for (int i = 0; i < SAMPLE && cursor.next(); i++) {
+      for (long i = 0; i < count && cursor.next(); i++) {
         SessionState state = SessionState.CODEC.decode(cursor.value());
         Instant shared = state.shared();
         if (shared == null && state.accessed().isAfter(now.minus(ABANDONED))) {
@@ -69,7 +85,11 @@ final class WholeSessions {
         last = shared != null && shared.isAfter(last) ? shared : last;
       }
     }
-    return last.isAfter(now.minus(CAUTION)) ? last : null;
+    return isRecent(last) ? last : null;
+  }
+
+  private static boolean isRecent(Instant sign) {
+    return sign.isAfter(Instant.now().minus(CAUTION));
   }
 
   /** The session at a timestamp, even if it has expired. */

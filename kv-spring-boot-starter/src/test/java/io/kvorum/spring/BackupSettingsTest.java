@@ -67,6 +67,17 @@ class BackupSettingsTest {
         .anyMatch(span -> span.first() <= last.timestamp() && last.timestamp() <= span.last());
   }
 
+  @ParameterizedTest
+  @CsvSource({"backup.dir", "backup.folder"})
+  void aListedNameStaysTheServicesOwn(String name) {
+    Map<String, String> own =
+        Map.of(
+            "ignore-unknown", "backup.every," + name, name, "tape://7", "backup.every", "Sunday");
+    try (var context = PlainContext.start(dir.resolve("data"), "kvorum.", own)) {
+      assertThat(context.getBean(KvNode.class).backupAge()).isEmpty();
+    }
+  }
+
   @Test
   void aServiceRunsWhileItsBucketRefusesIt() throws IOException {
     CompletableFuture<String> request = new CompletableFuture<>();

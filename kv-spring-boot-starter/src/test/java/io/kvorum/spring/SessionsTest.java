@@ -324,6 +324,27 @@ class SessionsTest {
     assertThat(isOld(login("ann"))).isTrue();
   }
 
+  @Test
+  void oneSessionOfTheOldVersionIsFoundBehindManyAbandonedOnes() {
+    Instant used = Instant.now().minus(Duration.ofDays(31));
+    for (int i = 0; i < 40; i++) {
+      ofOldVersion()
+          .put("a" + i, new SessionState(used, used, Duration.ofDays(365), null, Map.of(), null));
+    }
+    storeAsOldVersion("z", TIMEOUT);
+
+    assertThat(isOld(login("ann"))).isTrue();
+  }
+
+  @Test
+  void aHoldKeepsTheNewFormatOutOfAStoreThatLacksIt() {
+    sessions.holdFormatWhile(() -> true);
+    assertThat(isOld(login("ann"))).isTrue();
+
+    listening.save(listening.createSession());
+    assertThat(isOld(login("ann"))).isFalse();
+  }
+
   private boolean isOld(Session session) {
     return ofOldVersion().containsKey(session.getId());
   }
