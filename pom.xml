@@ -48,7 +48,7 @@
 
   <properties>
     <!-- The version of all modules. -->
-    <revision>0.4.0-SNAPSHOT</revision>
+    <revision>0.5.0-SNAPSHOT</revision>
 
     <!-- The publisher's details. The release workflow sets them: see docs/releasing.md. -->
     <kvorum.url/>

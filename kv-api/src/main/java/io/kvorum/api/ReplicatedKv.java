@@ -145,9 +145,9 @@ public interface ReplicatedKv {
   }
 
   /**
-   * Writes a value of any length, read from a stream to its end. The value is sent in chunks of
-   * just under a MiB, one after the other, and becomes visible as a whole with the returned commit.
-   * A value that fits one chunk is written as by {@link #put(byte[], byte[])}. A longer value is a
+   * Writes a value of any length, read from a stream to its end. The value is sent in chunks of up
+   * to 4 MiB, one after the other, and becomes visible as a whole with the returned commit. A value
+   * of up to just under a MiB is written as by {@link #put(byte[], byte[])}. A longer value is a
    * <i>large value</i>: {@link #openStream} reads it, and {@link #get} only tells its length.
    *
    * <p>The timeout counts for each chunk, and for the last step that makes the value visible, not

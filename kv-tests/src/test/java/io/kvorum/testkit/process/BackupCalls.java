@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
 import io.kvorum.raft.backup.BackupFolder;
@@ -51,6 +53,14 @@ public final class BackupCalls {
       }
       case "read" -> {
         return read(builder(dir));
+      }
+      case "past" -> {
+        try (KvNode node = builder(dir).start()) {
+          byte[] unused = node.kv().get(KEY, ReadOptions.at(Long.parseLong(words[2])));
+          return "answered";
+        } catch (ReadTimestampCompactedException e) {
+          return "refused";
+        }
       }
       case "check" -> { // what kv check of 0.2 calls
         Object unused = BackupFolder.class.getMethod("checkCommits", Path.class).invoke(null, dir);

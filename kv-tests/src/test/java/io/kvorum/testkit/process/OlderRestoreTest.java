@@ -31,8 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Release 0.2, which knows no histories, restores and recovers what this version has written. */
+/** Earlier releases restore and recover what this version has written. 0.2 knows no histories. */
 @Timeout(600)
 @Tag("slow")
 final class OlderRestoreTest {
@@ -42,11 +44,13 @@ final class OlderRestoreTest {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path folder;
 
+  private String version = "0.2.0";
+
   /* The result of each step of BackupCalls. */
   private List<String> older(String... steps) throws IOException, InterruptedException {
     String[] arguments =
         Stream.concat(Stream.of(folder.toString()), Stream.of(steps)).toArray(String[]::new);
-    String out = Release.of("0.2.0").run(folder, BackupCalls.class.getName(), arguments);
+    String out = Release.of(version).run(folder, BackupCalls.class.getName(), arguments);
     return Stream.of(steps)
         .map(
             step ->
@@ -137,6 +141,29 @@ final class OlderRestoreTest {
       assertLeftOut(recovered, afterTheEnd);
     }
     assertThat(history(node)).isNotIn(history, forked);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"0.3.0", "0.4.0"})
+  void backupsAndRestoresUnderTheHoldServeAReleaseOfLevelThree(String release) throws Exception {
+    version = release;
+    Path backups = folder.resolve("backups");
+    long second = BackupCalls.keep(builder("node").holdFeatureLevel(2), backups, "second");
+    try (KvNode node = builder("node").holdFeatureLevel(3).start()) {
+      await().atMost(PATIENCE).until(() -> node.featureLevel() == 3);
+    }
+    long third = BackupCalls.keep(builder("node").holdFeatureLevel(3), backups, "third");
+    Commit unused = builder("late").restore(backups, third);
+    Commit unusedToo = builder("early").restore(backups, second);
+    builder("early").holdFeatureLevel(3).start().close(); // begins the history; 0.3 would not
+
+    assertThat(
+            older(
+                "restore theirs backups " + third,
+                "read theirs",
+                "read late",
+                "past early " + third))
+        .endsWith("third", "third", "refused");
   }
 
   private static UUID history(Path dir) throws IOException {

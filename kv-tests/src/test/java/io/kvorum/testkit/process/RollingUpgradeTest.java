@@ -143,18 +143,14 @@ final class RollingUpgradeTest {
     return Integer.parseInt(replica(id).ask("LEVEL", PATIENCE));
   }
 
-  @Test
-  @Tag("nightly")
-  void aGroupOfThePreviousReleaseIsUpgradedAndCanStillGoBack() {
-    upgradeReplicaByReplica("0.3.0", 3);
-    start("n3", true);
-    lead("n3");
-    checkAll();
-  }
-
   @ParameterizedTest
   @Tag("nightly")
-  @CsvSource({"0.1.0, 1, format", "0.2.0, 2, too old for its group"})
+  @CsvSource({
+    "0.1.0, 1, format",
+    "0.2.0, 2, too old for its group",
+    "0.3.0, 3, too old for its group",
+    "0.4.0, 3, too old for its group"
+  })
   void aGroupOfALowerLevelIsUpgradedForGood(String from, int level, String refusal) {
     upgradeReplicaByReplica(from, level);
     assertThatThrownBy(() -> start("n3", true))
@@ -191,18 +187,24 @@ final class RollingUpgradeTest {
     replica("n3").close();
   }
 
-  @Test
-  void aClusterUnderLoadGoesBackHalfWayAndThenServesThePreviousTools() throws Exception {
-    startGroups("0.3.0", 3);
+  @ParameterizedTest
+  @ValueSource(strings = {"0.3.0", "0.4.0"})
+  void aClusterUnderLoadGoesBackHalfWayAndThenServesThePreviousTools(String version)
+      throws Exception {
+    startGroups(version, 3);
     try (Load load = new Load()) {
       goHalfWayAndBack(load, 3);
       IDS.forEach(id -> load.replace(id, false));
+      IDS.forEach(
+          id ->
+              await().atMost(PATIENCE).untilAsserted(() -> assertLevels(id, FeatureLevel.NEWEST)));
       load.check();
     }
     String at = group.replaceAll("n\\d=", "");
-    assertThat(release.run(folder, OlderClient.class.getName(), at)).contains("kv-raft-0.3.0");
+    assertThat(release.run(folder, OlderClient.class.getName(), at)).contains("kv-raft-" + version);
     String first = at.substring(0, at.indexOf(','));
-    assertThat(kv("status", "--at", first)).contains("feature_level: 4", "group.a: voters n1 n2");
+    assertThat(kv("status", "--at", first))
+        .contains("feature_level: " + FeatureLevel.NEWEST, "group.a: voters n1 n2");
     String unused = kv("put", "z-kv", "by kv", "--sharded", "--at", at);
     assertThat(kv("scan", "--prefix", "z-", "--sharded", "--at", at)).contains("z-client", "by kv");
     Path backups = folder.resolve("backups");
@@ -229,14 +231,26 @@ final class RollingUpgradeTest {
   }
 
   @Test
+  @Tag("gate")
+  void aHeldClusterGoesBackToThePreviousRelease() {
+    upgradeUnderHoldAndGoBack("0.4.0", 3);
+  }
+
+  @ParameterizedTest
   @Tag("nightly")
-  void aHeldClusterGoesBackAfterItsLastNodeWasUpgraded() {
-    startGroups("0.2.0", 2);
-    hold = List.of("2");
+  @CsvSource({"0.2.0, 2", "0.3.0, 3"})
+  void aHeldClusterGoesBackToAnEarlierRelease(String version, int level) {
+    upgradeUnderHoldAndGoBack(version, level);
+  }
+
+  /* The steps of docs/reference/upgrading.md. */
+  private void upgradeUnderHoldAndGoBack(String version, int level) {
+    startGroups(version, level);
+    hold = List.of("" + level);
     try (Load load = new Load()) {
       IDS.forEach(id -> load.replace(id, false));
       load.check();
-      IDS.forEach(id -> assertLevels(id, 2));
+      IDS.forEach(id -> assertLevels(id, level));
       IDS.forEach(id -> load.replace(id, true));
       load.check();
     }
@@ -366,7 +380,7 @@ final class RollingUpgradeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.2.0", "0.3.0"})
+  @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0"})
   void anOlderLeaderAnswersEachOfManyWritesOfAFollower(String version) {
     startAll(version);
     lead("n1");
