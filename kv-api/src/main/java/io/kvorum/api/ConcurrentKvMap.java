@@ -163,7 +163,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
   public @Nullable V computeIfPresent(
       K key, BiFunction<? super K, ? super V, ? extends @Nullable V> function) {
     Objects.requireNonNull(function);
-    return compute(key, (same, found) -> found == null ? null : function.apply(same, found));
+    return compute(key, (same, found) -> found == null ? null : function.apply(key, found));
   }
 
   @Override

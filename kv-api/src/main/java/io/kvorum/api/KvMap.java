@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * KvEntry} in question throws it.
  *
  * <p>Values are compared by their encodings, so their class needs no {@code equals}. A function may
- * modify the arguments that it gets.
+ * modify the values that it gets.
  *
  * <p>An asynchronous call encodes its keys and values before it returns, so you may change them
  * afterwards. Its function gets copies that the codecs have decoded.
@@ -347,7 +347,9 @@ public final class KvMap<K, V> {
   /** See {@link TransactionMap#compute}. The function may run more than once. */
   public @Nullable V compute(
       K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
-    return transact(map -> map.compute(key, function));
+    Preconditions.notNull(function, "function");
+    byte[] stored = format.key(key); // once for all runs
+    return transact(map -> map.change(stored, found -> function.apply(key, found)));
   }
 
   /**
@@ -358,7 +360,9 @@ public final class KvMap<K, V> {
       K key,
       BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function,
       Duration timeToLive) {
-    return transact(map -> map.compute(key, function, timeToLive));
+    Preconditions.notNull(function, "function");
+    byte[] stored = format.key(key); // once for all runs
+    return transact(map -> map.change(stored, found -> function.apply(key, found), timeToLive));
   }
 
   /** See {@link TransactionMap#merge}. The function may run more than once. */

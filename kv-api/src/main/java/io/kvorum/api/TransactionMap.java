@@ -58,11 +58,7 @@ public final class TransactionMap<K, V> {
 
   /** Whether the key has a value. */
   public boolean containsKey(K key) {
-    try {
-      return transaction.get(format.key(key)) != null;
-    } catch (LargeValueException e) {
-      return true;
-    }
+    return transaction.exists(format.key(key));
   }
 
   /**
@@ -237,8 +233,7 @@ public final class TransactionMap<K, V> {
   public @Nullable V compute(
       K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
     Preconditions.notNull(function, "function");
-    byte[] stored = format.key(key);
-    return change(stored, found -> function.apply(format.copyOf(key, stored), found));
+    return change(format.key(key), found -> function.apply(key, found));
   }
 
   /**
@@ -249,13 +244,15 @@ public final class TransactionMap<K, V> {
       K key,
       BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function,
       Duration timeToLive) {
-    Preconditions.notNull(timeToLive, "timeToLive");
     Preconditions.notNull(function, "function");
-    byte[] stored = format.key(key);
-    return change(
-        stored,
-        found -> function.apply(format.copyOf(key, stored), found),
-        bytes -> guarded().put(stored, bytes, timeToLive));
+    return change(format.key(key), found -> function.apply(key, found), timeToLive);
+  }
+
+  /** As {@link #compute(Object, BiFunction, Duration)}, for an encoded key. */
+  @Nullable V change(
+      byte[] stored, Function<@Nullable V, ? extends @Nullable V> function, Duration timeToLive) {
+    Preconditions.notNull(timeToLive, "timeToLive");
+    return change(stored, function, bytes -> guarded().put(stored, bytes, timeToLive));
   }
 
   /** As {@link #compute(Object, BiFunction)}, for an encoded key. */

@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -79,6 +80,7 @@ class WatchGuideTest {
   }
 
   @Test
+  @Tag("slow")
   void anotherNodeGoesOnIndexing() throws InterruptedException {
     FlakySearch search = new FlakySearch();
     try (LocalCluster cluster = LocalCluster.start(folder, 3)) {

@@ -355,6 +355,21 @@ abstract class MapCases {
   }
 
   @Test
+  void aModifiedKeyDoesNotMoveTheWrite() {
+    Runnable rival = once(() -> texts.put("a", "1"));
+    kv.map("m/", Codec.bytes(), TEXT)
+        .compute(
+            TEXT.encode("a"),
+            (key, found) -> {
+              rival.run();
+              key[0] = 'z';
+              return found + "2";
+            },
+            Duration.ofDays(1));
+    assertThat(texts.stream()).containsExactly(Map.entry("a", "12"));
+  }
+
+  @Test
   void codecsWithoutOneEncodingStillCompare() {
     AtomicInteger nonce = new AtomicInteger(1000);
     KvMap<String, City> salted =
