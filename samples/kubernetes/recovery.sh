@@ -69,7 +69,7 @@ run_pods() {
   kubectl patch statefulset kv -p "{\"spec\": {\"replicas\": $2, \"ordinals\": {\"start\": $1}}}"
 }
 
-# Empty seeds that started without this pod would form a cluster of their own.
+# The pod runs alone first, so that its data can be checked before the other volumes are deleted.
 start_alone() {
   kubectl patch configmap kv-cluster -p "{\"data\": {\"name\": \"$cluster\"}}"
   kubectl annotate --overwrite statefulset kv "recovering=$pod"
@@ -140,7 +140,7 @@ END
       [ -z "$old" ] || fail "the others need empty volumes: kubectl delete pvc $old"
     fi
     await_ready "$pod"
-    # Three empty seeds form a cluster unless they hear of the data in time. One alone waits for it.
+    # If founding was left on, three empty seeds could form a cluster. One alone waits for the data.
     if [ "$number" -gt 2 ]; then
       [ "$replicas" != 1 ] || run_pods 2 $((number - 1))
       await_ready kv-2

@@ -79,6 +79,10 @@ public final class KvCluster {
    * it through {@link KvGroups#route} and {@link KvGroups#sharded}, because its replicas may move.
    * The call may be repeated. A group that was made by {@link KvGroups#add} is placed from now on.
    *
+   * <p>A new group waits for enough nodes to give each write its usual number of copies: two nodes
+   * with {@code replicas(3)}. It begins on fewer only if the cluster has no more members or seeds
+   * that are not drained.
+   *
    * @param name as in {@link KvGroups#add}
    * @throws GroupExistsException if several groups have this name
    * @throws UnavailableException if the group has no leader before the timeout. It may still get

@@ -529,10 +529,34 @@ public final class KvNode implements AutoCloseable {
      * <p>With {@link #seeds}, the cluster also forms by itself, once every seed runs on an empty
      * directory and no member of an earlier cluster is heard. A DNS name must lead to at least this
      * many nodes. {@link #start} waits until the cluster is founded, so start the nodes side by
-     * side. The founder is the only voter until the others have caught up, which takes seconds.
+     * side. The seeds then wait until a write has the usual number of copies, for 30 s at most.
      */
     default Builder replicas(int count) {
       throw new UnsupportedOperationException("this builder places no replicas");
+    }
+
+    /**
+     * Whether nodes on empty directories may form a new cluster; true by default. Set it to false
+     * in production once the cluster exists: empty nodes cannot tell a first start from the loss of
+     * all disks. One seed with this setting stops all seeds, but give it to every node.
+     *
+     * <p>A node that may not found still restarts and joins, and {@link #init}, {@link #restore}
+     * and {@link Recovery} still begin a cluster. Without a cluster, {@link #start} throws
+     * UnavailableException, with {@link #seeds} after the {@link #startTimeout}. Members of a
+     * {@link #group} start, and stay unready.
+     */
+    default Builder founding(boolean allowed) {
+      throw new UnsupportedOperationException("this builder cannot switch founding off");
+    }
+
+    /**
+     * Switches {@link #founding} off while a folder holds backups, because they show that the
+     * cluster has had data. Pass the folder of {@link KvNode#keepClusterBackups}; this setting
+     * writes no backups. Founding also waits while the folder cannot be read, except on a node that
+     * runs alone, which logs a warning. A missing folder counts as empty.
+     */
+    default Builder checkBackupsBeforeFounding(Path folder) {
+      throw new UnsupportedOperationException("this builder checks no backups");
     }
 
     /**

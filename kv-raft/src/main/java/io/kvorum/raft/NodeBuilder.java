@@ -20,6 +20,7 @@ import io.kvorum.raft.internal.node.bootstrap.Bootstrap;
 import io.kvorum.raft.internal.node.bootstrap.DataDirectory;
 import io.kvorum.raft.internal.node.bootstrap.DefaultId;
 import io.kvorum.raft.internal.node.bootstrap.Environment;
+import io.kvorum.raft.internal.node.bootstrap.Founding;
 import io.kvorum.raft.internal.node.bootstrap.GroupProfile;
 import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.Member;
@@ -99,6 +100,8 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   private Transport transport = Transport.PLAIN;
   private List<String> join = List.of();
   private int replicas;
+  private boolean isFoundingOn = true;
+  private @Nullable Path backups;
   private @Nullable Integer heldLevel;
   private List<String> seeds = List.of();
   private @Nullable NodeListener listener;
@@ -179,6 +182,19 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
           "replicas is " + count + ", allowed are 1 to " + MAX_REPLICAS);
     }
     replicas = count;
+    return this;
+  }
+
+  @Override
+  public KvNode.Builder founding(boolean allowed) {
+    isFoundingOn = allowed;
+    return this;
+  }
+
+  @Override
+  public KvNode.Builder checkBackupsBeforeFounding(Path folder) {
+    ArgumentChecks.notNull(folder, "folder");
+    backups = folder;
     return this;
   }
 
@@ -507,7 +523,11 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
             scheduler,
             environment,
             route,
-            new Startup(bind == null ? null : bound, startTimeout, hostId),
+            new Startup(
+                bind == null ? null : bound,
+                startTimeout,
+                hostId,
+                new Founding(isFoundingOn, backups, scheduler)),
             listener,
             transport,
             addresses,

@@ -83,6 +83,13 @@ final class BackupSettings implements AutoCloseable {
     return new InvalidArgumentException(PropertyNames.full(name) + " " + why);
   }
 
+  /** Keeps an empty node from founding a cluster while the folder holds backups. */
+  void describe(KvNode.Builder builder) {
+    if (folder != null) {
+      builder.checkBackupsBeforeFounding(folder.path());
+    }
+  }
+
   /** Lets the node take part in the backups, if a folder is set. */
   void start(KvNode node) {
     if (folder != null) {

@@ -69,6 +69,7 @@ public class KvorumAutoConfiguration {
     ZoneSetting zone = new ZoneSetting(binding.values());
     BackupSettings backups = new BackupSettings(binding.values());
     last.set(backups::close);
+    backups.describe(builder);
     KvNode node = builder.start();
     last.set(
         () -> {

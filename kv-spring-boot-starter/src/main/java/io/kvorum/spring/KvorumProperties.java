@@ -158,6 +158,7 @@ public record KvorumProperties(
     set(join, builder::join);
     set(seeds, builder::seeds);
     set(values.of("replicas", Integer.class, "1 to 7"), builder::replicas);
+    set(values.of("founding", Boolean.class, "true and false"), builder::founding);
     set(values.text("bind"), builder::bind);
     set(values.duration("start-timeout"), builder::startTimeout);
     set(values.of("hold-feature-level", Integer.class, "1 to 3"), builder::holdFeatureLevel);

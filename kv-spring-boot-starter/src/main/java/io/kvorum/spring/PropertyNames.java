@@ -83,6 +83,7 @@ final class PropertyNames {
                   "address",
                   "bind",
                   "replicas",
+                  "founding",
                   "start-timeout",
                   "hold-feature-level",
                   "cluster",

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
@@ -79,6 +80,35 @@ class BackupSettingsTest {
   }
 
   @Test
+  void aLostDirectoryIsRestoredInsteadOfFoundedAgain() {
+    Path folder = dir.resolve("backups");
+    try (KvNode node = KvNode.open(dir.resolve("lost"))) {
+      node.kv().put(KEY, KEY);
+      Backup unused = node.backup(folder);
+    }
+    assertThatThrownBy(() -> start(Map.of("folder", folder.toString())).close())
+        .rootCause()
+        .isInstanceOf(UnavailableException.class)
+        .hasMessageContainingAll(folder.toString(), "kv restore", "move the backups away");
+    assertThatThrownBy(
+            () ->
+                PlainContext.start(dir.resolve("data"), "kvorum.", Map.of("founding", "false"))
+                    .close())
+        .rootCause()
+        .hasMessageContaining("founding is off");
+    assertThat(dir.resolve("data")).doesNotExist();
+
+    Commit unused = KvNode.builder().dataDir(dir.resolve("data")).restore(folder);
+    try (var context =
+        PlainContext.start(
+            dir.resolve("data"),
+            "kvorum.",
+            Map.of("founding", "false", "backup.folder", folder.toString()))) {
+      assertThat(context.getBean(KvNode.class).kv().get(KEY)).isEqualTo(KEY);
+    }
+  }
+
+  @Test
   void aServiceRunsWhileItsBucketRefusesIt() throws IOException {
     CompletableFuture<String> request = new CompletableFuture<>();
     HttpServer server =
@@ -95,7 +125,9 @@ class BackupSettingsTest {
         });
     server.start();
     try (var context = start(bucket(server.getAddress().getPort()))) {
-      assertThat(request.join()).startsWith("/backups/orders/").contains("=ACCESS/", "/eu-west-1/");
+      assertThat(request.join())
+          .matches("/backups/orders[/ ].*")
+          .contains("=ACCESS/", "/eu-west-1/");
       KvNode node = context.getBean(KvNode.class);
       assertThat(node.kv().put(KEY, KEY)).isNotNull();
       assertThat(node.backupAge()).isPresent();

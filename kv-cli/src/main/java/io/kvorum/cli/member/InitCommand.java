@@ -23,6 +23,7 @@ import picocli.CommandLine.Spec;
       "",
       "Run it once, for one replica. Then start all replicas with the same seeds.",
       "The usual way needs no init: with the same seeds and replicas(3), the nodes form the cluster by themselves.",
+      "With founding(false) or kvorum.founding=false they do not, and init begins the cluster.",
       "Exit code: 0 done, 1 it failed, 2 the directory holds a replica or the options cannot be"
           + " used."
     })

@@ -277,6 +277,29 @@ class AccessTest {
   }
 
   @Test
+  void aVoterThatMissedAReplacementElectsTheNewMember() {
+    String group = "n1=" + at(1) + ",n2=" + at(2) + ",n3=" + at(3);
+    IntFunction<KvNode.Builder> ruled = i -> replica("n" + i, i).tls(tls(i).allowJoin(host(4)));
+    KvNode n1 = start(ruled.apply(1).group(group));
+    KvNode n2 = start(ruled.apply(2).group(group));
+    KvNode n3 = start(ruled.apply(3).group(group));
+    awaitReady(n1, n2, n3);
+    n3.close();
+    KvNode n4 = start(ruled.apply(4).join(at(1)));
+    awaitReady(n4);
+    n1.removeMember("n2", PATIENCE);
+    n2.close();
+    n4.kv().put(KEY, KEY);
+    n1.close();
+    await().atMost(PATIENCE).until(() -> !n4.isLeader());
+
+    KvNode back = start(ruled.apply(3).group(group));
+
+    assertThat(back.kv().get(KEY)).isEqualTo(KEY);
+    assertThat(back.members()).containsOnlyKeys("n1", "n3", "n4");
+  }
+
+  @Test
   void aMemberMovesOnlyToAnAllowedHost() {
     String first = "n1=" + at(1) + ",n2=";
     KvNode n1 = start(replica("n1", 1).group(first + at(2)).tls(tls(1).allowJoin(host(4))));

@@ -9,14 +9,17 @@ import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
 import io.kvorum.raft.internal.cluster.placement.PlacementPlan;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
+import io.kvorum.raft.internal.node.bootstrap.Bootstrap;
 import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
 import io.kvorum.raft.internal.node.bootstrap.Member;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.bootstrap.Seeds;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -54,7 +57,9 @@ public final class PlacementControl {
     while (!change(deadline, catalog -> withGroup(catalog, name)).containsGroups(name)) {
       pause(
           deadline,
-          "group " + name + " was not created, because a node is silent or none takes replicas");
+          "group "
+              + name
+              + " was not created, because a node is silent or too few nodes can take a replica");
     }
     while (!monitor.poll().group(name).hasQuorum()) {
       pause(deadline, "group " + name + " has no leader yet");
@@ -81,8 +86,22 @@ public final class PlacementControl {
       group.setFounding(true);
       PlacementPlan.founders(view.layout(catalog.groups().keySet()))
           .forEach(node -> group.putVoters(node, Objects.requireNonNull(view.members().get(node))));
+      if (group.getVotersCount() < minVoters(view)) {
+        return next;
+      }
     }
     return group.getVotersCount() == 0 ? next : next.putGroups(name, group.build());
+  }
+
+  /* Seeds count too: in a cluster that is forming, they are no members yet. */
+  private int minVoters(ClusterView view) {
+    Set<String> members = view.members().keySet();
+    int seeds =
+        context.group().bootstrap() == Bootstrap.SEEDS
+            ? Seeds.of(context.group()).addresses().size()
+            : 0;
+    int drained = (int) members.stream().filter(view.catalog().content()::containsDrained).count();
+    return context.settings().minVoters(Math.max(members.size(), seeds) - drained);
   }
 
   /**

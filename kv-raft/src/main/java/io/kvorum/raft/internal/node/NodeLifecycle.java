@@ -7,6 +7,8 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.node.bootstrap.Closer;
 import io.kvorum.raft.internal.node.bootstrap.DefaultId;
 import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
@@ -15,10 +17,12 @@ import io.kvorum.raft.internal.node.bootstrap.ListenAddress;
 import io.kvorum.raft.internal.node.bootstrap.LoneStart;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.raft.internal.node.bootstrap.NodeMemory;
+import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.raft.internal.node.bootstrap.StartPlan;
 import io.kvorum.raft.internal.node.replica.LocalStoreView;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.replica.SplitBrain;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.IOException;
@@ -26,6 +30,7 @@ import java.net.BindException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +48,8 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   private static final Logger LOG = LoggerFactory.getLogger(NodeLifecycle.class);
   private static final int PORT_ATTEMPTS = 5;
   private static final long CLOSE_SECONDS = 120;
+  private static final long VOTERS_MILLIS = 30_000;
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final BiFunction<NodeContext, Replicas, E> extend;
   private final Scheduler scheduler;
@@ -73,17 +80,40 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       NodeContext context = lifecycle.open(plan.settings()).context();
       lifecycle.localStore = new LocalStoreView(context.privateStore(), context.reserve());
     }
-    if (plan.grows()) {
-      Closer running = new Closer();
-      AutoCloseable unused = running.add(lifecycle);
-      try {
+    Closer running = new Closer();
+    AutoCloseable unused = running.add(lifecycle);
+    try {
+      if (plan.grows()) {
         DefaultId.checkAfterStart(settings);
-      } catch (RuntimeException | Error e) {
-        running.undo(e);
-        throw e;
       }
+      lifecycle.awaitVoters(settings.node().minVoters(plan.founders()));
+    } catch (RuntimeException | Error e) {
+      running.undo(e);
+      throw e;
     }
     return lifecycle;
+  }
+
+  /* The founder begins as the only voter, and would acknowledge the application's first writes alone. */
+  private void awaitVoters(int wanted) {
+    NodeSettings settings = node().context().settings();
+    if (wanted == 1 || settings.allowedLevel() < Request.PLACEMENT_LEVEL) {
+      return; // no further voter will come
+    }
+    Deadline deadline = scheduler.deadline(settings.startup().timeout()).atMost(VOTERS_MILLIS);
+    while (node().lifecycle().failure().isEmpty()) {
+      RaftGroup.Configuration logged = node().replicas().first().server().configuration();
+      if (logged.index() >= 0 && logged.voters().size() >= wanted) {
+        return;
+      } else if (deadline.hasPassed()) {
+        LOG.warn(
+            "{}: the new cluster still has fewer than {} voters, so writes have fewer copies; kv status tells why",
+            settings.self().id(),
+            wanted);
+        return;
+      }
+      scheduler.pause(POLL_NANOS, "while the cluster got its voters");
+    }
   }
 
   /** The node, also after it was closed. */

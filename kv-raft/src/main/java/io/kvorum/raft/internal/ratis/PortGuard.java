@@ -197,7 +197,8 @@ final class PortGuard implements ServerInterceptor {
       RaftRpcRequestProto header = vote.getServerRequest();
       return vote.getPreVote()
           && sender.isProven()
-          && gates.isUnknown(SenderFields.group(header), header.getRequestorId().toStringUtf8());
+          && gates.isOutsider(
+              SenderFields.group(header), header.getRequestorId().toStringUtf8(), sender);
     }
 
     /* Of Kvorum's own service, which looks itself at what is said. */

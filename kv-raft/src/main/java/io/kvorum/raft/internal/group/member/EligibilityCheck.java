@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +73,7 @@ public final class EligibilityCheck implements AutoCloseable {
   private final String self;
   private final String address;
   private final boolean joins;
+  private final Supplier<Optional<String>> foundingObjection;
   private final AdmissionState memory;
   private final PeerIncarnations incarnations;
   private final VotingEligibility eligibility;
@@ -102,6 +104,7 @@ public final class EligibilityCheck implements AutoCloseable {
   // Confined to the thread of the rounds.
   private final Map<String, HandshakeState> met = new TreeMap<>();
   private boolean hasLogged;
+  private Optional<String> objection = Optional.empty();
   private long majoritySince; // of a first start; 0: there was none yet
 
   /**
@@ -109,6 +112,7 @@ public final class EligibilityCheck implements AutoCloseable {
    * @param members names of all members, this replica included, as its log or its settings have
    *     them
    * @param joins whether it was started to join a group that exists, and so never founds a group
+   * @param foundingObjection why the members may not begin a new group; must not block
    * @param peers asks another member, by its name, or by its address if the settings do not name it
    * @param leads whether this replica leads now
    * @param failed called when the replica must stop
@@ -120,6 +124,7 @@ public final class EligibilityCheck implements AutoCloseable {
       String address,
       Set<String> members,
       boolean joins,
+      Supplier<Optional<String>> foundingObjection,
       AdmissionState memory,
       PeerIncarnations incarnations,
       VotingEligibility eligibility,
@@ -135,6 +140,7 @@ public final class EligibilityCheck implements AutoCloseable {
     this.scheduler = scheduler;
     this.others = new OtherMembers(self, members, peers, scheduler);
     this.joins = joins;
+    this.foundingObjection = foundingObjection;
     this.memory = memory;
     this.hasForgotten = memory.isOlderCopy();
     this.incarnations = incarnations;
@@ -481,6 +487,12 @@ public final class EligibilityCheck implements AutoCloseable {
       if (joins) {
         return false; // the members that remember are away
       }
+      Optional<String> before = objection;
+      objection = foundingObjection.get();
+      if (objection.isPresent()) {
+        hasLogged &= objection.equals(before);
+        return false;
+      }
       // The other members must be able to rely on this replica, too, once it has gone ahead.
       if (majoritySince == 0) {
         majoritySince = scheduler.nanos();
@@ -585,7 +597,10 @@ public final class EligibilityCheck implements AutoCloseable {
   private void tell(long begin, Map<String, String> silent) {
     if (!hasLogged && scheduler.nanos() - begin >= LOG_AFTER_NANOS) {
       hasLogged = true;
-      if (memory.isAfterRemoval()) {
+      if (objection.isPresent()) {
+        LOG.warn("{}: the members are empty, and form no new cluster: {}", self, objection.get());
+        return;
+      } else if (memory.isAfterRemoval()) {
         LOG.warn(
             "{}: this node has deleted what it held of the group. The group goes on when enough"
                 + " others have its data, and begins anew when all say that they have none. {} have"

@@ -24,7 +24,11 @@ public final class Gates {
 
   private record Group(VotingEligibility eligibility, Supplier<@Nullable UUID> history) {}
 
-  private record Senders(Handshake handshake, Identities identities) {}
+  private record Senders(Handshake handshake, Identities identities) {
+    boolean isNewMember(String name, PeerIdentity sender) {
+      return identities.mayHaveJoined(name, sender) && handshake.knows(name);
+    }
+  }
 
   public Gates(String self) {
     this.self = self;
@@ -123,7 +127,7 @@ public final class Gates {
     Senders known = senders.get(group);
     return known != null
         && (sender.isProven()
-            ? known.identities.isThat(claimed, sender)
+            ? known.isNewMember(claimed, sender) || known.identities.isThat(claimed, sender)
             : known.handshake.knows(claimed));
   }
 
@@ -132,9 +136,9 @@ public final class Gates {
     return senders.values().stream().anyMatch(group -> group.identities.isMember(sender));
   }
 
-  /** Whether this replica listens to a group, and knows no member of this name in it. */
-  public boolean isUnknown(UUID group, String name) {
+  /** Whether the sender is neither a known member of a group here, nor can be a new one. */
+  public boolean isOutsider(UUID group, String name, PeerIdentity sender) {
     Senders known = senders.get(group);
-    return known != null && known.identities.isUnknown(name);
+    return known != null && known.identities.isUnknown(name) && !known.isNewMember(name, sender);
   }
 }

@@ -6,22 +6,37 @@ import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.net.tls.RateLimitedLog;
 import io.kvorum.raft.internal.net.tls.Right;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Compares the claimed sender of a message with the certificate of its connection. A certificate
  * speaks for the members at its hosts. Without TLS every claim is believed. Any thread.
+ *
+ * <p>A replica that was away may not know the newest members, and the members that it knows may be
+ * gone. So a certificate that may join can use an unknown name to stand for election and to lead.
+ * That grants nothing new, because its holder could become a member.
  */
 public final class Identities {
 
   private static final Logger LOG = LoggerFactory.getLogger(Identities.class);
 
   private final KnownMembers members;
+  private final Predicate<PeerIdentity> isNode;
   private final RateLimitedLog warnings = new RateLimitedLog(LOG);
 
-  public Identities(KnownMembers members) {
+  /**
+   * @param isNode whether a sender is a node of the cluster, which may join any further group
+   */
+  public Identities(KnownMembers members, Predicate<PeerIdentity> isNode) {
     this.members = members;
+    this.isNode = isNode;
+  }
+
+  /** Whether the sender could have joined under this name without this replica's knowledge. */
+  boolean mayHaveJoined(String name, PeerIdentity sender) {
+    return isUnknown(name) && (sender.may(Right.JOIN) || isNode.test(sender));
   }
 
   /** Whether the sender may speak for this member; a refusal is logged. */
@@ -75,7 +90,9 @@ public final class Identities {
     } else if (request instanceof PeerRequest.HandshakeRequest greeting) {
       return denialOfGreeting(greeting, sender);
     } else if (request instanceof PeerRequest.TermProbe probe) {
-      return denial(probe.asker(), sender);
+      return mayHaveJoined(probe.asker(), sender)
+          ? Optional.empty()
+          : denial(probe.asker(), sender);
     } else if (request instanceof PeerRequest.ReadIndex read) {
       if (!isUnknown(read.asker())) { // its term counts towards a majority
         return denial(read.asker(), sender);

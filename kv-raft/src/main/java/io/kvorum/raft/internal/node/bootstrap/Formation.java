@@ -17,11 +17,13 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,12 +31,14 @@ import org.slf4j.LoggerFactory;
 /**
  * The start of a node that has seeds and a number of replicas, and does not know its group. The
  * node asks all seeds in rounds, and joins the first member that answers. It also asks the nodes
- * with data that have greeted or called it, and founds nothing once there was such a node.
+ * with data that have greeted or called it, and founds nothing once there was such a node. A
+ * learner restarts this way too, and calls the empty seeds while it waits for a voter.
  *
  * <p>A round in which every seed says that its directory is empty gives the node a <em>view</em>:
- * the ids of the seeds. The node founds the cluster if its id is the lowest in its view, and every
- * other seed reports the same view. Nothing is stored before that, so a start may end at any time.
- * {@code docs/design/tla/Formation.tla} is a model of this.
+ * the ids of the seeds. It has none while {@link Founding} objects. The node founds the cluster if
+ * its id is the lowest in its view, and every other seed reports the same view. Nothing is stored
+ * before that, so a start may end at any time. {@code docs/design/tla/Formation.tla} is a model of
+ * this.
  */
 final class Formation {
 
@@ -48,25 +52,29 @@ final class Formation {
   private static final String START = "forming-start";
   private static final String CLUSTER = "forming-cluster";
   private static final String VIEW = "forming-view";
+  private static final String OBJECTION = "forming-objection";
 
   private final GroupSettings settings;
   private final MemberNames.Names names;
   private final String start;
+  private final boolean isUsed; // the directory
   private final Set<String> callers = ConcurrentHashMap.newKeySet(); // addresses of their group
 
   private volatile @Nullable String veto; // why a cluster must exist already
   private volatile String view = ""; // empty: the last round has given none
 
-  private String obstacle = ""; // of the starting thread
+  private volatile String objection = ""; // of Founding
+
+  // confined to the starting thread
+  private String obstacle = "";
+  private int emptySeeds;
 
   Formation(GroupSettings settings, MemberNames.Names names) {
     this.settings = settings;
     this.names = names;
     this.start = settings.node().scheduler().uuid().toString();
-    this.veto =
-        ReplicaIdentity.find(settings.dataDir()).isPresent()
-            ? "its directory has been used in a cluster"
-            : null;
+    this.isUsed = ReplicaIdentity.find(settings.dataDir()).isPresent();
+    this.veto = isUsed ? "its directory has been used in a cluster" : null;
   }
 
   /**
@@ -135,6 +143,11 @@ final class Formation {
     }
   }
 
+  /** The size of the last view, which is 0 if the cluster existed before this start. */
+  int emptySeeds() {
+    return emptySeeds;
+  }
+
   /* Runs one round; null if another round is needed. */
   private @Nullable Map<String, String> round(PeerLinks links, boolean hasListened)
       throws Joining.SameId {
@@ -166,6 +179,10 @@ final class Formation {
         callers.addAll(members.addresses().values());
       } else if (response != null && response.fact(ID).isPresent()) {
         add(empty, address, response.facts());
+        if (isUsed) { // see WaitingPort; the next round calls again
+          CompletableFuture<?> unused =
+              links.ask(address, new PeerRequest.TermProbe(settings.self().id()));
+        }
       } else if (response != null) {
         others.put(address, "it is starting");
       } else {
@@ -175,7 +192,33 @@ final class Formation {
     String known = veto;
     int needed = seeds.isOpen() ? settings.node().replicas() : 1;
     if (known != null) {
-      return without("no member answers, and no new cluster is formed: " + known + "; " + others);
+      return without(
+          "no member answers, and no new cluster is formed: "
+              + known
+              + "; "
+              + others
+              + ". If the voters have lost their data, run kv recover on a remaining directory, or kv restore."
+              + " To begin an empty cluster, stop all nodes and move all their data directories away");
+    }
+    objection =
+        settings
+            .node()
+            .startup()
+            .founding()
+            .objection()
+            .map(why -> "on " + settings.self().id() + ", " + why)
+            .orElse("");
+    Optional<String> objected =
+        Stream.concat(
+                Stream.of(objection),
+                empty.values().stream().map(facts -> facts.getOrDefault(OBJECTION, "")))
+            .filter(why -> !why.isEmpty())
+            .findFirst();
+    if (objected.isPresent()) {
+      return without(
+          "no member answers, and no new cluster is formed: "
+              + objected.get()
+              + (others.isEmpty() ? "" : "; " + others));
     } else if (!others.isEmpty()) {
       return without("no member answers, and a new cluster needs all seeds: " + others);
     } else if (empty.size() < needed) {
@@ -196,6 +239,7 @@ final class Formation {
   private boolean founds(SortedMap<String, Map<String, String>> seeds) {
     String own = String.join(" ", seeds.keySet());
     view = own;
+    emptySeeds = seeds.size();
     if (!seeds.firstKey().equals(settings.self().id())) {
       obstacle = "replica " + seeds.firstKey() + " is to found it";
       return false;
@@ -272,6 +316,8 @@ final class Formation {
             CLUSTER,
             settings.cluster(),
             VIEW,
-            view));
+            view,
+            OBJECTION,
+            objection));
   }
 }

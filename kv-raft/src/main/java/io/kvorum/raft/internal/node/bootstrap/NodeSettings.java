@@ -106,6 +106,14 @@ public record NodeSettings(
     return heldLevel == null ? FeatureLevel.NEWEST : heldLevel;
   }
 
+  /**
+   * The fewest voters whose majority is as large as that of a complete group on so many nodes. Two
+   * of three voters are enough: both must store a write.
+   */
+  public int minVoters(int nodes) {
+    return Math.max(1, Math.min(replicas, nodes) / 2 * 2);
+  }
+
   /** The same with another id or port. */
   NodeSettings withSelf(Member other) {
     return new NodeSettings(

@@ -136,7 +136,8 @@ public final class RaftPort {
         new MemberView(server, members, links, context.scheduler()),
         eligibility,
         gate,
-        new Identities(known));
+        new Identities(
+            known, sender -> !id.equals(firstId) && first().identities().isMember(sender)));
   }
 
   private CompletableFuture<PeerAnswer> answer(

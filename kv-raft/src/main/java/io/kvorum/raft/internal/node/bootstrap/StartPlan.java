@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.node.bootstrap;
 import io.kvorum.raft.internal.group.log.StoredMembers;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.file.Files;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -16,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * @param settings name all members, as far as they are known
  * @param grows whether a directory that ran alone now has seeds; see {@link
  *     DefaultId#checkAfterStart}
+ * @param founders how many empty seeds have just formed the cluster; otherwise 0
  */
-public record StartPlan(GroupSettings settings, boolean grows) {
+public record StartPlan(GroupSettings settings, boolean grows, int founders) {
 
   /**
    * Decides for the first group of a node. A node that does not know its group waits for it here.
@@ -32,7 +34,15 @@ public record StartPlan(GroupSettings settings, boolean grows) {
     if (!settings.join().isEmpty()) {
       return amongPeers(settings);
     }
-    return new StartPlan(settings, false);
+    if (settings.members().size() == 1
+        && !Files.exists(settings.dataDir().resolve(ReplicaIdentity.FILE))) {
+      settings
+          .node()
+          .startup()
+          .founding()
+          .checkAlone(settings.dataDir(), settings.node().requestTimeout());
+    }
+    return new StartPlan(settings, false, 0);
   }
 
   /**
@@ -48,13 +58,19 @@ public record StartPlan(GroupSettings settings, boolean grows) {
     }
     Map<String, String> stored = storedMembers(settings);
     if (knowsItsGroup(settings, identity.orElse(null), stored.keySet())) {
-      return new StartPlan(withMembers(settings, stored), grows);
+      return new StartPlan(withMembers(settings, stored), grows, 0);
     }
-    Map<String, String> found =
-        settings.bootstrap() == Bootstrap.SEEDS && settings.node().replicas() > 0
-            ? new Formation(settings, InetAddress::getAllByName).members()
-            : Joining.ask(settings);
-    return new StartPlan(withMembers(DefaultId.amongMembers(settings, found), found), false);
+    if (settings.bootstrap() == Bootstrap.SEEDS && settings.node().replicas() > 0) {
+      Formation formation = new Formation(settings, InetAddress::getAllByName);
+      Map<String, String> found = formation.members();
+      return among(settings, found, formation.emptySeeds());
+    }
+    return among(settings, Joining.ask(settings), 0);
+  }
+
+  private static StartPlan among(GroupSettings settings, Map<String, String> found, int founders) {
+    return new StartPlan(
+        withMembers(DefaultId.amongMembers(settings, found), found), false, founders);
   }
 
   private static Map<String, String> storedMembers(GroupSettings settings) {

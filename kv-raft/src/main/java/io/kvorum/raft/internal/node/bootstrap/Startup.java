@@ -12,4 +12,5 @@ import org.jspecify.annotations.Nullable;
  * @param hostId the first label of the host name, for a node with seeds that was given no id, see
  *     {@link DefaultId}; otherwise null
  */
-public record Startup(@Nullable Member bind, Duration timeout, @Nullable String hostId) {}
+public record Startup(
+    @Nullable Member bind, Duration timeout, @Nullable String hostId, Founding founding) {}

@@ -298,6 +298,7 @@ public final class Replica {
             settings.self().address(),
             context.directory().identity().members(),
             !context.group().join().isEmpty(),
+            context.group()::foundingObjection,
             context.directory().identity(),
             context.directory().incarnations(),
             handle.eligibility(),

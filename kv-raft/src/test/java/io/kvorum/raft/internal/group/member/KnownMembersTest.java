@@ -5,12 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.tls.CertificateNames;
+import io.kvorum.raft.internal.net.tls.PeerIdentity;
+import io.kvorum.raft.internal.net.tls.Right;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -65,6 +71,19 @@ class KnownMembersTest {
     assertThat(known.addresses()).containsOnlyKeys("a", "b");
     admitted = true;
     assertThat(known.addresses()).containsOnlyKeys("a");
+  }
+
+  @Test
+  void anUnknownNameNeedsTheRightToJoinAndAKnownOneItsHost() {
+    PeerIdentity joiner = new PeerIdentity(new CertificateNames(List.of("c")), Set.of(Right.JOIN));
+    PeerIdentity admin = new PeerIdentity(new CertificateNames(List.of("d")), Set.of(Right.ADMIN));
+    PeerIdentity node = new PeerIdentity(new CertificateNames(List.of("e")), Set.of());
+    Identities identities = new Identities(known, node::equals);
+
+    assertThat(identities.denial(new PeerRequest.TermProbe("c"), joiner)).isEmpty();
+    assertThat(identities.denial(new PeerRequest.TermProbe("e"), node)).isEmpty();
+    assertThat(identities.denial(new PeerRequest.TermProbe("d"), admin)).isPresent();
+    assertThat(identities.denial(new PeerRequest.TermProbe("b"), joiner)).isPresent();
   }
 
   private void tells(String teller, boolean leads, String... names) {

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.simulation.Simulated;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When empty nodes form a cluster, and how many copies its first writes have. */
+@Simulated
+@Timeout(600)
+class FoundingTest {
+
+  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration LONGER_THAN_FOUNDING = Duration.ofSeconds(15);
+  private static final byte[] KEY = "k".getBytes(UTF_8);
+
+  @TempDir Path folder;
+  private final List<String> addresses =
+      FreePorts.choose(4).stream().map(port -> "127.0.0.1:" + port).toList();
+  private final List<KvNode> started = new CopyOnWriteArrayList<>();
+
+  @AfterEach
+  void closeAll() {
+    started.forEach(KvNode::close);
+  }
+
+  @Test
+  void noSeedStartsWithASingleVoter() {
+    Stream.of(0, 1, 2)
+        .map(i -> begin(node(i)).thenApply(FoundingTest::voters))
+        .toList()
+        .forEach(voters -> assertThat(voters.join()).isGreaterThanOrEqualTo(2));
+  }
+
+  @Test
+  void aNewGroupWaitsForASecondSeed() {
+    node(0).init();
+    KvNode first = ready(node(0)).get(0);
+    await().atMost(PATIENCE).until(() -> first.featureLevel() >= 3);
+    assertThatThrownBy(() -> first.cluster().createGroup("orders", Duration.ofSeconds(5)))
+        .isInstanceOf(UnavailableException.class)
+        .hasMessageContaining("too few nodes");
+
+    begin(node(1)).join().cluster().createGroup("orders", PATIENCE);
+
+    assertThat(first.groups().get("orders").members()).containsOnlyKeys("kv-0", "kv-1");
+  }
+
+  @Test
+  void aRestartedLearnerKeepsEmptySeedsFromFounding() {
+    KvNode learner = ready(node(0), node(1), node(2), node(3)).get(3);
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                learner
+                    .cluster()
+                    .status()
+                    .groups()
+                    .get(0)
+                    .voters()
+                    .equals(List.of("kv-0", "kv-1", "kv-2")));
+    learner.kv().put(KEY, KEY);
+    assertThat(learner.kv().get(KEY)).isEqualTo(KEY);
+    closeAll();
+
+    CompletableFuture<KvNode> waiting = begin(node(3));
+    assertNoCluster("kv-3 holds the data", emptied(0), emptied(1), emptied(2));
+
+    ready(node(0), node(1), node(2));
+    assertThat(waiting.join().kv().get(KEY)).isEqualTo(KEY);
+  }
+
+  @Test
+  void oneSeedSwitchesFoundingOffAndInitStillFounds() {
+    assertNoCluster("on kv-2, founding is off", node(0), node(1), node(2).founding(false));
+    assertThat(folder.resolve("kv-0")).doesNotExist();
+
+    node(1).founding(false).init();
+    ready(node(0).founding(false), node(1).founding(false)).get(0).kv().put(KEY, KEY);
+  }
+
+  @Test
+  void backupsAtOneSeedPreventFoundingUntilTheyAreMoved() throws IOException {
+    Path backups = Files.createDirectories(folder.resolve("backups"));
+    Files.writeString(backups.resolve("MOMENTS"), "kvorum-moments 1\n");
+    assertNoCluster(
+        "run kv restore", node(0), node(1).checkBackupsBeforeFounding(backups), node(2));
+
+    List<CompletableFuture<KvNode>> starts =
+        Stream.of(0, 1, 2).map(i -> begin(node(i).checkBackupsBeforeFounding(backups))).toList();
+    await().during(Duration.ofSeconds(6)).atMost(PATIENCE).until(started::isEmpty);
+    Files.move(backups, folder.resolve("moved"));
+    starts.forEach(start -> start.join().kv().put(KEY, KEY));
+  }
+
+  @Test
+  void anUnreadableFolderPreventsFoundingButNotJoining() throws IOException {
+    Path backups = Files.createSymbolicLink(folder.resolve("loop"), folder.resolve("loop"));
+    assertNoCluster(
+        "cannot be read", node(0).checkBackupsBeforeFounding(backups), node(1), node(2));
+
+    node(1).init();
+    ready(node(0).checkBackupsBeforeFounding(backups), node(1));
+  }
+
+  @Test
+  void namedMembersFoundOnlyWhileFoundingIsOn() {
+    List<KvNode> off = Stream.of(0, 1).map(i -> begin(named(i).founding(false)).join()).toList();
+    assertThatThrownBy(() -> off.get(0).awaitLeader(LONGER_THAN_FOUNDING))
+        .isInstanceOf(UnavailableException.class);
+    closeAll();
+    ready(named(0), named(1)).get(0).kv().put(KEY, KEY);
+    closeAll();
+
+    List<KvNode> again =
+        ready(named(0).founding(false), named(1).founding(false).dataDir(folder.resolve("new")));
+    assertThat(again.get(1).kv().get(KEY)).isEqualTo(KEY);
+    again.stream()
+        .map(node -> node.groups().add("further", pair()))
+        .toList()
+        .get(0)
+        .kv()
+        .put(KEY, KEY);
+  }
+
+  /* The first seed would found. The others outlast it, so its message gives their reasons. */
+  private void assertNoCluster(String reason, KvNode.Builder first, KvNode.Builder... others) {
+    List<CompletableFuture<KvNode>> starts =
+        Stream.of(others)
+            .map(seed -> begin(seed.startTimeout(LONGER_THAN_FOUNDING.plusSeconds(5))))
+            .toList();
+    assertThatThrownBy(begin(first.startTimeout(LONGER_THAN_FOUNDING))::join)
+        .cause()
+        .isInstanceOf(UnavailableException.class)
+        .hasMessageContaining(reason);
+    starts.forEach(
+        start -> assertThatThrownBy(start::join).hasCauseInstanceOf(UnavailableException.class));
+  }
+
+  private static long voters(KvNode node) {
+    return node.members().values().stream()
+        .filter(member -> member.role() == GroupMember.Role.VOTER)
+        .count();
+  }
+
+  private KvNode.Builder unconnected(int i) {
+    return KvNode.builder()
+        .dataDir(folder.resolve("kv-" + i))
+        .peer("kv-" + i, addresses.get(i))
+        .requestTimeout(PATIENCE)
+        .startTimeout(PATIENCE);
+  }
+
+  private KvNode.Builder node(int i) {
+    return unconnected(i).seeds(String.join(",", addresses.subList(0, 3))).replicas(3);
+  }
+
+  private KvNode.Builder emptied(int i) {
+    return node(i).dataDir(folder.resolve("empty-" + i));
+  }
+
+  private KvNode.Builder named(int i) {
+    return unconnected(i).group(pair());
+  }
+
+  private String pair() {
+    return "kv-0=" + addresses.get(0) + ",kv-1=" + addresses.get(1);
+  }
+
+  private CompletableFuture<KvNode> begin(KvNode.Builder builder) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          KvNode node = builder.start();
+          started.add(node);
+          return node;
+        },
+        task -> new Thread(task).start());
+  }
+
+  private List<KvNode> ready(KvNode.Builder... builders) {
+    List<KvNode> nodes =
+        Stream.of(builders).map(this::begin).toList().stream()
+            .map(CompletableFuture::join)
+            .toList();
+    await().atMost(PATIENCE).until(() -> nodes.stream().allMatch(node -> node.ready().isYes()));
+    return nodes;
+  }
+}
