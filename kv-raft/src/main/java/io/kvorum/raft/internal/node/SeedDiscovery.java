@@ -5,9 +5,9 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.NeverSentException;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
-import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.node.bootstrap.GroupHandle;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.raft.internal.node.bootstrap.Seeds;
@@ -57,6 +57,7 @@ final class SeedDiscovery implements AutoCloseable {
   private final GroupHandle handle;
   private final Scheduler scheduler;
   private final SeedHistories histories = new SeedHistories();
+  private final MemberLookup lookup;
   private final Worker rounds;
   private final CompletableFuture<@Nullable Void> firstRound = new CompletableFuture<>();
   private final Set<String> visited = ConcurrentHashMap.newKeySet(); // in the current round
@@ -70,6 +71,7 @@ final class SeedDiscovery implements AutoCloseable {
     this.first = first;
     this.handle = first.handle();
     this.scheduler = context.scheduler();
+    this.lookup = new MemberLookup(this::ask, scheduler, TimeUnit.SECONDS.toMillis(ANSWER_SECONDS));
     this.rounds = scheduler.worker("kvorum-" + context.id() + "-seeds", this::run);
   }
 
@@ -125,7 +127,8 @@ final class SeedDiscovery implements AutoCloseable {
       histories.heard(seed, SeedHistories.Answer.OWN);
       return CompletableFuture.completedFuture(null);
     }
-    return askMembers(seed)
+    return lookup
+        .ask(seed)
         .thenAccept(
             response -> {
               SeedHistories.Answer answer = judge(response);
@@ -162,13 +165,9 @@ final class SeedDiscovery implements AutoCloseable {
     for (GroupMember member : reply.members().values()) {
       if (hasMoved(member) && !member.id().equals(reply.self()) && visited.add(member.address())) {
         CompletableFuture<?> unused = // the next round asks again
-            askMembers(member.address())
-                .thenAccept(
-                    response ->
-                        response
-                            .answer()
-                            .filter(this::isOfGroup)
-                            .ifPresent(there -> meet(member.address(), there)));
+            lookup
+                .find(handle.server().group(), member.address())
+                .thenAccept(found -> found.ifPresent(there -> meet(member.address(), there)));
       }
     }
   }
@@ -192,15 +191,6 @@ final class SeedDiscovery implements AutoCloseable {
     if (isStale || !handle.eligibility().hasAnswered(reply.self())) {
       first.admission().greetAt(address, reply.self(), this::ask);
     }
-  }
-
-  private CompletableFuture<Response<PeerAnswer.Members>> askMembers(String address) {
-    Peers peers = this::ask;
-    return peers.call(
-        address,
-        new PeerRequest.AskMembers(),
-        scheduler,
-        TimeUnit.SECONDS.toMillis(ANSWER_SECONDS));
   }
 
   private CompletableFuture<PeerAnswer> ask(String address, PeerRequest request) {

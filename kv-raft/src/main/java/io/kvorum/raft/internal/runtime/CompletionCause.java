@@ -9,7 +9,7 @@ import java.util.concurrent.TimeoutException;
 public final class CompletionCause {
 
   /** The reason when the time was over. */
-  public static final String NO_ANSWER = "no answer";
+  private static final String NO_ANSWER = "no answer";
 
   private CompletionCause() {}
 

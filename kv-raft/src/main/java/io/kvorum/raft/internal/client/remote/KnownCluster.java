@@ -11,12 +11,14 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Protos;
+import io.kvorum.raft.internal.net.rpc.NeverSentException;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Instant;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -155,7 +157,14 @@ public final class KnownCluster {
   private static CompletableFuture<ResultProto> ask(Peers peers, String node, CallProto call) {
     return peers
         .call(node, new PeerRequest.Call(call))
-        .thenApply(response -> response.orThrow(PeerAnswer.Refused::exception).result());
+        .thenApply(response -> response.orThrow(KnownCluster::failure).result());
+  }
+
+  /* Nodes up to 0.4 do not mark a denial, so calls to them fail only at their deadline. */
+  private static RuntimeException failure(PeerAnswer.Refused refused) {
+    return refused.status().getAccessDenied()
+        ? new CompletionException(new NeverSentException.AccessDenied(refused.why()))
+        : refused.exception();
   }
 
   /** The history; null until a node has reported one. */

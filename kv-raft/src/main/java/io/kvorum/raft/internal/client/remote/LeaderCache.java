@@ -8,7 +8,8 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
-import io.kvorum.raft.internal.net.rpc.PeerLinks;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
+import io.kvorum.raft.internal.net.rpc.NeverSentException;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.ArrayList;
@@ -40,15 +41,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaderCache {
 
-  /** The error text for a node that has not answered in time. */
-  public static final String NO_ANSWER = "no answer";
-
-  /**
-   * How every release words the refusal of a certificate; its status is that of a transient
-   * refusal.
-   */
-  private static final String NO_RIGHT = "the access rule does not allow";
-
   private static final long ANSWER_MILLIS = 2_000;
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -73,10 +65,12 @@ public final class LeaderCache {
 
     /** Whether that node leads. */
     public boolean isOfLeader() {
-      GroupMember self = view.members().get(view.self());
-      return self != null && self.leads();
+      return view.isFromLeader();
     }
   }
+
+  /** Why a node cannot be used, and the failure if it has not answered. */
+  private record Problem(String why, @Nullable Throwable failure) {}
 
   private final @Nullable UUID group;
   private final Peers peers;
@@ -85,7 +79,7 @@ public final class LeaderCache {
   private final Ticker ticker;
   private final Map<String, CompletableFuture<Optional<MembersReply>>> unanswered =
       new ConcurrentHashMap<>();
-  private final SortedMap<String, String> errors = new ConcurrentSkipListMap<>();
+  private final SortedMap<String, Problem> errors = new ConcurrentSkipListMap<>();
   private final AtomicLong polledNanos;
   private final AtomicInteger next = new AtomicInteger();
   private final AtomicInteger owed = new AtomicInteger(); // answers of leaders
@@ -189,7 +183,15 @@ public final class LeaderCache {
 
   /** The nodes whose last answer was missing or of no use, each with the reason. */
   public SortedMap<String, String> errors() {
-    return new TreeMap<>(errors);
+    SortedMap<String, String> reasons = new TreeMap<>();
+    errors.forEach((node, problem) -> reasons.put(node, problem.why()));
+    return reasons;
+  }
+
+  /** Whether the last question to some node has timed out. */
+  public boolean hasTimeout() {
+    return errors.values().stream()
+        .anyMatch(problem -> problem.failure() instanceof TimeoutException);
   }
 
   /**
@@ -200,11 +202,11 @@ public final class LeaderCache {
     if (errors.isEmpty()) {
       return Optional.empty();
     }
-    return errorWith(NO_RIGHT)
+    return deniedBy(NeverSentException.AccessDenied.class)
         .<KvException>map(why -> new UnavailableException(why, null))
         .or(
             () ->
-                errorWith(PeerLinks.OTHER_HISTORY)
+                deniedBy(NeverSentException.OtherHistory.class)
                     .map(
                         why ->
                             new StoreFailedException(
@@ -213,10 +215,10 @@ public final class LeaderCache {
                                 null)));
   }
 
-  private Optional<String> errorWith(String words) {
+  private Optional<String> deniedBy(Class<? extends NeverSentException> kind) {
     return errors.entrySet().stream()
-        .filter(problem -> problem.getValue().contains(words))
-        .map(problem -> problem.getKey() + ": " + problem.getValue())
+        .filter(problem -> kind.isInstance(problem.getValue().failure()))
+        .map(problem -> problem.getKey() + ": " + problem.getValue().why())
         .findFirst()
         .filter(why -> errors.keySet().containsAll(nodes.get()));
   }
@@ -349,13 +351,9 @@ public final class LeaderCache {
     if (earlier != null) {
       return earlier;
     }
-    PeerRequest.AskMembers request = new PeerRequest.AskMembers();
-    CompletableFuture<PeerAnswer> asked =
-        expect(
-            node,
-            CompletableFuture.completedFuture(node).thenCompose(peer -> peers.ask(peer, request)));
     CompletableFuture<Boolean> unused =
-        Response.to(request, ticker.orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS))
+        new MemberLookup(this::send, ticker, ANSWER_MILLIS)
+            .ask(node)
             .thenApply(
                 response -> {
                   Optional<MembersReply> reply = answered(node, response);
@@ -363,6 +361,12 @@ public final class LeaderCache {
                   return end.complete(reply);
                 });
     return end;
+  }
+
+  private CompletableFuture<PeerAnswer> send(String node, PeerRequest request) {
+    return expect(
+        node,
+        CompletableFuture.completedFuture(node).thenCompose(peer -> peers.ask(peer, request)));
   }
 
   private Optional<MembersReply> answered(String node, Response<PeerAnswer.Members> response) {
@@ -375,7 +379,7 @@ public final class LeaderCache {
       }
       return Optional.of(reply);
     } else if (response.failure().orElse(null) instanceof TimeoutException) {
-      errors.put(node, NO_ANSWER); // a leader may be that busy
+      errors.put(node, new Problem(response.why(), response.cause())); // a leader may be that busy
     } else {
       String why =
           view != null
@@ -383,7 +387,7 @@ public final class LeaderCache {
               : response.refusal().isPresent()
                   ? response.why()
                   : response.why().replace(node + " could not be reached: ", "");
-      errors.put(node, why);
+      errors.put(node, new Problem(why, response.failure().orElse(null)));
       depose(node);
     }
     return Optional.empty();

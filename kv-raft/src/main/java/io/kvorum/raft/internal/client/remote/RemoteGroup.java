@@ -42,6 +42,7 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.protocol.Status;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.NeverSentException;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -485,28 +486,19 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   @Override
   public SortedMap<String, GroupMember> members() {
-    return awaitResponse(new PeerRequest.AskMembers(), scheduler.deadline(READ))
-        .answer()
-        .map(PeerAnswer.Members::members)
-        .orElseGet(TreeMap::new);
-  }
-
-  /* The leader's answer to a request. */
-  private <A extends PeerAnswer> Response<A> awaitResponse(
-      PeerRequest.Expects<A> request, Deadline deadline) {
     String leader =
         leaderCache
             .leader()
             .orElseThrow(() -> new UnavailableException("no leader of the group is known", null));
-    try {
-      return Waiting.until(
-          deadline,
-          links.call(leader, request).thenApply(Response::orFail),
-          UnavailableException::new);
-    } catch (KvException e) {
+    MemberLookup lookup = new MemberLookup(links, scheduler, READ.toMillis());
+    Response<PeerAnswer.Members> response =
+        Waiting.until(scheduler.deadline(READ), lookup.ask(leader), UnavailableException::new);
+    if (response.failure().isPresent()) {
       leaderCache.doubt(leader); // so that the next question does not wait for it too
-      throw e;
+      throw new UnavailableException(
+          leader + " has not listed the members: " + response.why(), response.cause());
     }
+    return response.answer().map(PeerAnswer.Members::members).orElseGet(TreeMap::new);
   }
 
   @Override

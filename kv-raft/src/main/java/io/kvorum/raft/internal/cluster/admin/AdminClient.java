@@ -26,6 +26,7 @@ import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.HostNames;
 import io.kvorum.raft.internal.net.rpc.Keepalive;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.Network;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.tls.Dialling;
@@ -368,8 +369,8 @@ public final class AdminClient implements AutoCloseable {
 
     /* A failure becomes a refusal whose words tell the operator what to do. */
     private CompletableFuture<PeerAnswer> askMembers(String node, PeerRequest request) {
-      return links
-          .call(node, new PeerRequest.AskMembers(), scheduler, timeout.toMillis())
+      return new MemberLookup(links, scheduler, timeout.toMillis())
+          .ask(node)
           .thenApply(
               response -> {
                 if (response.failure().isPresent()) {
@@ -393,7 +394,7 @@ public final class AdminClient implements AutoCloseable {
           return reply.get();
         }
         Map<String, String> errors = cache.errors();
-        if (search.hasPassed() || !errors.containsValue(LeaderCache.NO_ANSWER)) {
+        if (search.hasPassed() || !cache.hasTimeout()) {
           throw new UnavailableException(
               addresses.stream()
                   .map(address -> address + " (" + errors.get(address) + ")")

@@ -27,6 +27,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -209,9 +210,10 @@ public final class EligibilityCheck implements AutoCloseable {
     long begin = scheduler.nanos();
     while (!worker.isStopping()) {
       boolean waited = scheduler.nanos() - begin >= timeoutNanos;
-      Map<String, String> silent = isOutdated ? Map.of() : greet();
+      Map<String, Throwable> silent = isOutdated ? Map.of() : greet();
       long since = scheduler.nanos() - begin;
-      if (silent.containsValue(CompletionCause.NO_ANSWER)) {
+      boolean slow = silent.values().stream().anyMatch(TimeoutException.class::isInstance);
+      if (slow) {
         others.waitLonger();
       }
       EligibilityCheck first = ofNode;
@@ -225,7 +227,7 @@ public final class EligibilityCheck implements AutoCloseable {
       } else if (claimsMemory()) {
         // An unreachable member gets a shorter timeout than a slow member: the vote of this replica
         // may be needed.
-        boolean slow = silent.containsValue(CompletionCause.NO_ANSWER);
+
         if (silent.isEmpty() || since >= (slow ? timeoutNanos : timeoutNanos / 4)) {
           goOn();
           continue;
@@ -257,9 +259,9 @@ public final class EligibilityCheck implements AutoCloseable {
   }
 
   /* Returns the members that did not answer, with the reasons. */
-  private Map<String, String> greet() {
+  private Map<String, Throwable> greet() {
     PeerRequest.HandshakeRequest greeting = greeting(members());
-    Map<String, String> silent = new ConcurrentHashMap<>();
+    Map<String, Throwable> silent = new ConcurrentHashMap<>();
     Map<String, HandshakeState> answers = new ConcurrentHashMap<>();
     CompletableFuture<?>[] asked =
         others.names().stream()
@@ -271,7 +273,7 @@ public final class EligibilityCheck implements AutoCloseable {
                             (standing, error) ->
                                 error == null
                                     ? answers.put(peer, standing)
-                                    : silent.put(peer, CompletionCause.reason(error))))
+                                    : silent.put(peer, CompletionCause.of(error))))
             .toArray(CompletableFuture<?>[]::new);
     CompletableFuture.allOf(asked).join();
     clock.compare(); // a replica that leads must know the time, and it may lead from now on
@@ -594,9 +596,11 @@ public final class EligibilityCheck implements AutoCloseable {
     eligibility.admit(votesAbove);
   }
 
-  private void tell(long begin, Map<String, String> silent) {
+  private void tell(long begin, Map<String, Throwable> silent) {
     if (!hasLogged && scheduler.nanos() - begin >= LOG_AFTER_NANOS) {
       hasLogged = true;
+      Map<String, String> reasons = new TreeMap<>();
+      silent.forEach((peer, error) -> reasons.put(peer, CompletionCause.reason(error)));
       if (objection.isPresent()) {
         LOG.warn("{}: the members are empty, and form no new cluster: {}", self, objection.get());
         return;
@@ -607,7 +611,7 @@ public final class EligibilityCheck implements AutoCloseable {
                 + " data, and these do not answer: {}",
             self,
             new TreeSet<>(remembering()),
-            new TreeMap<>(silent));
+            reasons);
         return;
       }
       LOG.warn(
@@ -615,7 +619,7 @@ public final class EligibilityCheck implements AutoCloseable {
               + " acknowledged writes that it does not hold, so it waits for more of the others:"
               + " {}",
           self,
-          new TreeMap<>(silent));
+          reasons);
     }
   }
 

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.member;
 
-import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.HashMap;
@@ -12,9 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -30,13 +27,13 @@ import java.util.function.Supplier;
 public final class KnownMembers {
 
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long ANSWER_SECONDS = 2;
+  private static final long ANSWER_MILLIS = 2_000;
 
   private final UUID group;
   private final Supplier<? extends Map<String, String>> logged;
   private final BooleanSupplier leads;
   private final BooleanSupplier isAdmitted;
-  private final Peers links;
+  private final MemberLookup lookup;
   private final Ticker ticker;
 
   /* Until it is admitted a replica may read the log from its beginning, with members long gone. */
@@ -64,7 +61,7 @@ public final class KnownMembers {
     this.logged = logged;
     this.leads = leads;
     this.isAdmitted = isAdmitted;
-    this.links = links;
+    this.lookup = new MemberLookup(links, ticker, ANSWER_MILLIS);
     this.ticker = ticker;
     this.askedNanos = ticker.nanos() - PAUSE_NANOS;
     this.sinceStart = new ConcurrentHashMap<>(logged.get());
@@ -100,28 +97,11 @@ public final class KnownMembers {
     }
     askedNanos = ticker.nanos();
     Set<String> asked = Set.copyOf(own().keySet());
-    List<PeerAnswer.Members> answers = new CopyOnWriteArrayList<>();
-    CompletableFuture<?>[] round =
-        asked.stream().map(member -> ask(member, answers)).toArray(CompletableFuture<?>[]::new);
     var unused =
-        CompletableFuture.allOf(round)
-            .whenComplete(
-                (nothing, someAreAway) -> {
-                  believe(answers, asked);
-                  asking.set(false);
-                });
-  }
-
-  private CompletableFuture<Void> ask(String member, List<PeerAnswer.Members> answers) {
-    return links
-        .call(
-            member, new PeerRequest.AskMembers(), ticker, TimeUnit.SECONDS.toMillis(ANSWER_SECONDS))
-        .thenAccept(
-            response ->
-                response
-                    .answer()
-                    .filter(reply -> reply.group().equals(group))
-                    .ifPresent(answers::add));
+        lookup
+            .findAll(group, asked)
+            .thenAccept(answers -> believe(answers, asked))
+            .whenComplete((nothing, error) -> asking.set(false));
   }
 
   /* A follower may not know of a removal yet, so its answer counts only if no leader has answered.
@@ -130,16 +110,12 @@ public final class KnownMembers {
     if (answers.isEmpty()) {
       return;
     }
-    List<PeerAnswer.Members> leaders = answers.stream().filter(KnownMembers::isOfLeader).toList();
+    List<PeerAnswer.Members> leaders =
+        answers.stream().filter(PeerAnswer.Members::isFromLeader).toList();
     Map<String, String> named = new HashMap<>();
     (leaders.isEmpty() ? answers : leaders).forEach(reply -> named.putAll(reply.addresses()));
     named.keySet().removeAll(asked); // the log may have removed one of them meanwhile
     heard.keySet().retainAll(named.keySet());
     heard.putAll(named);
-  }
-
-  private static boolean isOfLeader(PeerAnswer.Members reply) {
-    GroupMember teller = reply.members().get(reply.self());
-    return teller != null && teller.leads();
   }
 }

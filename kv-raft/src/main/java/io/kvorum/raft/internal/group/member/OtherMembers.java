@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.group.member;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Map;
@@ -70,12 +71,14 @@ final class OtherMembers implements Peers {
    * @return whether enough of them know the same members, see {@link Answers#enough}
    */
   boolean areAgreedBy(Set<String> some) {
+    MemberLookup lookup = new MemberLookup(this, ticker, answerMillis);
     Map<String, Map<String, String>> reported = new ConcurrentHashMap<>();
     CompletableFuture.allOf(
             some.stream()
                 .map(
                     member ->
-                        call(member, new PeerRequest.AskMembers(), ticker, answerMillis)
+                        lookup
+                            .ask(member)
                             .thenAccept(response -> reported.put(member, membersIn(response))))
                 .toArray(CompletableFuture<?>[]::new))
         .join();

@@ -8,6 +8,7 @@ import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -329,8 +330,8 @@ public final class GroupLevel {
 
   /* A hold and an older release give the same first answer. */
   private CompletableFuture<Offer> withRelease(String peer, int allowed) {
-    return peers
-        .call(peer, new PeerRequest.AskMembers(), scheduler, ANSWER_MILLIS)
+    return new MemberLookup(peers, scheduler, ANSWER_MILLIS)
+        .ask(peer)
         .thenApply(
             response ->
                 response

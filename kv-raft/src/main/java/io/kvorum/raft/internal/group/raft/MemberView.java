@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.group.raft;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.GroupMember.Role;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Map;
@@ -40,8 +40,8 @@ public final class MemberView {
     if (leader.equals(server.self())) {
       return CompletableFuture.completedFuture(seen());
     }
-    return links
-        .call(leader, new PeerRequest.AskMembers(), ticker, server.electionMaxMillis())
+    return new MemberLookup(links, ticker, server.electionMaxMillis())
+        .ask(leader)
         .thenApply(
             response -> response.answer().map(PeerAnswer.Members::members).orElseGet(this::seen));
   }

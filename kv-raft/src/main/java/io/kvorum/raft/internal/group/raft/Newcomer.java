@@ -4,8 +4,8 @@ package io.kvorum.raft.internal.group.raft;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Collections;
@@ -37,7 +37,8 @@ public record Newcomer(String id, String address) {
   public CompletableFuture<Void> check(
       PeerLinks links, UUID group, int level, SortedMap<String, String> members, Ticker ticker) {
     PeerLinks link = links.beyond(address);
-    return link.call(address, new PeerRequest.AskMembers(), ticker, ANSWER_MILLIS)
+    return new MemberLookup(link, ticker, ANSWER_MILLIS)
+        .ask(address)
         .thenAccept(response -> judge(group, level, members, response))
         .whenComplete((nothing, error) -> link.close());
   }

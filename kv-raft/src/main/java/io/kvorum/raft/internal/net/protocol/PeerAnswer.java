@@ -68,6 +68,11 @@ public sealed interface PeerAnswer {
       return new Refused(Status.of(error));
     }
 
+    /** A refusal of the sender's certificate. */
+    public static Refused accessDenied(Refusal refusal, String why) {
+      return new Refused(Status.of(refusal, why).toBuilder().setAccessDenied(true).build());
+    }
+
     /** What the asker may conclude. */
     public Refusal refusal() {
       return Status.refusal(status);
@@ -147,6 +152,16 @@ public sealed interface PeerAnswer {
     /** Without a start. */
     public Members(UUID group, String self, int level, SortedMap<String, GroupMember> members) {
       this(group, self, level, members, "");
+    }
+
+    /** Whether the answering replica leads. A follower's list may be outdated. */
+    public boolean isFromLeader() {
+      return leader().filter(leader -> leader.id().equals(self)).isPresent();
+    }
+
+    /** The leader that the answering replica knows. */
+    public Optional<GroupMember> leader() {
+      return members.values().stream().filter(GroupMember::leads).findFirst();
     }
 
     /** {@code host:port} of each voter, by name. */

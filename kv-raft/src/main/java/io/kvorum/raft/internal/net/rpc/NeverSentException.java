@@ -18,7 +18,17 @@ public sealed class NeverSentException extends IOException {
 
     private static final long serialVersionUID = 1L;
 
-    OtherHistory(String message) {
+    public OtherHistory(String message) {
+      super(message, null);
+    }
+  }
+
+  /** The peer's access rule has refused the check that precedes a client's requests. */
+  public static final class AccessDenied extends NeverSentException {
+
+    private static final long serialVersionUID = 1L;
+
+    public AccessDenied(String message) {
       super(message, null);
     }
   }

@@ -261,7 +261,8 @@ final class PeerLink {
 
   /* Only a replica probes for the term, and has a data directory. */
   private String otherHistory() {
-    return PeerLinks.OTHER_HISTORY + (probe instanceof PeerRequest.TermProbe ? WAY_BACK : "");
+    return "it has another history, because it was founded or restored apart"
+        + (probe instanceof PeerRequest.TermProbe ? WAY_BACK : "");
   }
 
   private void noteError(@Nullable String why) {

@@ -20,10 +20,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerLinks implements Peers, AutoCloseable {
 
-  /** The reason for a peer that refuses the history of this node or client. */
-  public static final String OTHER_HISTORY =
-      "it has another history, because it was founded or restored apart";
-
   private static final long SILENCE_MILLIS = 4_000;
   private static final Duration SHORT = Duration.ofSeconds(10);
 

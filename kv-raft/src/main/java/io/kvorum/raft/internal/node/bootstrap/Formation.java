@@ -7,6 +7,7 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Backoff;
@@ -280,8 +281,8 @@ final class Formation {
 
   private static CompletableFuture<Responses> ask(Peers peers, String address, Ticker ticker) {
     Deadline end = ticker.deadline(Duration.ofMillis(ANSWER_MILLIS));
-    return peers
-        .call(address, new PeerRequest.AskMembers(), ticker, ANSWER_MILLIS)
+    return new MemberLookup(peers, ticker, ANSWER_MILLIS)
+        .ask(address)
         .thenCompose(
             members ->
                 members.refusal().isEmpty()

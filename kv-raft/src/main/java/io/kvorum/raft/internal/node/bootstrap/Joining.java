@@ -5,8 +5,8 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.Collection;
@@ -115,9 +115,7 @@ final class Joining {
   private static Response<PeerAnswer.Members> askMembers(
       GroupSettings settings, String address, long millis) {
     try (PeerLinks links = link(settings, address)) {
-      return links
-          .call(address, new PeerRequest.AskMembers(), settings.node().scheduler(), millis)
-          .join();
+      return new MemberLookup(links, settings.node().scheduler(), millis).ask(address).join();
     }
   }
 

@@ -6,6 +6,7 @@ import io.kvorum.raft.internal.group.member.Handshake;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.node.bootstrap.GroupHandle;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
@@ -40,17 +41,14 @@ record IdGuard(NodeContext context, GroupHandle handle, Handshake handshake) {
 
   private CompletableFuture<Boolean> isHeld(
       PeerLinks links, String peer, PeerRequest.HandshakeRequest greeting) {
-    return links
-        .call(peer, new PeerRequest.AskMembers(), context.scheduler(), SILENCE_MILLIS)
-        .thenApply(
-            response ->
-                response.answer().filter(reply -> isAnotherHolder(reply, greeting)).isPresent());
+    return new MemberLookup(links, context.scheduler(), SILENCE_MILLIS)
+        .find(handle.port().first().server().group(), peer)
+        .thenApply(found -> found.filter(reply -> isAnotherHolder(reply, greeting)).isPresent());
   }
 
   /* The old address may lead to the greeting node itself. */
   private boolean isAnotherHolder(PeerAnswer.Members reply, PeerRequest.HandshakeRequest greeting) {
-    if (!reply.group().equals(handle.port().first().server().group())
-        || !reply.self().equals(greeting.asker())) {
+    if (!reply.self().equals(greeting.asker())) {
       return false;
     } else if (reply.group().equals(handle.server().group()) && !reply.start().isEmpty()) {
       return !reply.start().equals(greeting.start());

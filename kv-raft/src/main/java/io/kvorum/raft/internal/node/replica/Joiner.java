@@ -9,12 +9,15 @@ import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -109,14 +112,10 @@ final class Joiner {
 
   /* The address of the leader, if the leader has joined since this replica was told the members. */
   private String orNewerLeader(String peer) {
-    PeerAnswer.Members reply = ask(peer, new PeerRequest.AskMembers()).answer().orElse(null);
-    if (reply == null) {
-      return peer;
-    }
-    return reply.members().values().stream()
-        .filter(member -> member.leads() && !others.get().contains(member.id()))
+    return membersAt(peer)
+        .flatMap(PeerAnswer.Members::leader)
+        .filter(leader -> !others.get().contains(leader.id()))
         .map(GroupMember::address)
-        .findFirst()
         .orElse(peer);
   }
 
@@ -128,16 +127,21 @@ final class Joiner {
   }
 
   private boolean leadsWithoutSelf(String peer) {
-    PeerAnswer.Members reply = ask(peer, new PeerRequest.AskMembers()).answer().orElse(null);
-    if (reply == null) {
-      return false;
-    }
-    GroupMember asked = reply.members().get(reply.self());
-    return asked != null && asked.leads() && !reply.addresses().containsKey(server.self());
+    return membersAt(peer)
+        .filter(reply -> reply.isFromLeader() && !reply.addresses().containsKey(server.self()))
+        .isPresent();
+  }
+
+  private Optional<PeerAnswer.Members> membersAt(String peer) {
+    return await(new MemberLookup(links, ticker, QUESTION_MILLIS).ask(peer), QUESTION_MILLIS)
+        .answer();
   }
 
   private long committed(String leader) {
-    return ask(leader, new PeerRequest.ReadIndex(server.self(), QUESTION_MILLIS, false))
+    return ask(
+            leader,
+            new PeerRequest.ReadIndex(server.self(), QUESTION_MILLIS, false),
+            QUESTION_MILLIS)
         .orThrow(
             refused ->
                 new UnavailableException(
@@ -145,16 +149,17 @@ final class Joiner {
         .index();
   }
 
-  private <A extends PeerAnswer> Response<A> ask(String peer, PeerRequest.Expects<A> question) {
-    return ask(peer, question, QUESTION_MILLIS);
+  private <A extends PeerAnswer> Response<A> ask(
+      String peer, PeerRequest.Expects<A> request, long millis) {
+    return await(links.call(peer, request, ticker, millis), millis);
   }
 
   /* Throws a KvException if neither an answer nor a refusal comes. */
-  private <A extends PeerAnswer> Response<A> ask(
-      String peer, PeerRequest.Expects<A> request, long millis) {
+  private <A extends PeerAnswer> Response<A> await(
+      CompletableFuture<Response<A>> call, long millis) {
     return Waiting.until(
         ticker.deadline(Duration.ofMillis(millis)),
-        links.call(peer, request, ticker, millis).thenApply(Response::orFail),
+        call.thenApply(Response::orFail),
         UnavailableException::new);
   }
 }

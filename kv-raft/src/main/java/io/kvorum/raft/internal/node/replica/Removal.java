@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.replica;
 
-import io.kvorum.api.GroupMember;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.Set;
@@ -30,6 +29,8 @@ final class Removal {
       super("this replica was removed from its group. To bring it back, " + howBack, null);
     }
   }
+
+  private static final long ANSWER_MILLIS = 10_000;
 
   private final RaftGroup server;
   private final String wayBack;
@@ -62,10 +63,11 @@ final class Removal {
 
   /** Polls now and then, until the timer is closed. */
   void begin(Scheduler scheduler) {
-    scheduler.every(TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()), this::poll);
+    MemberLookup lookup = new MemberLookup(peers, scheduler, ANSWER_MILLIS);
+    scheduler.every(TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()), () -> poll(lookup));
   }
 
-  private void poll() {
+  private void poll(MemberLookup lookup) {
     if (server.leader().isPresent()
         || server.voters().current().contains(server.self())
         || !isAdmitted.getAsBoolean()) {
@@ -73,11 +75,11 @@ final class Removal {
     }
     for (String peer : others.get()) {
       CompletableFuture<Void> unused =
-          peers
-              .call(peer, new PeerRequest.AskMembers())
+          lookup
+              .find(server.group(), peer)
               .thenAccept(
-                  response -> {
-                    if (response.answer().filter(this::isLeaderWithoutSelf).isPresent()) {
+                  reply -> {
+                    if (reply.filter(this::isLeaderWithoutSelf).isPresent()) {
                       failed.accept(removed(wayBack));
                     }
                   });
@@ -85,8 +87,7 @@ final class Removal {
   }
 
   private boolean isLeaderWithoutSelf(PeerAnswer.Members reply) {
-    GroupMember asked = reply.members().get(reply.self());
-    return asked != null && asked.leads() && !reply.members().containsKey(server.self());
+    return reply.isFromLeader() && !reply.members().containsKey(server.self());
   }
 
   /** Tells the owner how the replica comes back. */

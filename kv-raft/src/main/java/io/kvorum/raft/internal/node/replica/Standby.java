@@ -2,20 +2,19 @@
 package io.kvorum.raft.internal.node.replica;
 
 import io.kvorum.api.GroupMember;
-import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.node.bootstrap.GroupHandle;
 import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Keeps a node in its first group while replicas are placed, with or without a vote. A node that
@@ -32,12 +31,14 @@ final class Standby {
   private final GroupSettings settings;
   private final GroupHandle handle;
   private final RaftGroup server;
+  private final MemberLookup lookup;
   private final AtomicBoolean asking = new AtomicBoolean();
 
   Standby(GroupSettings settings, GroupHandle handle) {
     this.settings = settings;
     this.handle = handle;
     this.server = handle.server();
+    this.lookup = new MemberLookup(handle.links(), settings.node().scheduler(), ANSWER_MILLIS);
   }
 
   /** Polls now and then, until the timer is closed. */
@@ -59,13 +60,19 @@ final class Standby {
         server
             .leader()
             .filter(leader -> isCounted)
-            .map(
-                leader ->
-                    members(leader)
-                        .thenAccept(this::follow)
-                        .exceptionallyCompose(silence -> search()))
+            .map(this::followOrSearch)
             .orElseGet(this::search)
             .whenComplete((nothing, error) -> asking.set(false));
+  }
+
+  private CompletableFuture<Void> followOrSearch(String leader) {
+    return lookup
+        .find(server.group(), leader)
+        .thenCompose(
+            reply -> {
+              reply.ifPresent(this::follow);
+              return reply.isPresent() ? CompletableFuture.allOf() : search();
+            });
   }
 
   /* Asks all known nodes and the seeds for the leader. */
@@ -73,23 +80,24 @@ final class Standby {
     Set<String> addresses = new TreeSet<>(handle.members().known().values());
     addresses.addAll(settings.join());
     addresses.remove(settings.self().address());
-    Set<String> leaders = ConcurrentHashMap.newKeySet();
-    return each(
-            addresses,
-            address ->
-                members(address)
-                    .thenAccept(
-                        reply ->
-                            reply.members().values().stream()
-                                .filter(
-                                    member -> member.leads() && !member.id().equals(server.self()))
-                                .forEach(member -> leaders.add(member.address()))))
-        .thenCompose(nothing -> each(leaders, this::rejoin));
+    return lookup
+        .findAll(server.group(), addresses)
+        .thenCompose(
+            replies ->
+                CompletableFuture.allOf(
+                    leaders(replies).map(this::rejoin).toArray(CompletableFuture<?>[]::new)));
+  }
+
+  private Stream<String> leaders(List<PeerAnswer.Members> replies) {
+    return replies.stream()
+        .flatMap(reply -> reply.leader().stream())
+        .filter(leader -> !leader.id().equals(server.self()))
+        .map(GroupMember::address)
+        .distinct();
   }
 
   private void follow(PeerAnswer.Members reply) {
-    GroupMember teller = reply.members().get(reply.self());
-    if (teller == null || !teller.leads()) {
+    if (!reply.isFromLeader()) {
       return;
     }
     handle
@@ -106,45 +114,20 @@ final class Standby {
             });
   }
 
-  /* Never fails: the next poll asks again. */
-  private static CompletableFuture<Void> each(
-      Set<String> addresses, Function<String, CompletableFuture<?>> question) {
-    return CompletableFuture.allOf(
-            addresses.stream().map(question).toArray(CompletableFuture<?>[]::new))
-        .exceptionally(silence -> null);
-  }
-
+  /* After any failure, the next poll asks again. */
   private CompletableFuture<?> rejoin(String leader) {
-    return members(leader)
+    return lookup
+        .find(server.group(), leader)
         .thenCompose(
-            reply -> {
-              follow(reply);
-              handle
-                  .eligibility()
-                  .follows(reply.addresses().keySet()); // its log may name none of them
-              return ask(
-                  leader,
-                  new PeerRequest.AddMember(
-                      server.self(), settings.self().address(), ADD_MILLIS, true),
-                  ADD_MILLIS);
-            });
+            reply ->
+                reply.isPresent() ? askToBeAdded(leader, reply.get()) : CompletableFuture.allOf());
   }
 
-  private CompletableFuture<PeerAnswer.Members> members(String address) {
-    return ask(address, new PeerRequest.AskMembers(), ANSWER_MILLIS)
-        .thenApply(
-            response ->
-                response
-                    .answer()
-                    .filter(reply -> reply.group().equals(server.group()))
-                    .orElseThrow(
-                        () ->
-                            new UnavailableException(
-                                address + " tells no members of this group", null)));
-  }
-
-  private <A extends PeerAnswer> CompletableFuture<Response<A>> ask(
-      String address, PeerRequest.Expects<A> request, long millis) {
-    return handle.links().call(address, request, settings.node().scheduler(), millis);
+  private CompletableFuture<Void> askToBeAdded(String leader, PeerAnswer.Members reply) {
+    follow(reply);
+    handle.eligibility().follows(reply.addresses().keySet()); // its log may name none of them
+    PeerRequest.AddMember add =
+        new PeerRequest.AddMember(server.self(), settings.self().address(), ADD_MILLIS, true);
+    return handle.links().call(leader, add, lookup.ticker(), ADD_MILLIS).thenRun(() -> {});
   }
 }

@@ -114,7 +114,8 @@ public final class Dispatcher {
       boolean isFinal =
           request instanceof PeerRequest.Submit submit && (submit.mayForward() || isClient);
       return CompletableFuture.completedFuture(
-          new PeerAnswer.Refused(isFinal ? Refusal.INVALID : Refusal.UNAVAILABLE, denial.get()));
+          PeerAnswer.Refused.accessDenied(
+              isFinal ? Refusal.INVALID : Refusal.UNAVAILABLE, denial.get()));
     }
     var handler = handlers.get(request.getClass());
     if (handler == null) {

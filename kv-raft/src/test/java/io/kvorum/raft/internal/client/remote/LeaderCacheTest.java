@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.Protos;
-import io.kvorum.raft.internal.net.rpc.PeerLinks;
+import io.kvorum.raft.internal.net.rpc.NeverSentException;
 import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.ManualClock;
@@ -175,7 +176,8 @@ final class LeaderCacheTest {
   void anotherHistoryIsFinalOnlyWhenNoNodeCanBeUsed() {
     LeaderCache cache = cache();
     List.of("n1", "n3").forEach(this::refuses);
-    says.put(SEED, CompletableFuture.failedFuture(new IOException(PeerLinks.OTHER_HISTORY)));
+    says.put(
+        SEED, CompletableFuture.failedFuture(new NeverSentException.OtherHistory("any words")));
     tells("n2", GROUP, "n2", "", "n1", "n2", "n3");
     cache.refresh();
     assertThat(cache.denial()).isEmpty();
@@ -184,6 +186,23 @@ final class LeaderCacheTest {
     clock.advance(Duration.ofSeconds(1));
     cache.refresh();
     assertThat(cache.denial()).containsInstanceOf(StoreFailedException.class);
+  }
+
+  @Test
+  void aDenialIsKnownByItsTypeAndNotByItsWords() {
+    LeaderCache cache = cache();
+    List.of("n1", "n2", "n3").forEach(this::refuses);
+    says.put(
+        SEED, CompletableFuture.failedFuture(new IOException("the access rule does not allow")));
+    cache.refresh();
+    assertThat(cache.denial()).isEmpty();
+
+    says.put(SEED, CompletableFuture.failedFuture(new NeverSentException.AccessDenied("no")));
+    clock.advance(Duration.ofSeconds(1));
+    cache.refresh();
+    assertThat(cache.denial().orElseThrow())
+        .isInstanceOf(UnavailableException.class)
+        .hasMessageContaining(SEED + ": no");
   }
 
   @Test
@@ -232,7 +251,8 @@ final class LeaderCacheTest {
 
     assertThat(node(first)).contains("n2");
     assertThat(node(leader)).isEmpty();
-    assertThat(cache.errors()).containsEntry("n1", LeaderCache.NO_ANSWER);
+    assertThat(cache.errors()).containsEntry("n1", "no answer");
+    assertThat(cache.hasTimeout()).isTrue();
   }
 
   private PeerAnswer.Members viewOf(String node) {
