@@ -317,7 +317,8 @@ public final class KvNode implements AutoCloseable {
    * bucket. Call it on every node, at each start. One node then does the work of {@link
    * #keepBackups}, or of {@link KvGroups#keepBackups} once there are routes, and another node takes
    * over when that one is lost. Every node reports the folder's {@link #backupAge}. This returns at
-   * once, and the node's part ends when the node or the result is closed.
+   * once, and the node's part ends when the node or the result is closed. Pass the same folder to
+   * {@link Builder#checkBackupsBeforeFounding}.
    *
    * @param every time between two full backups, 1 minute or more
    */

@@ -24,6 +24,7 @@ import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.backup.BackupStorage;
+import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -125,6 +126,32 @@ class BucketBackupTest {
     assertThat(report.problems()).isEmpty();
     assertThat(report.spans())
         .anyMatch(span -> span.first() <= first.timestamp() && last.timestamp() <= span.last());
+  }
+
+  @Test
+  void aSeedFoundsOnlyWhileItsFolderIsEmpty(@TempDir Path dir) {
+    String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
+    try (S3Folder folder = server().folder("founding").open()) {
+      KvNode.Builder seed =
+          KvNode.builder()
+              .peer("n1", address)
+              .seeds(address)
+              .replicas(1)
+              .checkBackupsBeforeFounding(folder.path());
+      try (KvNode node = seed.dataDir(dir.resolve("lost")).start()) {
+        node.kv().withTimeout(PATIENCE).put(KEY, KEY);
+        Backup unused = node.backup(folder.path());
+      }
+      seed.dataDir(dir.resolve("new")).startTimeout(Duration.ofSeconds(15));
+      assertThatThrownBy(() -> seed.start().close())
+          .isInstanceOf(UnavailableException.class)
+          .hasMessageContainingAll(folder.path() + " holds the backups", "kv restore");
+
+      Commit unused = seed.restore(folder.path());
+      try (KvNode node = seed.start()) {
+        assertThat(node.kv().withTimeout(PATIENCE).get(KEY)).isEqualTo(KEY);
+      }
+    }
   }
 
   @Test
