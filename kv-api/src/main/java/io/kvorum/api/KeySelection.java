@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.ListingIndex;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -10,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 final class KeySelection {
 
   private final MapFormat<?, ?> format;
+
+  /** If set, the keys are those of this index, and not those of the map. */
+  private final @Nullable ListingIndex index;
 
   /** The map's prefix, followed by the components that were given to {@link #under}. */
   private final byte[] prefix;
@@ -21,12 +25,22 @@ final class KeySelection {
   private final KeyRange bounds;
 
   KeySelection(MapFormat<?, ?> format, KeyRange scope) {
-    this(format, format.prefix(), List.of(), scope, KeyRange.all());
+    this(format, null, format.prefix(), List.of(), scope, KeyRange.all());
+  }
+
+  KeySelection(MapFormat<?, ?> format, ListingIndex index) {
+    this(format, index, index.prefix(), List.of(), KeyRange.prefix(index.prefix()), KeyRange.all());
   }
 
   private KeySelection(
-      MapFormat<?, ?> format, byte[] prefix, List<Boolean> nulls, KeyRange scope, KeyRange bounds) {
+      MapFormat<?, ?> format,
+      @Nullable ListingIndex index,
+      byte[] prefix,
+      List<Boolean> nulls,
+      KeyRange scope,
+      KeyRange bounds) {
     this.format = format;
+    this.index = index;
     this.prefix = prefix;
     this.nulls = nulls;
     this.scope = scope;
@@ -41,7 +55,10 @@ final class KeySelection {
     Codec<?> keys = format.keys();
     List<Boolean> allNulls = new ArrayList<>(nulls);
     byte[] longer;
-    if (keys instanceof RecordCodec<?> records) {
+    if (index != null) {
+      longer = bound(components);
+      Arrays.stream(components).forEach(component -> allNulls.add(component == null));
+    } else if (keys instanceof RecordCodec<?> records) {
       longer = MapFormat.concat(prefix, records.encodeComponents(nulls.size(), components, false));
       Arrays.stream(components).forEach(component -> allNulls.add(component == null));
     } else if (keys.equals(Codec.utf8()) || keys.equals(Codec.bytes())) {
@@ -51,7 +68,7 @@ final class KeySelection {
           "under needs keys of Codec.ofRecord, utf8 or bytes; use from and to for other keys");
     }
     return new KeySelection(
-        format, longer, allNulls, scope.intersection(KeyRange.prefix(longer)), bounds);
+        format, index, longer, allNulls, scope.intersection(KeyRange.prefix(longer)), bounds);
   }
 
   KeySelection from(@Nullable Object[] components) {
@@ -63,12 +80,16 @@ final class KeySelection {
   }
 
   private KeySelection within(KeyRange range) {
-    return new KeySelection(format, prefix, nulls, scope, bounds.intersection(range));
+    return new KeySelection(format, index, prefix, nulls, scope, bounds.intersection(range));
   }
 
   /** The range without {@link #from} and {@link #to}. A page token belongs to this range. */
   KeyRange scope() {
     return scope;
+  }
+
+  @Nullable ListingIndex index() {
+    return index;
   }
 
   /** The range to scan. */
@@ -84,6 +105,9 @@ final class KeySelection {
 
   private byte[] bound(@Nullable Object[] components) {
     checkGiven(components);
+    if (index != null) {
+      return MapFormat.concat(prefix, index.encode(nulls.size(), Arrays.asList(components)));
+    }
     return format.keys() instanceof RecordCodec<?> records && !records.isInstance(components[0])
         ? MapFormat.concat(prefix, records.encodeComponents(nulls.size(), components, true))
         : wholeKey(format, components);

@@ -2,6 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.ListingIndex;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvListing<T> {
 
+  /** Small, because an index does not tell how large the values are. */
+  private static final int INDEX_BATCH = 64;
+
   private final ReplicatedKv kv;
   private final KeySelection keys;
   private final boolean reverse;
@@ -45,8 +49,12 @@ public final class KvListing<T> {
   }
 
   static KvListing<KeyValue> of(ReplicatedKv kv, MapFormat<?, ?> format, KeyRange range) {
+    return of(kv, new KeySelection(format, range));
+  }
+
+  static KvListing<KeyValue> of(ReplicatedKv kv, KeySelection keys) {
     RangeReader reader = new RangeReader.OfStore(kv, DefaultRead.OPTIONS);
-    return new KvListing<>(kv, new KeySelection(format, range), false, reader, Function.identity());
+    return new KvListing<>(kv, keys, false, reader, Function.identity());
   }
 
   /**
@@ -128,6 +136,12 @@ public final class KvListing<T> {
     PageTokens tokens = new PageTokens(keys.scope(), reverse);
     KeyRange rest = tokens.remaining(token).intersection(keys.range());
     int wanted = Math.max(limit, limit + 1); // one more shows whether a page follows
+    if (keys.index() != null) {
+      List<IndexWalk.Hit> hits = hits(keys.index(), rest, wanted).limit(wanted).toList();
+      String next = hits.size() > limit ? tokens.after(hits.get(limit - 1).position()) : null;
+      return new KvPage<>(
+          hits.stream().limit(limit).map(IndexWalk.Hit::entry).<T>map(toItem).toList(), next);
+    }
     List<KeyValue> found = reader.scan(rest, reverse, wanted);
     if (!found.stream().allMatch(entry -> keys.includes(entry.key()))) {
       found = stored(rest).limit(wanted).toList();
@@ -147,10 +161,20 @@ public final class KvListing<T> {
 
   /** The number of items. This call scans all of them, and decodes none. */
   public long count() {
-    return reader.count(keys.range(), keys::includes);
+    return keys.index() != null
+        ? stored(keys.range()).count()
+        : reader.count(keys.range(), keys::includes);
+  }
+
+  private Stream<IndexWalk.Hit> hits(ListingIndex index, KeyRange range, int batch) {
+    return StreamSupport.stream(
+        () -> new IndexWalk(index, reader, range, reverse, batch), EntryPages.KIND, false);
   }
 
   private Stream<KeyValue> stored(KeyRange range) {
+    if (keys.index() != null) {
+      return hits(keys.index(), range, INDEX_BATCH).map(IndexWalk.Hit::entry);
+    }
     return StreamSupport.stream(() -> reader.walk(range, reverse), EntryPages.KIND, false)
         .filter(entry -> keys.includes(entry.key()));
   }

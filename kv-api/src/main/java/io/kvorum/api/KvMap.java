@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.RetryLoop;
 import java.time.Duration;
 import java.time.Instant;
@@ -186,6 +187,16 @@ public final class KvMap<K, V> {
    */
   public KvListing<K> keys() {
     return entries().map(KvEntry::getKey);
+  }
+
+  /**
+   * For tables: the entries in the order of a secondary index.
+   *
+   * @hidden
+   */
+  public KvListing<KvEntry<K, V>> entriesBy(ListingIndex index) {
+    Preconditions.notNull(index, "index");
+    return KvListing.of(kv, new KeySelection(format, index)).map(format::toEntry);
   }
 
   private KvListing<KeyValue> stored(KeyRange range) {

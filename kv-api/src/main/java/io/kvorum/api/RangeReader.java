@@ -19,7 +19,22 @@ sealed interface RangeReader {
   /** The number of keys that pass the filter. */
   long count(KeyRange range, Predicate<byte[]> filter);
 
+  List<KeyValue> getAll(List<byte[]> keys);
+
+  /** A reader whose calls within the range all see the same state. */
+  RangeReader pinned(KeyRange range);
+
   record OfStore(ReplicatedKv kv, ReadOptions options) implements RangeReader {
+    @Override
+    public List<KeyValue> getAll(List<byte[]> keys) {
+      return kv.getAll(keys, options);
+    }
+
+    @Override
+    public RangeReader pinned(KeyRange range) {
+      return new OfStore(kv, ReadOptions.at(kv.readTimestamp(range, options)));
+    }
+
     @Override
     public List<KeyValue> scan(KeyRange range, boolean reverse, int limit) {
       return reverse ? kv.reverseScan(range, limit, options) : kv.scan(range, limit, options);
@@ -45,6 +60,16 @@ sealed interface RangeReader {
   record OfTransaction(Transaction transaction) implements RangeReader {
 
     private static final int BATCH = 256;
+
+    @Override
+    public List<KeyValue> getAll(List<byte[]> keys) {
+      return transaction.getAll(keys);
+    }
+
+    @Override
+    public RangeReader pinned(KeyRange range) {
+      return this;
+    }
 
     @Override
     public List<KeyValue> scan(KeyRange range, boolean reverse, int limit) {

@@ -54,6 +54,12 @@ public final class StoreReads {
   /** As {@link #ofKey}. Returns the keys by the options to read them with. */
   public static Map<ReadOptions, List<byte[]>> ofKeys(
       StoreId store, List<byte[]> keys, ReadOptions options) {
+    if (options instanceof ReadOptions.At at) {
+      RunningTransaction listing = RunningBody.transactionOf(store);
+      if (listing != null) {
+        listing.storeReads().readInListing(keys, at.timestamp());
+      }
+    }
     RunningTransaction run = DefaultRead.is(options) ? RunningBody.transactionOf(store) : null;
     return run == null
         ? Map.of(options, keys)
@@ -76,6 +82,13 @@ public final class StoreReads {
     part.noteStoreRead(key);
     hasKeys = true;
     return isPinned ? ReadOptions.at(part.snapshotTs()) : ReadOptions.linearizable();
+  }
+
+  /* A listing through an index fetches its values by key. */
+  private void readInListing(List<byte[]> keys, long timestamp) {
+    keys.stream()
+        .filter(key -> continuesListing(KeyRange.only(key), timestamp))
+        .forEach(this::read);
   }
 
   private @Nullable Scan scan(KeyRange range, boolean reverse, ReadOptions options) {
