@@ -33,6 +33,7 @@
   <modules>
     <module>kv-bom</module>
     <module>kv-api</module>
+    <module>kv-records</module>
     <module>kv-store</module>
     <module>kv-fsm</module>
     <module>kv-raft</module>
@@ -75,7 +76,8 @@
     <logback.version>1.6.6</logback.version>               <!-- log files of kv and of tests -->
     <jmh.version>1.37</jmh.version>                        <!-- microbenchmarks -->
     <hdrhistogram.version>2.2.2</hdrhistogram.version>     <!-- latencies of benchmarks -->
-    <jackson.version>2.22.3</jackson.version>              <!-- JSON of kv, and of benchmarks -->
+    <jackson.version>2.22.3</jackson.version>              <!-- JSON of tables, kv and benchmarks -->
+    <postgresql.version>42.7.13</postgresql.version>       <!-- the queue that the benchmarks compare with -->
     <micrometer.version>1.18.0</micrometer.version>        <!-- metrics; only kv-metrics has it -->
     <awssdk.version>2.59.7</awssdk.version>                <!-- backups in a bucket; only kv-s3 has it -->
     <spring.boot.version>4.2.0</spring.boot.version>       <!-- only the starter has it -->
@@ -136,6 +138,7 @@
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-store</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-fsm</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-raft</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.kvorum</groupId><artifactId>kv-records</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-metrics</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-s3</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId><version>${project.version}</version></dependency>
@@ -159,6 +162,7 @@
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
+      <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>${postgresql.version}</version></dependency>
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>

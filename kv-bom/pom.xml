@@ -22,6 +22,7 @@
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-fsm</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-raft</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.kvorum</groupId><artifactId>kv-records</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-metrics</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-s3</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kvorum-spring-boot-starter</artifactId><version>${project.version}</version></dependency>

@@ -20,6 +20,7 @@
 
   <dependencies>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-raft</artifactId></dependency>
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-records</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><scope>test</scope></dependency>

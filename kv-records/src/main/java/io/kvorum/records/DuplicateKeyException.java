@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records;
+
+import io.kvorum.api.KvException;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Two rows of a {@link Table} would have the same primary key, or the same values in a unique
+ * index. The call has changed no row, so a transaction may catch this exception and continue.
+ */
+public final class DuplicateKeyException extends KvException {
+
+  private static final long serialVersionUID = 1L;
+
+  private final String table;
+  private final @Nullable String index;
+
+  DuplicateKeyException(String table, Object key) {
+    super("table \"" + table + "\" already has a row with the key " + key);
+    this.table = table;
+    this.index = null;
+  }
+
+  DuplicateKeyException(String table, String index, Object key, Object otherKey) {
+    super(
+        String.format(
+            Locale.ROOT,
+            "rows %s and %s of table \"%s\" have the same values in the unique index \"%s\"",
+            key,
+            otherKey,
+            table,
+            index));
+    this.table = table;
+    this.index = index;
+  }
+
+  /** The name of the table. */
+  public String table() {
+    return table;
+  }
+
+  /** The name of the unique index; empty for the primary key. */
+  public Optional<String> index() {
+    return Optional.ofNullable(index);
+  }
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import io.kvorum.api.Codec;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes JSON as a tree of maps, lists, strings, booleans, {@link Numeral}s and nulls.
+ * Malformed text and a node of an unexpected type cause an {@link IllegalArgumentException}.
+ */
+final class Json {
+
+  /** A number in its stored spelling, so that copying it loses neither digits nor scale. */
+  record Numeral(String text) {
+    @Override
+    public String toString() {
+      return text;
+    }
+  }
+
+  // The store limits the size of a value. Everything that could be written must be readable.
+  private static final JsonFactory FACTORY =
+      JsonFactory.builder()
+          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES) // map keys are user input
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxStringLength(Integer.MAX_VALUE)
+                  .maxNameLength(Integer.MAX_VALUE)
+                  .maxNumberLength(Integer.MAX_VALUE)
+                  .build())
+          .build();
+
+  private Json() {}
+
+  static Map<String, Object> parse(byte[] bytes) {
+    try (JsonParser in = FACTORY.createParser(Codec.utf8().decode(bytes))) {
+      Map<String, Object> tree = object(in.nextToken() == null ? null : read(in));
+      if (in.nextToken() != null) {
+        throw new IllegalArgumentException("text follows the JSON object");
+      }
+      return tree;
+    } catch (IOException e) {
+      throw new IllegalArgumentException("malformed JSON", e);
+    }
+  }
+
+  private static @Nullable Object read(JsonParser in) throws IOException {
+    return switch (in.currentToken()) {
+      case START_OBJECT -> {
+        Map<String, Object> object = new LinkedHashMap<>();
+        for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
+          in.nextToken();
+          object.put(name, read(in));
+        }
+        yield object;
+      }
+      case START_ARRAY -> {
+        List<Object> array = new ArrayList<>();
+        while (in.nextToken() != JsonToken.END_ARRAY) {
+          array.add(read(in));
+        }
+        yield array;
+      }
+      case VALUE_STRING -> in.getText();
+      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> new Numeral(in.getText());
+      case VALUE_TRUE, VALUE_FALSE -> in.getBooleanValue();
+      default -> null;
+    };
+  }
+
+  static byte[] bytes(Map<String, Object> tree) {
+    StringWriter text = new StringWriter(256);
+    try (JsonGenerator out = FACTORY.createGenerator(text)) {
+      write(out, tree);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return Codec.utf8().encode(text.toString());
+  }
+
+  private static void write(JsonGenerator out, @Nullable Object node) throws IOException {
+    if (node == null) {
+      out.writeNull();
+    } else if (node instanceof String text) {
+      out.writeString(text);
+    } else if (node instanceof Numeral number) {
+      out.writeNumber(number.text());
+    } else if (node instanceof Boolean flag) {
+      out.writeBoolean(flag);
+    } else if (node instanceof List<?> array) {
+      out.writeStartArray();
+      for (Object element : array) {
+        write(out, element);
+      }
+      out.writeEndArray();
+    } else {
+      out.writeStartObject();
+      for (Map.Entry<String, Object> field : object(node).entrySet()) {
+        out.writeFieldName(field.getKey());
+        write(out, field.getValue());
+      }
+      out.writeEndObject();
+    }
+  }
+
+  @SuppressWarnings("unchecked")
+  static Map<String, Object> object(@Nullable Object node) {
+    return as(Map.class, node, "an object");
+  }
+
+  static List<?> array(@Nullable Object node) {
+    return as(List.class, node, "an array");
+  }
+
+  static String string(@Nullable Object node) {
+    return as(String.class, node, "a string");
+  }
+
+  static List<String> strings(@Nullable Object node) {
+    return array(node).stream().map(Json::string).toList();
+  }
+
+  private static <T> T as(Class<T> type, @Nullable Object node, String expected) {
+    if (!type.isInstance(node)) {
+      throw new IllegalArgumentException("expected " + expected);
+    }
+    return type.cast(node);
+  }
+}

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.Codec;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The JSON of a table's rows or a queue's payloads, for one version of their record type. */
+record RowCodec<R>(String name, Class<R> type, Binding.OfRecord binding) implements Codec<R> {
+
+  @Override
+  public byte[] encode(R row) {
+    return Json.bytes(rewrite(row, binding.shape(), null));
+  }
+
+  @Override
+  public R decode(byte[] bytes) {
+    return requireNonNull(type.cast(binding.decode(Json.parse(bytes))));
+  }
+
+  /** The tree of a row that replaces a stored row, see {@link Rewrite}. */
+  Map<String, Object> rewrite(R row, Shape current, @Nullable Map<String, Object> stored) {
+    return Json.object(Rewrite.of(name, binding, current, binding.encode(row), stored));
+  }
+}

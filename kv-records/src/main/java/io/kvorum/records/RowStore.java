@@ -1,0 +1,330 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.CodecException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvListing;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.ListingIndex;
+import java.nio.ByteBuffer;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows of a table and their index entries. Thread-safe.
+ *
+ * <p>Invariants: (1) every write reads the schema in its transaction, so it maintains each index
+ * that exists at its commit; (2) in a ready index, every row has its entry, with the row's expiry;
+ * (3) an entry counts only if its row confirms it. An entry can outlive its row for a moment if the
+ * two expire in different groups.
+ */
+final class RowStore<K, R> {
+
+  /** What a write does to the expiry of a row. A null time to live means never. */
+  record Expiry(boolean isKept, @Nullable Duration timeToLive) {
+    static final Expiry KEPT = new Expiry(true, null);
+    static final Expiry NEVER = new Expiry(false, null);
+
+    static Expiry after(Duration timeToLive) {
+      return new Expiry(false, Arguments.notNull(timeToLive, "timeToLive"));
+    }
+  }
+
+  final ReplicatedKv kv;
+  final String name;
+  final PrimaryKey<K> keys;
+  final KvMap<K, R> rows;
+  final byte[] rowPrefix;
+  final byte[] schemaKey;
+
+  private final RowCodec<R> codec;
+  private final KvMap<byte[], byte[]> rawRows;
+
+  /** Saves parsing the schema. It is used only if its bytes are the ones that a call has read. */
+  private volatile Schema lastSeen;
+
+  RowStore(ReplicatedKv kv, Schema schema, PrimaryKey<K> keys, RowCodec<R> codec) {
+    this.kv = kv;
+    this.keys = keys;
+    this.codec = codec;
+    name = schema.name;
+    rows = kv.map(name + "/row/", keys.codec(), codec);
+    rawRows = kv.map(rows.prefix(), Codec.bytes(), Codec.bytes());
+    rowPrefix = rows.prefix().getBytes(UTF_8);
+    schemaKey = Schema.key(name);
+    lastSeen = schema;
+  }
+
+  /** The schema with these bytes. The caller must not change it. */
+  Schema schema(byte @Nullable [] stored) {
+    Schema schema = lastSeen;
+    if (!schema.wasReadFrom(stored)) {
+      schema = schema.reread(stored);
+      lastSeen = schema;
+    }
+    return schema;
+  }
+
+  Schema changeSchema(Transaction tx, Consumer<Schema> change) {
+    Schema schema = lastSeen.reread(tx.get(schemaKey));
+    change.accept(schema);
+    schema.writeIfChanged(tx);
+    return schema;
+  }
+
+  Row read(Transaction tx, byte[] primaryKey) {
+    return new Row(tx, primaryKey);
+  }
+
+  /** Refuses an exclusive entry that belongs to another row. */
+  void checkUnique(
+      Transaction tx,
+      Schema schema,
+      Index index,
+      Index.Entry entry,
+      byte[] primaryKey,
+      byte @Nullable [] owner) {
+    if (owner != null
+        && !Arrays.equals(owner, primaryKey)
+        && confirms(schema, index, entry.key(), owner, tx.get(rowKey(owner)))) {
+      throw new DuplicateKeyException(
+          name, index.name(), keys.codec().decode(primaryKey), keys.codec().decode(owner));
+    }
+  }
+
+  void checkLength(Index index, Index.Entry entry) {
+    if (entry.key().length > MvccStore.MAX_KEY_BYTES) {
+      throw new InvalidArgumentException(
+          "a row needs "
+              + entry.key().length
+              + " bytes in index \""
+              + index.name()
+              + "\"; the limit is "
+              + MvccStore.MAX_KEY_BYTES);
+    }
+  }
+
+  /** The entry of a stored row; null if a write from outside the table has damaged the row. */
+  private static Index.@Nullable Entry entryOf(
+      Schema schema, Index index, byte[] primaryKey, byte[] row) {
+    try {
+      return index.entryOf(schema.row, Json.parse(row), primaryKey);
+    } catch (IllegalArgumentException | DateTimeException damaged) {
+      return null;
+    }
+  }
+
+  /* A damaged row keeps its entries, so that a lookup reports it. */
+  private static boolean confirms(
+      Schema schema, Index index, byte[] entryKey, byte[] primaryKey, byte @Nullable [] row) {
+    if (row == null) {
+      return false;
+    }
+    Index.Entry entry = entryOf(schema, index, primaryKey, row);
+    return entry == null || Arrays.equals(entry.key(), entryKey);
+  }
+
+  KvListing<KvEntry<K, R>> entriesBy(DeclaredIndex declared) {
+    Index index =
+        declared
+            .readyIn(lastSeen)
+            .or(() -> declared.readyIn(schema(kv.get(schemaKey))))
+            .orElseThrow(() -> dropped(declared.name()));
+    return rows.entriesBy(new Lookup(declared, index));
+  }
+
+  private SchemaException dropped(String index) {
+    return new SchemaException(
+        name,
+        "index \"" + index + "\" was dropped, or was not yet built in the state that is read");
+  }
+
+  private byte[] rowKey(byte[] primaryKey) {
+    return ByteBuffer.allocate(rowPrefix.length + primaryKey.length)
+        .put(rowPrefix)
+        .put(primaryKey)
+        .array();
+  }
+
+  /** One row, present or absent, that a transaction has read in order to write it once. */
+  final class Row {
+    private final Transaction tx;
+    private final byte[] primaryKey;
+    private final byte[] key;
+    private final Schema schema;
+    private final byte @Nullable [] stored;
+
+    private Row(Transaction tx, byte[] primaryKey) {
+      this.tx = tx;
+      this.primaryKey = primaryKey;
+      key = rowKey(primaryKey);
+      Values found = new Values(tx.getAll(List.of(schemaKey, key)));
+      schema = schema(found.get(schemaKey));
+      stored = found.get(key);
+    }
+
+    boolean exists() {
+      return stored != null;
+    }
+
+    void write(R row, Expiry expiry) {
+      Map<String, Object> old = stored == null ? null : parse(stored);
+      Map<String, Object> tree = codec.rewrite(row, schema.row, old);
+      if (!expiry.isKept() || !tree.equals(old)) {
+        write(old, tree, Json.bytes(tree), expiry);
+      }
+    }
+
+    /*
+     * A body may catch an exception and commit. So the checks come first, and entries are added
+     * before the row is written and deleted after it.
+     */
+    private void write(
+        @Nullable Map<String, Object> old, Map<String, Object> tree, byte[] value, Expiry expiry) {
+      boolean isExpiryChanged =
+          old != null
+              && !expiry.isKept()
+              && !schema.indexes.isEmpty()
+              && (expiry.timeToLive() != null || tx.expireAt(key) != 0);
+      List<Index.Entry> added = new ArrayList<>();
+      List<Index.Entry> renewed = new ArrayList<>();
+      List<Index.Entry> outdated = new ArrayList<>();
+      for (Index index : schema.indexes.values()) {
+        Index.Entry before = old == null ? null : index.entryOf(schema.row, old, primaryKey);
+        Index.Entry after = index.entryOf(schema.row, tree, primaryKey);
+        boolean isSame = after.isSame(before);
+        if (!isSame || isExpiryChanged) {
+          checkLength(index, after);
+          if (after.isExclusive()) {
+            checkUnique(tx, schema, index, after, primaryKey, tx.get(after.key()));
+          }
+          (isSame ? renewed : added).add(after);
+        }
+        if (!isSame && before != null) {
+          outdated.add(before);
+        }
+      }
+      added.forEach(entry -> put(entry, expiry));
+      renewed.forEach(entry -> put(entry, Expiry.KEPT)); // takes its room in the transaction
+      putRow(value, expiry);
+      renewed.forEach(entry -> put(entry, expiry));
+      outdated.forEach(this::delete);
+    }
+
+    void expire(Expiry expiry) {
+      Map<String, Object> tree = parse(requireNonNull(stored));
+      write(tree, tree, stored, expiry);
+    }
+
+    void remove() {
+      rawRows.in(tx).remove(primaryKey);
+      for (Index index : schema.indexes.values()) {
+        Index.Entry entry = entryOf(schema, index, primaryKey, requireNonNull(stored));
+        if (entry != null) {
+          delete(entry);
+        }
+      }
+    }
+
+    /* Through the map, which checks the guard of a guarded store. */
+    private void putRow(byte[] value, Expiry expiry) {
+      if (expiry.isKept()) {
+        rawRows.in(tx).compute(primaryKey, (same, old) -> value);
+      } else if (expiry.timeToLive() == null) {
+        rawRows.in(tx).put(primaryKey, value);
+      } else {
+        rawRows.in(tx).put(primaryKey, value, expiry.timeToLive());
+      }
+    }
+
+    private void put(Index.Entry entry, Expiry expiry) {
+      if (expiry.isKept()) {
+        tx.putWithExpiryOf(entry.key(), primaryKey, key);
+      } else if (expiry.timeToLive() == null) {
+        tx.put(entry.key(), primaryKey);
+      } else {
+        tx.put(entry.key(), primaryKey, expiry.timeToLive());
+      }
+    }
+
+    /* While an index is being built, a row's entry may be too long, or belong to a duplicate. */
+    private void delete(Index.Entry entry) {
+      if (entry.key().length <= MvccStore.MAX_KEY_BYTES
+          && (!entry.isExclusive() || Arrays.equals(tx.get(entry.key()), primaryKey))) {
+        tx.delete(entry.key());
+      }
+    }
+
+    private Map<String, Object> parse(byte[] value) {
+      try {
+        return Json.parse(value);
+      } catch (IllegalArgumentException e) {
+        throw new CodecException("value", key, e);
+      }
+    }
+  }
+
+  /** Reads the entries, their rows and the state of the index in one snapshot. */
+  private final class Lookup implements ListingIndex {
+    private final DeclaredIndex declared;
+    private final Index index;
+
+    Lookup(DeclaredIndex declared, Index index) {
+      this.declared = declared;
+      this.index = index;
+    }
+
+    @Override
+    public byte[] prefix() {
+      return index.prefix();
+    }
+
+    @Override
+    public KeyRange scope() {
+      return Schema.allKeys(name);
+    }
+
+    @Override
+    public byte[] encode(int first, List<@Nullable Object> values) {
+      return declared.encode(first, values);
+    }
+
+    @Override
+    public List<@Nullable KeyValue> resolve(
+        List<KeyValue> entries, Function<List<byte[]>, List<KeyValue>> getAll) {
+      List<byte[]> wanted = new ArrayList<>();
+      entries.forEach(entry -> wanted.add(rowKey(entry.value())));
+      wanted.add(schemaKey);
+      Values found = new Values(getAll.apply(wanted));
+      Schema schema = schema(found.get(schemaKey));
+      if (!index.equals(schema.indexes.get(index.name()))) {
+        throw dropped(index.name());
+      }
+      List<@Nullable KeyValue> confirmed = new ArrayList<>();
+      for (KeyValue entry : entries) {
+        byte[] key = rowKey(entry.value());
+        byte[] row = found.get(key);
+        boolean counts = confirms(schema, index, entry.key(), entry.value(), row);
+        confirmed.add(counts ? new KeyValue(key, requireNonNull(row)) : null);
+      }
+      return confirmed;
+    }
+  }
+}

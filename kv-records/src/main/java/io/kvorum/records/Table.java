@@ -1,0 +1,431 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records;
+
+import io.kvorum.api.BackgroundTask;
+import io.kvorum.api.Codec;
+import io.kvorum.api.CodecException;
+import io.kvorum.api.FeedHandler;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvListing;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.TransactionMap;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A table of Java records with a primary key and secondary indexes. Open it once, and share it
+ * between threads. It holds no rows in memory and need not be closed.
+ *
+ * <p><b>Calls.</b> Each write is a serializable transaction that changes the row and its index
+ * entries together. Reads are linearizable. Deadlines and errors are those of {@link ReplicatedKv}.
+ * Use {@link #in} to make several calls atomic.
+ *
+ * <p><b>Fields</b> may be strings, booleans, primitive and boxed numbers, {@code BigDecimal},
+ * {@code BigInteger}, {@code UUID}, {@code byte[]}, enums and the value types of {@code java.time};
+ * nested records; and {@code Optional}, {@code List}, {@code Set} and {@code Map} of these. Set
+ * elements and map keys must be scalar. A record must be neither generic nor recursive. Any field
+ * but the key may be null; a null {@code Optional} is read as empty. Collections are read as
+ * unmodifiable.
+ *
+ * <p><b>Versions of the record</b> can use the table at the same time, see {@link Builder#added}. A
+ * write keeps the stored fields that its version does not know. They stay at their place: in the
+ * same field, under the same map key, or in the unchanged list element. They are deleted with their
+ * record, and do not follow a copy of it. A write that edits a list element with such a field, or
+ * moves its record to an empty place, is refused with a {@link SchemaException}.
+ *
+ * <p>A row that this version cannot read, such as one with an unknown enum constant, causes a
+ * {@link CodecException}. In a listing, only that row's {@link KvEntry#getValue} throws.
+ *
+ * <p><b>Expiry.</b> Index entries expire with their row. If one table is split over several groups,
+ * each group goes by its own clock, so an expiring row may leave an index that much earlier.
+ *
+ * @param <K> the type of the primary key
+ * @param <R> the type of the rows
+ */
+public final class Table<K, R extends Record> {
+
+  private final RowStore<K, R> store;
+  private final Map<String, DeclaredIndex> indexes;
+  private final @Nullable Transaction transaction;
+
+  private Table(
+      RowStore<K, R> store, Map<String, DeclaredIndex> indexes, @Nullable Transaction transaction) {
+    this.store = store;
+    this.indexes = indexes;
+    this.transaction = transaction;
+  }
+
+  /**
+   * Begins the definition of a table.
+   *
+   * @param name letters, digits, dots, hyphens and underscores. The table owns all keys that begin
+   *     with this name and a slash
+   * @param keyField the field of the record that is the primary key
+   * @param keyType the type of that field: {@code String}, {@code UUID}, {@code int}, {@code long},
+   *     or a record as in {@link Codec#ofRecord}
+   */
+  public static <K, R extends Record> Builder<K, R> builder(
+      String name, Class<R> type, String keyField, Class<K> keyType) {
+    return new Builder<>(name, type, keyField, keyType);
+  }
+
+  /**
+   * This table inside a transaction. Use the result only in that run of the body.
+   *
+   * @throws InvalidArgumentException if the transaction belongs to another store
+   */
+  public Table<K, R> in(Transaction transaction) {
+    TransactionMap<K, R> unused = store.rows.in(transaction);
+    return new Table<>(store, indexes, transaction);
+  }
+
+  /** The row with this key; null if there is none. */
+  public @Nullable R get(K key) {
+    return transaction == null ? store.rows.get(key) : store.rows.in(transaction).get(key);
+  }
+
+  /** The row that a read with these options sees. No transaction checks this read. */
+  public @Nullable R get(K key, ReadOptions options) {
+    return store.rows.get(key, options);
+  }
+
+  /** The rows with these keys, from one snapshot. Absent keys are left out. */
+  public Map<K, R> getAll(Collection<? extends K> keys) {
+    return transaction == null ? store.rows.getAll(keys) : store.rows.in(transaction).getAll(keys);
+  }
+
+  /** The row with its version, for {@link #replaceIfVersion}; null if there is none. */
+  public @Nullable KvEntry<K, R> getEntry(K key) {
+    return transaction == null
+        ? store.rows.getEntry(key)
+        : store.rows.in(transaction).getEntry(key);
+  }
+
+  /** The rows in the order of their primary keys. */
+  public KvListing<KvEntry<K, R>> entries() {
+    return bound(store.rows.entries());
+  }
+
+  /**
+   * The rows in the order of an index, and then of their primary keys. The components for {@link
+   * KvListing#under}, {@code from} and {@code to} are the indexed fields. Nulls sort first, enums
+   * by name, and times with a zone or offset by their instant.
+   *
+   * @param index an index that the builder of this table has declared
+   * @throws SchemaException if the index was dropped; a read of the listing may throw it, too
+   */
+  public KvListing<KvEntry<K, R>> entriesBy(String index) {
+    return bound(store.entriesBy(declared(index)));
+  }
+
+  /**
+   * The row with these values in a unique index; null if there is none.
+   *
+   * @param values one for each field of the index, and none null
+   */
+  public @Nullable R getBy(String index, Object... values) {
+    DeclaredIndex declared = declared(index);
+    if (!declared.isUnique()
+        || Arguments.notNull(values, "values").length != declared.paths().size()
+        || Arrays.stream(values)
+            .anyMatch(value -> value == null || value.equals(Optional.empty()))) {
+      throw new InvalidArgumentException(
+          "these values may match several rows in index \"" + index + "\"; use entriesBy");
+    }
+    List<KvEntry<K, R>> found = entriesBy(index).under(values).page(null, 1).items();
+    return found.isEmpty() ? null : found.get(0).getValue();
+  }
+
+  /**
+   * Adds a row.
+   *
+   * @throws DuplicateKeyException if its primary key, or its values in a unique index, are taken
+   */
+  public void insert(R row) {
+    write(row, RowStore.Expiry.NEVER, false);
+  }
+
+  /** As {@link #insert(Record)}; the row expires {@code timeToLive} after the commit. */
+  public void insert(R row, Duration timeToLive) {
+    write(row, RowStore.Expiry.after(timeToLive), false);
+  }
+
+  /**
+   * Adds a row, or replaces the row with the same key. The row then never expires.
+   *
+   * @throws DuplicateKeyException if another row has the same values in a unique index
+   */
+  public void put(R row) {
+    write(row, RowStore.Expiry.NEVER, true);
+  }
+
+  /** As {@link #put(Record)}; the row expires {@code timeToLive} after the commit. */
+  public void put(R row, Duration timeToLive) {
+    write(row, RowStore.Expiry.after(timeToLive), true);
+  }
+
+  /**
+   * Changes a row atomically, and keeps its expiry.
+   *
+   * @param change may run more than once; must return a row with the same key
+   * @return the new row; null if there is no row with this key
+   * @throws DuplicateKeyException if another row has the same values in a unique index
+   */
+  public @Nullable R update(K key, UnaryOperator<R> change) {
+    byte[] primaryKey = store.keys.encode(key);
+    Arguments.notNull(change, "change");
+    return transact(
+        tx -> {
+          R old = store.rows.in(tx).get(key);
+          if (old == null) {
+            return null;
+          }
+          R changed = change.apply(old);
+          if (!Arrays.equals(store.keys.ofRow(changed), primaryKey)) {
+            throw new InvalidArgumentException("an update must not change the key " + key);
+          }
+          store.read(tx, primaryKey).write(changed, RowStore.Expiry.KEPT);
+          return changed;
+        });
+  }
+
+  /**
+   * Replaces a row if it still has this {@link KvEntry#version version}, and keeps its expiry. The
+   * version covers unknown fields, too.
+   */
+  public boolean replaceIfVersion(K key, String version, R row) {
+    Arguments.notNull(row, "row");
+    return transact(tx -> hasVersion(tx, key, version) && in(tx).update(key, old -> row) != null);
+  }
+
+  /** Removes a row, even an unreadable one. Returns false if there is none. */
+  public boolean remove(K key) {
+    return ifPresent(key, row -> row.remove());
+  }
+
+  /** Removes a row if it still has this {@link KvEntry#version version}. */
+  public boolean removeIfVersion(K key, String version) {
+    return transact(tx -> hasVersion(tx, key, version) && in(tx).remove(key));
+  }
+
+  /** Makes a row expire {@code timeToLive} after the commit. Returns false if there is none. */
+  public boolean expireAfter(K key, Duration timeToLive) {
+    RowStore.Expiry expiry = RowStore.Expiry.after(timeToLive);
+    return ifPresent(key, row -> row.expire(expiry));
+  }
+
+  /** When a row expires; empty if there is none, or it never expires. */
+  public Optional<Instant> expiryOf(K key) {
+    return transaction == null
+        ? store.rows.expiryOf(key)
+        : store.rows.in(transaction).expiryOf(key);
+  }
+
+  /** Starts a feed of the committed changes to the rows, see {@link KvMap#feed}. */
+  public BackgroundTask feed(FeedHandler<K, R> handler) {
+    return store.rows.feed(handler);
+  }
+
+  /**
+   * Drops an index for all processes, and deletes its entries. Their lookups in it then fail. A
+   * version that still declares the index builds it again when it opens the table. This call cannot
+   * be part of a transaction.
+   *
+   * @return false if there is no such index
+   */
+  public boolean dropIndex(String index) {
+    return new IndexBuilder(store).drop(Arguments.name(index), any -> true);
+  }
+
+  private void write(R row, RowStore.Expiry expiry, boolean mayReplace) {
+    byte[] primaryKey = store.keys.ofRow(row);
+    transact(
+        tx -> {
+          RowStore<K, R>.Row stored = store.read(tx, primaryKey);
+          if (stored.exists() && !mayReplace) {
+            throw new DuplicateKeyException(store.name, store.keys.codec().decode(primaryKey));
+          }
+          stored.write(row, expiry);
+          return null;
+        });
+  }
+
+  private boolean ifPresent(K key, Consumer<RowStore<K, R>.Row> action) {
+    byte[] primaryKey = store.keys.encode(key);
+    return transact(
+        tx -> {
+          RowStore<K, R>.Row row = store.read(tx, primaryKey);
+          if (row.exists()) {
+            action.accept(row);
+          }
+          return row.exists();
+        });
+  }
+
+  private boolean hasVersion(Transaction tx, K key, String version) {
+    Arguments.notNull(version, "version");
+    KvEntry<K, R> entry = store.rows.in(tx).getEntry(key);
+    return entry != null && entry.version().equals(version);
+  }
+
+  private <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
+    return transaction == null ? store.kv.transact(body) : body.apply(transaction);
+  }
+
+  private <T> KvListing<T> bound(KvListing<T> listing) {
+    return transaction == null ? listing : listing.in(transaction);
+  }
+
+  private DeclaredIndex declared(String index) {
+    DeclaredIndex declared = indexes.get(index);
+    if (declared == null) {
+      throw new InvalidArgumentException(
+          "table \""
+              + store.name
+              + "\" declares no index \""
+              + index
+              + "\", only "
+              + indexes.keySet());
+    }
+    return declared;
+  }
+
+  /**
+   * The definition of a table. Not thread-safe.
+   *
+   * <p>A field of a nested record is named by its path, such as {@code "address.city"}. For records
+   * in a list or map, the path is that of the collection: {@code "lines.price"}.
+   */
+  public static final class Builder<K, R extends Record> {
+
+    private final String name;
+    private final Class<R> type;
+    private final String keyField;
+    private final Class<K> keyType;
+    private final Binder binder;
+    private final Map<String, Function<Binding.OfRecord, DeclaredIndex>> indexes =
+        new LinkedHashMap<>();
+
+    private Builder(String name, Class<R> type, String keyField, Class<K> keyType) {
+      this.name = Arguments.name(name);
+      this.type = type;
+      this.keyField = Arguments.notNull(keyField, "keyField");
+      this.keyType = Arguments.notNull(keyType, "keyType");
+      binder = new Binder(name, type);
+    }
+
+    /** Declares an index on one or more scalar fields. They must not be inside a collection. */
+    public Builder<K, R> index(String name, String... fields) {
+      return addIndex(name, false, fields);
+    }
+
+    /**
+     * Declares an index in which no two rows may have the same values. A row with a null or an
+     * empty {@code Optional} in one of the fields is never a duplicate.
+     */
+    public Builder<K, R> uniqueIndex(String name, String... fields) {
+      return addIndex(name, true, fields);
+    }
+
+    /**
+     * Declares that earlier versions of the record lack a field. An {@code Optional} field needs no
+     * declaration.
+     *
+     * @param defaultValue the field's value in the rows that those versions create. It is stored,
+     *     and can never change
+     */
+    public Builder<K, R> added(String field, @Nullable Object defaultValue) {
+      binder.added(field, defaultValue);
+      return this;
+    }
+
+    /**
+     * Declares that a field had another name in earlier versions. Stored rows keep the first name,
+     * and neither name can be given to another field.
+     */
+    public Builder<K, R> renamed(String from, String to) {
+      binder.renamed(from, to);
+      return this;
+    }
+
+    /**
+     * Declares that earlier versions have a field that this version lacks. Stored values stay, for
+     * a rollback; only a list element that this version edits, or a record that it moves, gets the
+     * default.
+     *
+     * @param defaultValue the field's value in the rows that this version creates: a scalar, null
+     *     or an empty collection. A field that has a default keeps it
+     */
+    public Builder<K, R> removed(String field, @Nullable Object defaultValue) {
+      binder.removed(field, defaultValue);
+      return this;
+    }
+
+    /** As {@link #open(ReplicatedKv, Duration)}, with a wait of five minutes. */
+    public Table<K, R> open(ReplicatedKv kv) {
+      return open(kv, Schema.OPEN_WAIT);
+    }
+
+    /**
+     * Opens the table, and creates it if necessary. Any number of processes may do so at once.
+     *
+     * <p>Returns when the declared indexes are ready. A new index is built in small transactions
+     * while other processes use the table, so the call takes time in proportion to the rows. If it
+     * fails or the process dies, the next open continues the build.
+     *
+     * @param wait how long to wait for the store's first answer, as when the other nodes are still
+     *     starting; from 1 ms to 1 hour. All later calls have the timeout of {@code kv}
+     * @throws SchemaException if the record, the key or an index does not fit the stored schema
+     * @throws DuplicateKeyException if the rows violate a new unique index, which is then dropped
+     * @throws InvalidArgumentException if a field has an unsupported type, or does not exist
+     */
+    public Table<K, R> open(ReplicatedKv kv, Duration wait) {
+      Table<K, R> table =
+          Arguments.notNull(kv, "kv").withTimeout(wait).transact(tx -> register(kv, tx));
+      IndexBuilder builder = new IndexBuilder(table.store);
+      table.indexes.values().forEach(builder::build);
+      builder.deleteDropped();
+      return table;
+    }
+
+    private Table<K, R> register(ReplicatedKv kv, Transaction tx) {
+      Schema schema = Schema.readOrCreate(tx, name, "table");
+      Binding.OfRecord row = binder.bind(schema.row);
+      PrimaryKey<K> key = PrimaryKey.of(row.field(keyField), keyType);
+      schema.fix("key", key.signature());
+      Map<String, DeclaredIndex> declared = new LinkedHashMap<>();
+      indexes.forEach((index, definition) -> declared.put(index, definition.apply(row)));
+      declared.values().forEach(index -> index.checkAgainst(schema));
+      Schema written = schema.reread(schema.writeIfChanged(tx));
+      return new Table<>(
+          new RowStore<>(kv, written, key, new RowCodec<>(name, type, row)), declared, null);
+    }
+
+    private Builder<K, R> addIndex(String index, boolean isUnique, String... fields) {
+      List<String> paths =
+          Arrays.stream(Arguments.notNull(fields, "fields"))
+              .map(field -> Arguments.notNull(field, "field"))
+              .toList();
+      if (indexes.containsKey(Arguments.name(index)) || paths.isEmpty()) {
+        throw new InvalidArgumentException(
+            "index \"" + index + "\" must be declared once, with at least one field");
+      }
+      indexes.put(index, row -> DeclaredIndex.of(index, isUnique, paths, row));
+      return this;
+    }
+  }
+}

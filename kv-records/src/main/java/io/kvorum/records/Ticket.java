@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a job, without its payload. The key that holds the ticket says whether the job is
+ * ready, delayed, claimed, behind another job, or dead.
+ *
+ * @param dueMillis when the job first became, or will become, due
+ * @param failures the attempts that have failed or were lost
+ */
+record Ticket(
+    String id, long dueMillis, boolean isDelayed, int failures, @Nullable String orderingKey) {
+
+  private static final int TIME_DIGITS = 12;
+
+  static Ticket parse(String text) {
+    String[] parts = text.split(" ", 5);
+    return new Ticket(
+        parts[0],
+        Long.parseLong(parts[1]),
+        parts[2].equals("later"),
+        Integer.parseInt(parts[3]),
+        parts.length == 5 ? parts[4] : null);
+  }
+
+  static Ticket parse(byte[] bytes) {
+    return parse(new String(bytes, UTF_8));
+  }
+
+  String text() {
+    return id
+        + " "
+        + dueMillis
+        + (isDelayed ? " later " : " now ")
+        + failures
+        + (orderingKey == null ? "" : " " + orderingKey);
+  }
+
+  byte[] bytes() {
+    return text().getBytes(UTF_8);
+  }
+
+  Ticket failed() {
+    return new Ticket(id, dueMillis, isDelayed, failures + 1, orderingKey);
+  }
+
+  /** The end of the job's keys. Positions sort by time. */
+  String position() {
+    return position(dueMillis, id);
+  }
+
+  static String position(long millis, String id) {
+    return HexFormat.of().toHexDigits(Math.max(0, millis), TIME_DIGITS) + id;
+  }
+
+  static long millisOf(String position) {
+    return HexFormat.fromHexDigitsToLong(position, 0, TIME_DIGITS);
+  }
+}

@@ -1,0 +1,423 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records;
+
+import io.kvorum.records.QueueStore.Claim;
+import io.kvorum.records.QueueStore.Claimed;
+import io.kvorum.records.QueueStore.Outcome;
+import io.kvorum.records.QueueStore.Settlement;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The threads that run the jobs of a queue in this process, see {@link WorkQueue#work}. They
+ * outlast outages of the store, and keep the JVM alive until they are closed. Close them before the
+ * node or client. Thread-safe.
+ */
+public final class Workers implements AutoCloseable {
+
+  /*
+   * One thread, the dispatcher, talks to the store in rounds. A round is one transaction that is the
+   * heartbeat, settles the jobs that have ended, and claims new ones. Jobs that end during a round
+   * share the next one. To keep fast handlers busy, the dispatcher claims about two rounds of work
+   * ahead, and gives back what has not started within a second. Slow handlers get no job ahead.
+   *
+   * A round that fails may have committed. The next round repeats its settlements and releases its
+   * claims; both do nothing to a claim that does not exist.
+   */
+
+  private static final System.Logger LOG = System.getLogger(Workers.class.getName());
+  private static final Duration DEFAULT_GRACE = Duration.ofSeconds(30);
+  private static final Duration LAST_ROUNDS = Duration.ofMinutes(1);
+  private static final long MAX_UNSTARTED_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int MAX_AHEAD = 2 * QueueStore.BATCH;
+  private static final int FAILURES_WHEN_STOPPING = 3;
+
+  /** How often deadlines and the clock are checked. A check reads only memory. */
+  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /** Runs a job. Returns whether it has committed its own completion. */
+  interface Runner {
+    boolean run(Claimed job) throws Exception;
+  }
+
+  /** A claimed job, with the times at which its round began and ended. */
+  private record Unstarted(Claimed job, long sentAt, long receivedAt) {}
+
+  private record Running(Thread thread, long startedAt) {}
+
+  private record Round(
+      List<Settlement> settlements, Map<String, Claim> claims, boolean isLeaving) {}
+
+  // Immutable after construction.
+  private final QueueStore queue;
+  private final Runner runner;
+  private final String id = UUID.randomUUID().toString();
+  private final long leaseNanos;
+  private final Backlog backlog;
+  private final Thread dispatcher;
+  private final List<Thread> threads = new ArrayList<>();
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition changed = lock.newCondition();
+  private final Condition jobArrived = lock.newCondition();
+
+  // Guarded by lock. A slot is taken from before its claim until its settlement has committed.
+  private final Deque<Unstarted> unstarted = new ArrayDeque<>();
+  private final Map<Claim, Running> running = new LinkedHashMap<>();
+  private final Deque<Settlement> ended = new ArrayDeque<>();
+  private final BitSet slots = new BitSet();
+  private int busyThreads;
+  private long meanJobNanos; // 0 if unknown
+  private boolean hasChanged;
+  private boolean isStopping;
+  private long stopDeadline;
+
+  // Dispatcher only.
+  private long roundNumber;
+  private long meanRoundNanos;
+  private long lastHeartbeat = System.nanoTime();
+  private boolean mayHaveRecord;
+  private int failuresInARow;
+
+  private volatile @Nullable Throwable failure;
+
+  private Workers(QueueStore queue, int count, Runner runner) {
+    this.queue = queue;
+    this.runner = runner;
+    leaseNanos = queue.settings.lease().toNanos();
+    backlog = new Backlog(queue, id, () -> locked(this::wakeDispatcher));
+    dispatcher = new Thread(this::dispatch, "kvorum-queue-" + queue.name);
+    dispatcher.setDaemon(false);
+    for (int i = 1; i <= count; i++) {
+      Thread thread = new Thread(this::work, dispatcher.getName() + "-" + i);
+      thread.setDaemon(true); // a handler may ignore its interrupt
+      threads.add(thread);
+    }
+  }
+
+  static Workers start(QueueStore queue, int count, Runner runner) {
+    Workers workers = new Workers(queue, count, runner);
+    try {
+      workers.threads.forEach(Thread::start);
+      workers.dispatcher.start();
+    } catch (OutOfMemoryError noThread) {
+      workers.close(Duration.ZERO);
+      throw noThread;
+    }
+    return workers;
+  }
+
+  /**
+   * Why the workers cannot use the store at the moment; empty if they can. They keep trying. The
+   * failures of handlers are not reported here.
+   */
+  public Optional<Throwable> failure() {
+    return Optional.ofNullable(failure);
+  }
+
+  /** As {@link #close(Duration)}, with 30 seconds. */
+  @Override
+  public void close() {
+    close(DEFAULT_GRACE);
+  }
+
+  /**
+   * Starts no further job, and waits for the running jobs. Jobs that have not finished in time are
+   * interrupted, fenced and given back, which does not count as an attempt. If the store cannot be
+   * reached, the call takes up to a minute longer, and the jobs return when the lease ends.
+   *
+   * <p>In a handler or an interrupted thread, the call begins the stop and returns at once.
+   *
+   * @param grace from zero to a day
+   */
+  public void close(Duration grace) {
+    Arguments.between(grace, Duration.ZERO, Duration.ofDays(1), "grace");
+    locked(
+        () -> {
+          long deadline = System.nanoTime() + grace.toNanos();
+          if (!isStopping || deadline - stopDeadline < 0) {
+            stopDeadline = deadline;
+          }
+          isStopping = true;
+          jobArrived.signalAll();
+          wakeDispatcher();
+        });
+    if (!threads.contains(Thread.currentThread())) {
+      try {
+        dispatcher.join(grace.plus(LAST_ROUNDS).toMillis());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  // The threads of the handlers
+
+  private void work() {
+    for (Claimed job = locked(this::awaitJob); job != null; job = locked(this::awaitJob)) {
+      Claim claim = job.claim();
+      Settlement settlement = run(job);
+      locked(() -> finish(claim, settlement));
+    }
+  }
+
+  private @Nullable Claimed awaitJob() {
+    while (!isStopping) {
+      long now = System.nanoTime();
+      releaseUnstarted(now);
+      Unstarted next = unstarted.poll();
+      if (next != null) {
+        boolean unused = Thread.interrupted(); // it was meant for the previous job
+        running.put(next.job().claim(), new Running(Thread.currentThread(), now));
+        busyThreads++;
+        return next.job();
+      }
+      jobArrived.awaitUninterruptibly();
+    }
+    return null;
+  }
+
+  private @Nullable Settlement run(Claimed job) {
+    try {
+      return runner.run(job) ? null : new Settlement(job.claim(), Outcome.DONE, "");
+    } catch (Throwable e) { // an Error, too, must neither end the thread nor keep the job
+      Ticket ticket = job.ticket();
+      LOG.log(
+          Level.WARNING,
+          "queue "
+              + queue.name
+              + ": job "
+              + ticket.id()
+              + " threw in attempt "
+              + (ticket.failures() + 1),
+          e);
+      return new Settlement(job.claim(), Outcome.FAILED, e.toString());
+    }
+  }
+
+  private void finish(Claim claim, @Nullable Settlement settlement) {
+    busyThreads--;
+    Running job = running.remove(claim);
+    if (job != null) { // otherwise it was abandoned
+      meanJobNanos = average(meanJobNanos, System.nanoTime() - job.startedAt());
+      if (settlement == null) {
+        slots.clear(claim.slot());
+      } else {
+        ended.add(settlement);
+      }
+    }
+    wakeDispatcher();
+  }
+
+  /* After a pause as long as the lease, another process may have run the job and its successors. */
+  private void releaseUnstarted(long now) {
+    for (Unstarted first = unstarted.peek(); first != null; first = unstarted.peek()) {
+      if (!isStopping
+          && now - first.receivedAt() < MAX_UNSTARTED_NANOS
+          && now - first.sentAt() < leaseNanos) {
+        return;
+      }
+      ended.add(Settlement.release(unstarted.remove().job().claim()));
+      meanJobNanos = 0;
+    }
+  }
+
+  // The dispatcher
+
+  private void dispatch() {
+    try {
+      while (!locked(this::hasStopped)) {
+        try {
+          step();
+        } catch (RuntimeException | OutOfMemoryError e) {
+          backOff(e);
+        }
+      }
+    } catch (Error e) {
+      failure = e;
+      throw e;
+    } finally {
+      backlog.close();
+    }
+  }
+
+  private void step() {
+    Round round = locked(this::planRound);
+    if (round != null) {
+      commit(round);
+    }
+    if (!locked(() -> isStopping)) {
+      backlog.refresh();
+      backlog.reclaimLostJobs();
+    }
+    failure = null;
+    failuresInARow = 0;
+    if (round == null) {
+      locked(this::awaitChange);
+    }
+  }
+
+  private boolean hasStopped() {
+    boolean givesUp = failuresInARow >= (slots.isEmpty() ? 1 : FAILURES_WHEN_STOPPING);
+    return isStopping && running.isEmpty() && (!mayHaveRecord || givesUp);
+  }
+
+  private @Nullable Round planRound() {
+    hasChanged = false;
+    long now = System.nanoTime();
+    releaseUnstarted(now);
+    abandonOverdue(now);
+    List<Settlement> settlements = ended.stream().limit(QueueStore.BATCH).toList();
+    Map<String, Claim> claims = new LinkedHashMap<>();
+    roundNumber++;
+    for (String path : backlog.take(wantedJobs())) {
+      int slot = slots.nextClearBit(0);
+      slots.set(slot);
+      claims.put(path, new Claim(id, slot, roundNumber));
+    }
+    // An idle process deletes its record in place of a heartbeat, and then writes nothing.
+    boolean isHeartbeatDue =
+        mayHaveRecord && (now - lastHeartbeat >= leaseNanos / 3 || (isStopping && slots.isEmpty()));
+    return settlements.isEmpty() && claims.isEmpty() && !isHeartbeatDue
+        ? null
+        : new Round(settlements, claims, slots.isEmpty());
+  }
+
+  private int wantedJobs() {
+    if (isStopping || (failuresInARow > 0 && !ended.isEmpty())) {
+      return 0;
+    }
+    long ahead =
+        meanJobNanos == 0
+            ? 0
+            : Math.min(MAX_AHEAD, 2 * meanRoundNanos * threads.size() / meanJobNanos);
+    long wanted = threads.size() + ahead - busyThreads - unstarted.size();
+    return (int) Math.max(0, Math.min(QueueStore.BATCH, wanted));
+  }
+
+  private void abandonOverdue(long now) {
+    Duration timeout = queue.settings.timeout();
+    boolean isGraceOver = isStopping && now - stopDeadline >= 0;
+    Iterator<Map.Entry<Claim, Running>> oldestFirst = running.entrySet().iterator();
+    while (oldestFirst.hasNext()) {
+      Map.Entry<Claim, Running> job = oldestFirst.next();
+      if (now - job.getValue().startedAt() >= timeout.toNanos()) {
+        ended.add(new Settlement(job.getKey(), Outcome.FAILED, "it ran longer than " + timeout));
+      } else if (isGraceOver) {
+        ended.add(Settlement.release(job.getKey()));
+      } else {
+        return;
+      }
+      job.getValue().thread().interrupt();
+      oldestFirst.remove();
+    }
+  }
+
+  private void commit(Round round) {
+    long sentAt = System.nanoTime();
+    mayHaveRecord = true;
+    List<Claimed> claimed;
+    try {
+      claimed =
+          queue.kv.transact(
+              tx -> {
+                queue.heartbeat(tx, id, roundNumber, round.isLeaving());
+                // First, or a job that this round puts back could be taken for a wanted one.
+                List<Claimed> jobs = queue.claim(tx, round.claims());
+                queue.settle(tx, round.settlements());
+                return jobs;
+              });
+    } catch (RuntimeException | OutOfMemoryError e) {
+      locked(() -> round.claims().values().forEach(claim -> ended.add(Settlement.release(claim))));
+      backlog.putBack(round.claims().keySet());
+      throw e;
+    }
+    long receivedAt = System.nanoTime();
+    mayHaveRecord = !round.isLeaving();
+    lastHeartbeat = sentAt;
+    meanRoundNanos =
+        average(meanRoundNanos, Math.min(receivedAt - sentAt, MAX_UNSTARTED_NANOS / 4));
+    locked(
+        () -> {
+          round.settlements().forEach(first -> slots.clear(ended.remove().claim().slot()));
+          round.claims().values().forEach(claim -> slots.clear(claim.slot()));
+          for (Claimed job : claimed) {
+            slots.set(job.claim().slot());
+            unstarted.add(new Unstarted(job, sentAt, receivedAt));
+            jobArrived.signal();
+          }
+        });
+  }
+
+  private void awaitChange() {
+    if (!hasChanged && !hasStopped()) {
+      await(Math.min(TICK_NANOS, wantedJobs() > 0 ? backlog.nanosUntilNextJob() : TICK_NANOS));
+    }
+  }
+
+  private void backOff(Throwable why) {
+    failure = why;
+    LOG.log(
+        failuresInARow++ == 0 ? Level.WARNING : Level.DEBUG,
+        "queue " + queue.name + ": the workers cannot use the store, and will try again",
+        why);
+    long pause = TimeUnit.MILLISECONDS.toNanos(15L << Math.min(failuresInARow, 6));
+    long end = System.nanoTime() + Math.min(pause, leaseNanos / 6);
+    locked(
+        () -> {
+          while (end - System.nanoTime() > 0 && !hasStopped()) {
+            await(end - System.nanoTime());
+          }
+        });
+  }
+
+  @SuppressWarnings("WaitNotInLoop") // the callers loop
+  private void await(long nanos) {
+    try {
+      changed.awaitNanos(nanos);
+    } catch (InterruptedException e) {
+      hasChanged = true; // only close stops the workers
+    }
+  }
+
+  private void wakeDispatcher() {
+    hasChanged = true;
+    changed.signal();
+  }
+
+  private static long average(long mean, long sample) {
+    return Math.max(1, mean == 0 ? sample : mean + (sample - mean) / 8);
+  }
+
+  private void locked(Runnable action) {
+    lock.lock();
+    try {
+      action.run();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private <T extends @Nullable Object> T locked(Supplier<T> action) {
+    lock.lock();
+    try {
+      return action.get();
+    } finally {
+      lock.unlock();
+    }
+  }
+}

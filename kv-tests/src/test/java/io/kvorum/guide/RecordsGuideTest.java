@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.guide;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.KvPage;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
+import io.kvorum.testkit.KvorumTest;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** The code of the guides to tables and queues, and that of the README. */
+@KvorumTest
+class RecordsGuideTest {
+
+  private final ReplicatedKv kv;
+  private final BlockingQueue<Object> sent = new LinkedBlockingQueue<>();
+
+  @BeforeAll
+  static void shareOneNode(ReplicatedKv unused) {}
+
+  RecordsGuideTest(ReplicatedKv kv) {
+    this.kv = kv;
+    kv.deletePrefix(new byte[0]);
+  }
+
+  private void send(Object message) {
+    sent.add(message);
+  }
+
+  private Object nextSent() throws InterruptedException {
+    return sent.poll(1, TimeUnit.MINUTES);
+  }
+
+  @Test
+  void readme() throws Exception {
+    // guide: readme
+    record User(long id, String email) {}
+    record Welcome(String to) {}
+    Table<Long, User> users =
+        Table.builder("users", User.class, "id", Long.class).uniqueIndex("email", "email").open(kv);
+    WorkQueue<Welcome> mails = WorkQueue.builder("mails", Welcome.class).open(kv);
+    Workers workers = mails.work(4, job -> send(job.payload())); // retried if it throws
+    kv.transact(
+        tx -> {
+          users.in(tx).insert(new User(1, "ann@example.com")); // throws if the address is taken
+          return mails.in(tx).enqueue(new Welcome("ann@example.com")); // in the same commit
+        });
+    // guide ends
+    try (workers) {
+      assertThat(nextSent()).isEqualTo(new Welcome(users.get(1L).email()));
+    }
+    assertThat(Files.readString(Path.of("../README.md")))
+        .contains(GuideSnippets.code("RecordsGuideTest readme"));
+  }
+
+  @Test
+  void tables() {
+    // guide: open
+    record User(String id, String email, String city, LocalDate joined) {}
+
+    Table<String, User> users =
+        Table.builder("users", User.class, "id", String.class) // "id" is the primary key
+            .uniqueIndex("by-email", "email")
+            .index("by-city", "city", "joined")
+            .open(kv);
+
+    users.insert(new User("ann", "ann@example.com", "Oslo", LocalDate.of(2024, 5, 1)));
+    users.update("ann", old -> new User(old.id(), old.email(), "Rome", old.joined()));
+    User ann = users.getBy("by-email", "ann@example.com");
+    // guide ends
+    String token = null;
+    // guide: page
+    KvPage<User> newestInRome =
+        users
+            .entriesBy("by-city")
+            .under("Rome") // equal to the leading fields
+            .from(LocalDate.of(2024, 1, 1)) // a range of the next field
+            .reverse()
+            .map(KvEntry::getValue)
+            .page(token, 20); // null, or next() of the previous page
+    // guide ends
+    assertThat(newestInRome.items()).containsExactly(ann);
+
+    secondVersion();
+    assertThat(users.get("bob")).isEqualTo(new User("bob", "b@", "Oslo", LocalDate.EPOCH));
+  }
+
+  private void secondVersion() {
+    // guide: change
+    // before: record User(String id, String email, String city, LocalDate joined) {}
+    record User(String id, String email, String town, int points, Optional<String> phone) {}
+
+    Table<String, User> users =
+        Table.builder("users", User.class, "id", String.class)
+            .added("points", 0) // for the rows that the old version creates
+            .renamed("city", "town")
+            .removed("joined", LocalDate.EPOCH) // what the old version reads in new rows
+            .uniqueIndex("by-email", "email")
+            .index("by-points", "points")
+            .open(kv);
+    // guide ends
+    assertThat(users.entriesBy("by-points").under(0).map(KvEntry::getValue).stream())
+        .containsExactly(new User("ann", "ann@example.com", "Rome", 0, Optional.empty()));
+    users.insert(new User("bob", "b@", "Oslo", 5, Optional.of("1")));
+  }
+
+  private String chargeCard(String idempotencyKey, long cents) {
+    send(cents);
+    return idempotencyKey;
+  }
+
+  @Test
+  void queues() throws Exception {
+    KvMap<String, String> receipts = kv.map("receipts/", Codec.utf8(), Codec.utf8());
+    // guide: work
+    record Charge(String order, long cents) {}
+    WorkQueue<Charge> charges = WorkQueue.builder("charges", Charge.class).open(kv);
+
+    kv.transact(tx -> charges.in(tx).enqueue(new Charge("o1", 450))); // beside other writes
+    charges.enqueue(new Charge("o2", 900), Duration.ofDays(14)); // for later
+
+    Workers workers =
+        charges.work(
+            8, // threads in this process
+            job -> {
+              Charge charge = job.payload();
+              String receipt = chargeCard(job.id(), charge.cents()); // at least once
+              job.complete(tx -> receipts.in(tx).put(charge.order(), receipt)); // exactly once
+            });
+    // guide ends
+    try (workers) {
+      assertThat(nextSent()).isEqualTo(450L);
+    }
+    assertThat(receipts.keys().stream()).containsExactly("o1");
+    assertThat(charges.statistics().depth()).isOne();
+  }
+
+  @Test
+  void outbox() throws Exception {
+    // guide: outbox
+    record Event(String order, String status) {}
+    WorkQueue<Event> outbox =
+        WorkQueue.builder("outbox", Event.class).orderedBy(Event::order).open(kv);
+    Workers publishers = outbox.work(4, job -> send(job.payload()));
+    // guide ends
+    try (publishers) {
+      List<Event> events = List.of(new Event("o1", "placed"), new Event("o1", "paid"));
+      outbox.enqueue(events.get(0), Duration.ofMillis(200));
+      outbox.enqueue(events.get(1));
+      assertThat(List.of(nextSent(), nextSent())).isEqualTo(events);
+    }
+  }
+}

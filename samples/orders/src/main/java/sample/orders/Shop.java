@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package sample.orders;
+
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvPage;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
+import io.kvorum.records.Job;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import java.math.BigDecimal;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.UUID;
+import org.springframework.stereotype.Service;
+import sample.orders.Order.Status;
+
+/** The state of the service, and its rules. */
+@Service
+class Shop {
+
+  /** The job of collecting the money for an order. */
+  record Charge(String order, BigDecimal amount) {}
+
+  interface PaymentProvider {
+    /** Returns false if declined. A repeated key must give the same answer, and charge nothing. */
+    boolean charge(String idempotencyKey, BigDecimal amount);
+  }
+
+  /** A request that the present state does not allow. */
+  static class Refused extends RuntimeException {
+    Refused(String reason) {
+      super(reason);
+    }
+  }
+
+  private final ReplicatedKv kv;
+  final Table<String, Customer> customers;
+  final Table<String, Product> products;
+  final Table<String, Order> orders;
+  final Table<UUID, Payment> ledger;
+  final WorkQueue<Charge> charges;
+  final WorkQueue<Order.Event> outbox;
+
+  Shop(ReplicatedKv kv) {
+    this.kv = kv;
+    customers =
+        Table.builder("customers", Customer.class, "id", String.class)
+            .uniqueIndex("email", "email")
+            .open(kv);
+    products = Table.builder("products", Product.class, "sku", String.class).open(kv);
+    orders =
+        Table.builder("orders", Order.class, "id", String.class)
+            .index("by-customer", "customer", "placedAt")
+            .open(kv);
+    ledger = Table.builder("ledger", Payment.class, "id", UUID.class).open(kv);
+    charges = WorkQueue.builder("charges", Charge.class).open(kv);
+    outbox = WorkQueue.builder("outbox", Order.Event.class).orderedBy(Order.Event::order).open(kv);
+  }
+
+  /** The caller chooses the id, so it can repeat a request whose answer was lost. */
+  Order place(String id, String customer, Map<String, Integer> items) {
+    return kv.transact(
+        tx -> {
+          Order earlier = orders.in(tx).get(id);
+          if (earlier != null) {
+            return earlier;
+          }
+          found(customers.in(tx).get(customer), customer);
+          List<Order.Line> lines = new ArrayList<>();
+          items.forEach(
+              (sku, count) -> lines.add(new Order.Line(sku, count, take(tx, sku, count).price())));
+          Order order = new Order(id, customer, lines, Status.PLACED, Instant.now());
+          charges.in(tx).enqueue(new Charge(id, order.total()));
+          return save(tx, order);
+        });
+  }
+
+  /** The provider may be called again after a crash. The ledger is written exactly once. */
+  void collect(Job<Charge> job, PaymentProvider provider) {
+    Charge charge = job.payload();
+    boolean isPaid = provider.charge(job.id(), charge.amount());
+    job.complete(
+        tx -> {
+          Order order = orders.in(tx).get(charge.order());
+          if (isPaid) {
+            ledger.in(tx).insert(new Payment(UUID.randomUUID(), order.id(), charge.amount()));
+          } else {
+            order.lines().forEach(line -> take(tx, line.sku(), -line.count()));
+          }
+          save(tx, order.with(isPaid ? Status.PAID : Status.DECLINED));
+        });
+  }
+
+  Order ship(String id) {
+    return kv.transact(
+        tx -> {
+          Order order = found(orders.in(tx).get(id), id);
+          return switch (order.status()) {
+            case PAID -> save(tx, order.with(Status.SHIPPED));
+            case SHIPPED -> order;
+            default -> throw new Refused("order " + id + " is not paid");
+          };
+        });
+  }
+
+  /** Newest first. */
+  KvPage<Order> ordersOf(String customer, String token, int limit) {
+    return orders
+        .entriesBy("by-customer")
+        .under(customer)
+        .reverse()
+        .map(KvEntry::getValue)
+        .page(token, limit);
+  }
+
+  private Product take(Transaction tx, String sku, int count) {
+    Product product = found(products.in(tx).get(sku), sku);
+    if (product.stock() < count) {
+      throw new Refused("only " + product.stock() + " of " + sku + " are in stock");
+    }
+    products.in(tx).put(new Product(sku, product.price(), product.stock() - count));
+    return product;
+  }
+
+  private Order save(Transaction tx, Order order) {
+    orders.in(tx).put(order);
+    outbox.in(tx).enqueue(new Order.Event(order.id(), order.status()));
+    return order;
+  }
+
+  private static <T> T found(T row, String key) {
+    if (row == null) {
+      throw new NoSuchElementException(key + " does not exist");
+    }
+    return row;
+  }
+}
