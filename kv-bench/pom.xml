@@ -26,6 +26,7 @@
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-api</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-store</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-raft</artifactId></dependency>
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-records</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-metrics</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-cli</artifactId></dependency>
@@ -38,6 +39,7 @@
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>org.apache.commons</groupId><artifactId>commons-rng-client-api</artifactId></dependency>
     <dependency><groupId>org.apache.commons</groupId><artifactId>commons-rng-sampling</artifactId></dependency>
+    <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
   </dependencies>

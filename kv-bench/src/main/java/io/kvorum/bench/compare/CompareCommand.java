@@ -57,7 +57,6 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   private static final int REPLICAS = 3;
   private static final double MAX_DELAY_MILLIS = 100;
   private static final int MAX_WARMUP_SECONDS = 3_600;
-  private static final String HEAP = "-Xmx1g";
 
   @Mixin private LoadOptions options = new LoadOptions();
 
@@ -90,6 +89,12 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
           "Memory budget of each replica of Kvorum, and of raw RocksDB. Default: what they derive"
               + " from the machine.")
   private int mebibytes;
+
+  @Option(
+      names = "--heap",
+      paramLabel = "SIZE",
+      description = "Heap of each process, such as 256m. Default: 1g.")
+  private String heap = "1g";
 
   @Option(
       names = "--round-trip",
@@ -148,6 +153,9 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   public Integer call() {
     options.check();
     options.check(mebibytes >= 0, "--memory is " + mebibytes + ", it cannot be below 0");
+    options.check(
+        heap.matches("[1-9][0-9]{0,5}[mg]"),
+        "--heap is " + heap + ", expected is a size such as 256m");
     check("--warmup-limit", warmupLimit, 1, MAX_WARMUP_SECONDS);
     options.check(
         !(isGiven("--warmup") && isGiven("--warmup-limit")),
@@ -229,7 +237,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
           options.seconds(),
           fixedWarmup,
           limit,
-          HEAP,
+          "-Xmx" + heap,
           delays(),
           spread,
           cases.all(),
@@ -242,7 +250,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
 
   private RunningSystem start(PeerSystem system, DelayProgram program, Path folder, Path results)
       throws IOException, InterruptedException {
-    List<String> jvm = List.of(HEAP, "-cp", PeerClassPath.of(system, earlier));
+    List<String> jvm = List.of("-Xmx" + heap, "-cp", PeerClassPath.of(system, earlier));
     Path own = Files.createDirectory(folder.resolve(system.toString()));
     int replicas = system.isReplicated() ? REPLICAS : 1;
     int count = system.hasClient() ? replicas + 1 : replicas;

@@ -92,6 +92,7 @@ final class CompareRun implements AutoCloseable {
       @Override
       public RoundResult round(LoadCase load, double seconds)
           throws IOException, InterruptedException {
+        entrant.system.fill(load);
         return CompareRun.this.round(entrant, load, seconds).result();
       }
 
@@ -164,6 +165,7 @@ final class CompareRun implements AutoCloseable {
       return "";
     }
     try {
+      entrant.system.fill(load);
       boolean counted = counts && load.workload().writes();
       Long before = counted ? device.settledBytes() : null;
       RunningSystem.Measured measured = round(entrant, load, seconds);

@@ -14,7 +14,9 @@ enum Cost {
   LEADER_SENT("leader: bytes sent", true),
   FOLLOWER_SENT("follower: bytes sent", false),
   /** Reported by the device, not by a process. */
-  DISK("device bytes, all replicas", true);
+  DISK("device bytes, all replicas", true),
+  /** Not a cost, but shown with them. */
+  SMALLEST_SHARE("% of the jobs, slowest replica", true);
 
   private final String text;
   private final boolean ofLeader;
@@ -50,7 +52,7 @@ enum Cost {
       case LEADER_PROCESSOR, FOLLOWER_PROCESSOR -> usage.processorMicros();
       case LEADER_ALLOCATED, FOLLOWER_ALLOCATED -> usage.allocatedBytes();
       case LEADER_SENT, FOLLOWER_SENT -> usage.sentBytes();
-      case DISK -> null;
+      case DISK, SMALLEST_SHARE -> null;
     };
   }
 }

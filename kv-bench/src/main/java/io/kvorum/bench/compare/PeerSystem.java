@@ -8,6 +8,7 @@ import io.kvorum.bench.peer.kvorum.KvorumNowal;
 import io.kvorum.bench.peer.kvorum.KvorumSync;
 import io.kvorum.bench.peer.kvorum.KvorumTls;
 import io.kvorum.bench.peer.kvorum.KvorumWithClient;
+import io.kvorum.bench.peer.postgres.Postgres;
 import io.kvorum.bench.peer.ratis.EmptyRatis;
 import io.kvorum.bench.peer.rocks.RawRocks;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ enum PeerSystem {
   ETCD("etcd", "etcd", "io.kvorum.bench.peer.etcd.Etcd", "etcd"),
   KVORUM_TLS("kvorum-tls", null, KvorumTls.class.getName(), null),
   KVORUM_CLIENT("kvorum-client", null, KvorumWithClient.class.getName(), null),
+  POSTGRES("postgres", null, Postgres.class.getName(), "setpriv"),
   KVORUM_EARLIER("kvorum-earlier", null, KvorumEarlier.class.getName(), null);
 
   private final String text;
@@ -59,7 +61,7 @@ enum PeerSystem {
 
   /** Whether the system is measured when none is named. */
   boolean isDefault() {
-    return this != KVORUM_TLS && this != KVORUM_CLIENT && this != KVORUM_EARLIER;
+    return compareTo(KVORUM_TLS) < 0;
   }
 
   /** Whether all calls come from one more process, which is no replica. */

@@ -77,6 +77,7 @@ final class RunningSystem implements AutoCloseable {
 
   boolean offers(LoadCase load) {
     return replicas.get(0).workloads().contains(load.workload())
+        && (system != PeerSystem.KVORUM_EARLIER || !load.workload().needsFilling())
         && (replicas.size() > 1 || !load.workload().isAtFollower())
         && (!system.hasClient() || load.workload().isForAnyReplica());
   }
@@ -122,6 +123,13 @@ final class RunningSystem implements AutoCloseable {
     return usage(replicas).stream().mapToLong(Usage::compilerMicros).average().orElseThrow() / 1e6;
   }
 
+  /** Prepares a round, outside of its costs. */
+  void fill(LoadCase load) throws InterruptedException {
+    if (load.workload().needsFilling()) {
+      awaitLeader().fill(load);
+    }
+  }
+
   /**
    * Runs one round at the replicas that the workload names, and measures the cost to the processes.
    */
@@ -138,9 +146,10 @@ final class RunningSystem implements AutoCloseable {
     List<Usage> before = usage(processes);
     Held packetsBefore = hosts.packets();
     Held fsyncsBefore = hosts.fsyncs();
+    SharedRound shared = isSpread(load) ? atAll(leader, followers, load, seconds) : null;
     RoundResult result =
-        isSpread(load)
-            ? atAll(leader, followers, load, seconds)
+        shared != null
+            ? shared.sum()
             : (system.hasClient() ? client() : asked).part(load, seconds, 0).result();
     Held packets = hosts.packets().since(packetsBefore);
     Held fsyncs = hosts.fsyncs().since(fsyncsBefore);
@@ -159,16 +168,21 @@ final class RunningSystem implements AutoCloseable {
         costs.put(cost, used / result.operations());
       }
     }
+    if (shared != null && load.workload().isJobs()) {
+      long fewest =
+          shared.parts().stream().mapToLong(part -> part.result().operations()).min().orElseThrow();
+      costs.put(Cost.SMALLEST_SHARE, 100.0 * fewest / result.operations());
+    }
     return new Measured(result, costs, packets, fsyncs, disturbance);
   }
 
-  private static RoundResult atAll(
+  private static SharedRound atAll(
       PeerProcess leader, List<PeerProcess> followers, LoadCase load, double seconds)
       throws InterruptedException {
     List<SharedRound.Replica> all = new ArrayList<>();
     all.add(leader::part);
     followers.forEach(follower -> all.add(follower::part));
-    return SharedRound.run(all, load, seconds).sum();
+    return SharedRound.run(all, load, seconds);
   }
 
   /** The result of a round, the cost of one operation, and the delayed packets and fsyncs. */

@@ -22,7 +22,13 @@ public enum Access {
   /** See {@link Target#leaseGet}. */
   LEASE_GET(false),
   /** See {@link Target#scan}. */
-  SCAN(false);
+  SCAN(false),
+  /** See {@link Target#insertRow}. */
+  INSERT_ROW(true),
+  /** See {@link Target#lookUpRow}. */
+  LOOK_UP_ROW(false),
+  /** See {@link Target#work}. */
+  WORK(true);
 
   private final boolean writes;
 

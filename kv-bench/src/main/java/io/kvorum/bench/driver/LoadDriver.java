@@ -46,7 +46,15 @@ public final class LoadDriver {
   /** Writes every key of the key space once, in batches if the target takes them. */
   public void load() throws InterruptedException {
     target.beforeRound();
-    new Loading(target, keys.loaded(), LOADING_IN_FLIGHT).run();
+    if (Workload.PUT.isOfferedBy(target) || Workload.BATCH.isOfferedBy(target)) {
+      new Loading(target, keys.loaded(), LOADING_IN_FLIGHT).run();
+    }
+  }
+
+  /** Fills the workload's table or queue with as many rows or jobs as there are keys. */
+  public void fill(Workload workload) throws InterruptedException {
+    target.beforeRound();
+    target.fill(workload, keys.loaded());
   }
 
   /**
@@ -55,6 +63,10 @@ public final class LoadDriver {
    * @throws LoadFailedException if requests did not end
    */
   public RoundResult round(LoadCase load, double seconds) throws InterruptedException {
+    if (load.workload().needsFilling()) {
+      fill(load.workload());
+      return part(load, seconds, 0).result();
+    }
     return tally(load, seconds, 0).result(load, seconds);
   }
 
@@ -66,7 +78,9 @@ public final class LoadDriver {
    */
   public RoundPart part(LoadCase load, double seconds, double lagSeconds)
       throws InterruptedException {
-    return tally(load, seconds, lagSeconds).part(load, seconds);
+    return load.workload().isJobs()
+        ? JobRound.run(target, load, seconds)
+        : tally(load, seconds, lagSeconds).part(load, seconds);
   }
 
   private Tally tally(LoadCase load, double seconds, double lagSeconds)

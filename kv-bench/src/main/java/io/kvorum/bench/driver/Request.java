@@ -59,6 +59,25 @@ sealed interface Request {
     }
   }
 
+  record InsertRow() implements Request {
+    @Override
+    public CompletableFuture<?> send(Target target) {
+      return target.insertRow();
+    }
+  }
+
+  record LookUpRow(int row) implements Request {
+    @Override
+    public CompletableFuture<?> send(Target target) {
+      return target.lookUpRow(row);
+    }
+
+    @Override
+    public boolean isAnsweredBy(@Nullable Object answer) {
+      return answer != null;
+    }
+  }
+
   record Get(byte[] key) implements Request {
     @Override
     public CompletableFuture<?> send(Target target) {

@@ -43,6 +43,9 @@ final class Requests {
       case MERGE -> new Request.Merge("increased");
       case LOCK -> new Request.Lock("contended");
       case MANY_LOCKS -> new Request.Lock("any-" + random.nextInt(keys.loaded()));
+      case TABLE_INSERT -> new Request.InsertRow();
+      case TABLE_LOOKUP -> new Request.LookUpRow(random.nextInt(keys.loaded()));
+      case JOBS, SLOW_JOBS -> throw new IllegalStateException("workers make no requests");
     };
   }
 

@@ -38,6 +38,13 @@ final class Tally {
     }
   }
 
+  /** An operation without a request has taken so long. */
+  void done(long nanos) {
+    operations++;
+    record(sinceDue, nanos);
+    record(sinceSent, nanos);
+  }
+
   /** A request was due and was not sent until the round was over. */
   void unsent(long due, long roundEnd) {
     unsent++;

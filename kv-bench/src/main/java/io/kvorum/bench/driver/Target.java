@@ -17,6 +17,14 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface Target extends AutoCloseable {
 
+  /** The content of each job. */
+  String JOB_PAYLOAD = "x".repeat(KeySpace.VALUE_BYTES);
+
+  /** The work of a job. */
+  interface JobHandler {
+    void run() throws InterruptedException;
+  }
+
   /** The kinds of request that the system supports; any other kind is refused. */
   Set<Access> offers();
 
@@ -93,6 +101,24 @@ public interface Target extends AutoCloseable {
   /** The first entries at or after a key, linearizable. */
   default CompletableFuture<? extends Collection<?>> scan(byte[] from, int limit) {
     return notOffered(Access.SCAN);
+  }
+
+  /** Brings the workload's table or queue to so many rows or jobs, and waits for that. */
+  default void fill(Workload workload, int count) {}
+
+  /** Inserts a new row into a table with two indexes. */
+  default CompletableFuture<?> insertRow() {
+    return notOffered(Access.INSERT_ROW);
+  }
+
+  /** Finds a row of {@link #fill} by a unique index, linearizable; null when there is none. */
+  default CompletableFuture<?> lookUpRow(int row) {
+    return notOffered(Access.LOOK_UP_ROW);
+  }
+
+  /** Starts workers that take jobs and complete them durably, until they are closed. */
+  default AutoCloseable work(int workers, JobHandler handler) {
+    throw new UnsupportedOperationException(Access.WORK + " is not offered here");
   }
 
   @Override

@@ -45,7 +45,15 @@ public enum Workload {
   /** All callers take and release one lock. */
   LOCK("lock"),
   /** A lock with the name of any loaded key is taken and released, so callers rarely meet. */
-  MANY_LOCKS("many-locks");
+  MANY_LOCKS("many-locks"),
+  /** A new row in a table with a unique and a plain index. */
+  TABLE_INSERT("table-insert"),
+  /** A row is found by a unique index. */
+  TABLE_LOOKUP("table-lookup"),
+  /** The callers are workers on a full queue, with empty handlers. */
+  JOBS("jobs"),
+  /** As {@link #JOBS}, with handlers that sleep for 10 ms. */
+  SLOW_JOBS("jobs-10ms");
 
   /** Commits of a {@link #BATCH} write this many entries. */
   public static final int BATCH_ENTRIES = 100;
@@ -77,9 +85,19 @@ public enum Workload {
   /** Whether this workload is about coordination, so that its callers belong on all replicas. */
   public boolean isAtAllReplicas() {
     return switch (this) {
-      case HOT_PUT, COUNTER, MERGE, LOCK, MANY_LOCKS -> true;
+      case HOT_PUT, COUNTER, MERGE, LOCK, MANY_LOCKS, JOBS, SLOW_JOBS -> true;
       default -> false;
     };
+  }
+
+  /** Whether the callers are the workers of a queue. */
+  public boolean isJobs() {
+    return needs().contains(Access.WORK);
+  }
+
+  /** Whether {@link Target#fill} must be called before a round. */
+  public boolean needsFilling() {
+    return isJobs() || this == TABLE_INSERT || this == TABLE_LOOKUP;
   }
 
   /** Whether any replica may serve this workload: it names neither the leader nor a follower. */
@@ -90,6 +108,9 @@ public enum Workload {
   private Set<Access> needs() {
     return switch (this) {
       case PUT, HOT_PUT -> EnumSet.of(Access.PUT);
+      case TABLE_INSERT -> EnumSet.of(Access.INSERT_ROW);
+      case TABLE_LOOKUP -> EnumSet.of(Access.LOOK_UP_ROW);
+      case JOBS, SLOW_JOBS -> EnumSet.of(Access.WORK);
       case COUNTER -> EnumSet.of(Access.ADD);
       case MERGE -> EnumSet.of(Access.MERGE);
       case LOCK, MANY_LOCKS -> EnumSet.of(Access.LOCK);

@@ -13,6 +13,7 @@ import io.kvorum.bench.driver.Access;
 import io.kvorum.bench.driver.Entry;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.Versions;
+import io.kvorum.bench.driver.Workload;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -29,9 +30,10 @@ public abstract class KvTarget implements Target {
   private static final Duration LEASE = Duration.ofSeconds(10);
   private static final Duration LOCK_WAIT = Duration.ofMinutes(1);
 
-  /* A release waits for its commit. */
+  /* For calls that block: the release of a lock, and a lookup. */
   private final ExecutorService holders = Executors.newCachedThreadPool();
   private @Nullable Lease lease; // guarded by this
+  private @Nullable RecordLoads records; // guarded by this
 
   /** The store of the replica that receives the requests. */
   protected abstract ReplicatedKv kv();
@@ -92,6 +94,37 @@ public abstract class KvTarget implements Target {
   @Override
   public CompletableFuture<?> lockAndRelease(String name) {
     return lease().lockAsync(name, LOCK_WAIT).thenAcceptAsync(HeldLock::close, holders);
+  }
+
+  @Override
+  public void fill(Workload workload, int count) {
+    if (workload.isJobs()) {
+      records().fillQueue(count);
+    } else {
+      records().fillTable(count);
+    }
+  }
+
+  @Override
+  public CompletableFuture<?> insertRow() {
+    return records().insert();
+  }
+
+  @Override
+  public CompletableFuture<?> lookUpRow(int row) {
+    return CompletableFuture.supplyAsync(() -> records().lookUp(row), holders);
+  }
+
+  @Override
+  public AutoCloseable work(int workers, JobHandler handler) {
+    return records().work(workers, handler);
+  }
+
+  private synchronized RecordLoads records() {
+    if (records == null) {
+      records = new RecordLoads(kv());
+    }
+    return records;
   }
 
   private synchronized Lease lease() {

@@ -35,7 +35,9 @@ public final class LoadOptions {
       description =
           "What is asked for, of: ${COMPLETION-CANDIDATES}. Default: those before hot-put.")
   private List<Workload> workloads =
-      Stream.of(Workload.values()).filter(workload -> !workload.isAtAllReplicas()).toList();
+      Stream.of(Workload.values())
+          .filter(workload -> workload.compareTo(Workload.HOT_PUT) < 0)
+          .toList();
 
   @Option(
       names = "--in-flight",
@@ -116,6 +118,9 @@ public final class LoadOptions {
     range("--threads", threads, 1, MAX_THREADS);
     inFlight.forEach(each -> range("--in-flight", each, 1, MAX_IN_FLIGHT));
     rates.forEach(each -> range("--rates", each, 1, MAX_PER_SECOND));
+    check(
+        rates.isEmpty() || workloads.stream().noneMatch(Workload::isJobs),
+        "jobs take --in-flight, the number of workers, and no --rates");
     // Written so that NaN is refused.
     check(
         seconds >= 0.1 && seconds <= MAX_SECONDS,

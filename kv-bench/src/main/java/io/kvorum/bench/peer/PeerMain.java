@@ -66,7 +66,7 @@ public final class PeerMain {
       PeerQuestion question = Json.read(line, PeerQuestion.class);
       LoadCase load = question.load();
       try {
-        if (load != null) {
+        if (load != null && !question.write()) {
           answer(PeerLine.result(driver.part(load, question.seconds(), question.lagSeconds())));
           continue;
         }
@@ -75,7 +75,9 @@ public final class PeerMain {
           answer(PeerLine.probed(probe(start, echoPort)));
           continue;
         }
-        if (question.write()) {
+        if (load != null) {
+          driver.fill(load.workload());
+        } else if (question.write()) {
           driver.load();
         }
         answer(PeerLine.state(new PeerLine.State(target.leads(), meter.read())));

@@ -115,6 +115,12 @@ public final class PeerProcess implements AutoCloseable {
     state(true, LOAD_SECONDS);
   }
 
+  /** Fills the table or queue of a load through its replica. */
+  public void fill(LoadCase load) throws InterruptedException {
+    ask(new PeerQuestion(true, load, 0, 0, null));
+    PeerLine.State unused = found(answer(LOAD_SECONDS).state());
+  }
+
   private PeerLine.State state(boolean write, int seconds) throws InterruptedException {
     ask(new PeerQuestion(write, null, 0, 0, null));
     return found(answer(seconds).state());

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request to a process.
  *
- * @param write whether all keys are to be written first
+ * @param write whether all keys are to be written first; with a load, its table or queue is filled
+ *     instead of a round
  * @param load of a round, which is answered with a result
  * @param seconds of a round
  * @param lagSeconds after which the round begins

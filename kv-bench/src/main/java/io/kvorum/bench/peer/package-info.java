@@ -15,6 +15,8 @@
  * out: {"ready": {"settings": {..}, "workloads": [..], ..}} or {"failed": ".."} and it ends
  * in:  {"write": false}                                     true: write all keys first
  * out: {"state": {"leads": true, "usage": {..}}}            or {"failed": ".."}
+ * in:  {"write": true, "load": {..}}                        fills the load's table or queue
+ * out: {"state": {..}}                                      or {"failed": ".."}
  * in:  {"load": {..}, "seconds": 5.0, "lagSeconds": 0.0}
  * out: {"result": {..}}                                     or {"failed": ".."}
  * in:  {"echoPort": 40123}                                  of the next replica

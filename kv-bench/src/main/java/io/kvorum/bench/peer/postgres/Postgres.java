@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.bench.peer.postgres;
+
+import io.kvorum.bench.driver.Access;
+import io.kvorum.bench.driver.LoadFailedException;
+import io.kvorum.bench.driver.Target;
+import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.peer.Place;
+import io.kvorum.bench.peer.TargetFactory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A table as a queue. The first process runs the servers, and all processes have workers. A worker
+ * deletes the oldest row that is not locked, runs the handler, and commits.
+ */
+public final class Postgres implements TargetFactory {
+
+  private static final String TAKE =
+      "DELETE FROM jobs WHERE id = (SELECT id FROM jobs ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING payload";
+
+  @Override
+  public Target start(Path folder, Place place) throws IOException, InterruptedException {
+    if (!place.host().equals(Servers.HOST)) {
+      throw new LoadFailedException("it runs on loopback only, without delays", null);
+    }
+    Path shared = folder.resolveSibling("servers");
+    return new Jobs(
+        shared,
+        place.ports().get(0),
+        place.self() == 0 ? Servers.start(shared, place.ports()) : null);
+  }
+
+  private record Jobs(Path folder, int port, @Nullable Servers servers) implements Target {
+
+    @Override
+    public Set<Access> offers() {
+      return Set.of(Access.WORK);
+    }
+
+    @Override
+    public Map<String, String> settings() {
+      Map<String, String> settings = new LinkedHashMap<>();
+      settings.put("version", servers == null ? "" : servers.version());
+      settings.put("durability", "WAL fsynced by the primary and one synchronous standby");
+      settings.put("other settings", "defaults; VACUUM ANALYZE before each round; " + TAKE);
+      return settings;
+    }
+
+    @Override
+    public boolean leads() {
+      return servers != null;
+    }
+
+    @Override
+    public CompletableFuture<?> put(byte[] key, byte[] value) {
+      return CompletableFuture.failedFuture(new UnsupportedOperationException("only jobs"));
+    }
+
+    @Override
+    public void fill(Workload workload, int count) {
+      try (Connection connection = Servers.connect(folder, port);
+          Statement sql = connection.createStatement()) {
+        sql.execute("CREATE TABLE IF NOT EXISTS jobs (id bigserial PRIMARY KEY, payload text)");
+        sql.execute(
+            "INSERT INTO jobs (payload) SELECT '"
+                + JOB_PAYLOAD
+                + "' FROM generate_series(1, "
+                + count
+                + " - (SELECT count(*) FROM jobs))");
+        sql.execute("VACUUM ANALYZE jobs");
+      } catch (SQLException | IOException e) {
+        throw new LoadFailedException("the queue could not be filled: " + e, e);
+      }
+    }
+
+    @Override
+    public AutoCloseable work(int workers, JobHandler handler) {
+      AtomicBoolean isOver = new AtomicBoolean();
+      CountDownLatch connected = new CountDownLatch(workers);
+      ExecutorService threads = Executors.newFixedThreadPool(workers);
+      List<Future<Long>> loops =
+          Stream.generate(() -> threads.submit(() -> loop(handler, connected, isOver)))
+              .limit(workers)
+              .toList();
+      return () -> {
+        isOver.set(true);
+        try {
+          for (Future<Long> loop : loops) {
+            loop.get(1, TimeUnit.MINUTES);
+          }
+        } finally {
+          threads.shutdownNow();
+        }
+      };
+    }
+
+    /** Returns the characters that it has received. */
+    private long loop(JobHandler handler, CountDownLatch connected, AtomicBoolean isOver)
+        throws Exception {
+      long received = 0;
+      try (Connection connection = Servers.connect(folder, port);
+          PreparedStatement take = connection.prepareStatement(TAKE)) {
+        connection.setAutoCommit(false);
+        connected.countDown();
+        boolean isReady = connected.await(1, TimeUnit.MINUTES);
+        while (isReady && !isOver.get()) {
+          try (ResultSet job = take.executeQuery()) {
+            if (!job.next()) {
+              break;
+            }
+            received += job.getString(1).length();
+          }
+          handler.run();
+          connection.commit();
+        }
+      }
+      return received;
+    }
+
+    @Override
+    public void close() {
+      if (servers != null) {
+        servers.close();
+      }
+    }
+  }
+}
