@@ -2,9 +2,12 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.ListingIndex;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.Spliterators;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +25,9 @@ final class IndexWalk extends Spliterators.AbstractSpliterator<IndexWalk.Hit> {
   private final Queue<Hit> fetched = new ArrayDeque<>();
   private @Nullable KeyRange rest;
 
+  /** A body may move an entry ahead of the walk. The limit of a transaction bounds this set. */
+  private final Set<ByteBuffer> seenInTransaction = new HashSet<>();
+
   IndexWalk(ListingIndex index, RangeReader reader, KeyRange range, boolean reverse, int batch) {
     super(Long.MAX_VALUE, EntryPages.KIND);
     this.index = index;
@@ -38,7 +44,9 @@ final class IndexWalk extends Spliterators.AbstractSpliterator<IndexWalk.Hit> {
       List<@Nullable KeyValue> resolved = index.resolve(found, reader::getAll);
       for (int i = 0; i < found.size(); i++) {
         KeyValue entry = resolved.get(i);
-        if (entry != null) {
+        if (entry != null
+            && (reader instanceof RangeReader.OfStore
+                || seenInTransaction.add(ByteBuffer.wrap(entry.key())))) {
           fetched.add(new Hit(found.get(i).key(), entry));
         }
       }

@@ -125,6 +125,9 @@ public final class Table<K, R extends Record> {
    * KvListing#under}, {@code from} and {@code to} are the indexed fields. Nulls sort first, enums
    * by name, and times with a zone or offset by their instant.
    *
+   * <p>In a transaction, a stream returns each row once, even if the body changes its indexed
+   * fields. It may return rows that the body inserts meanwhile.
+   *
    * @param index an index that the builder of this table has declared
    * @throws SchemaException if the index was dropped; a read of the listing may throw it, too
    */

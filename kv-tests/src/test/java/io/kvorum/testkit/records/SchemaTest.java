@@ -585,6 +585,21 @@ class SchemaTest {
   }
 
   @Test
+  void aStreamMeetsARowOnceThoughTheBodyMovesItInTheIndex() {
+    record Row(String id, int price) {}
+    Table<String, Row> table = table(Row.class).index("price", "price").open(kv);
+    atomically(
+        kv,
+        tx -> {
+          Table<String, Row> rows = table.in(tx);
+          IntStream.range(0, 150).forEach(i -> rows.insert(new Row("" + i, 1)));
+          rows.entriesBy("price").to(5).stream()
+              .forEach(row -> rows.put(new Row(row.getKey(), row.getValue().price() + 1)));
+        });
+    assertThat(table.entriesBy("price").under(2).count()).isEqualTo(150);
+  }
+
+  @Test
   void badCallsChangeNothing() {
     Table<String, User1> table =
         table(User1.class).index("i", "city").uniqueIndex("u", "city").open(kv);
