@@ -256,6 +256,9 @@ public final class KvStateMachine extends BaseStateMachine {
         throw e;
       }
       item.future().completeExceptionally(e);
+    } catch (Error e) { // Ratis would close the server, and tell no cause
+      loop.fail(e);
+      throw e;
     }
   }
 

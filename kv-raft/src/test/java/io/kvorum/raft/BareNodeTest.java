@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.raft.internal.node.NodeExtension;
 import io.kvorum.raft.internal.node.NodeLifecycle;
 import io.kvorum.raft.internal.node.replica.Replica;
-import io.kvorum.raft.internal.node.replica.ReplicaStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,9 +52,10 @@ class BareNodeTest {
       try (NodeLifecycle<NodeExtension> running = start(directory)) {
         running.node().kv().put(key, key);
         closed = running.node().replicas().first();
-        assertThat(closed.status()).isEqualTo(ReplicaStatus.VOTER);
+        assertThat(closed.health().live().isYes()).isTrue();
+        assertThat(closed.server().voters().current()).containsExactly(closed.server().self());
       }
-      assertThat(closed.status()).isEqualTo(ReplicaStatus.CLOSED);
+      assertThat(closed.health().live().reason()).isEqualTo("the replica is closed");
       try (NodeLifecycle<NodeExtension> running = start(directory)) {
         assertThat(running.node().kv().get(key)).isEqualTo(key);
       }

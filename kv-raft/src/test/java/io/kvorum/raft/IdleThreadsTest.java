@@ -32,7 +32,9 @@ final class IdleThreadsTest {
       await()
           .atMost(BOUND)
           .untilAsserted(
-              () -> assertThat(threadsOf(node)).containsExactly("timer", "timer", "upkeep"));
+              () ->
+                  assertThat(threadsOf(node))
+                      .containsExactly("timer", "timer", "upkeep", "watchdog"));
     }
   }
 

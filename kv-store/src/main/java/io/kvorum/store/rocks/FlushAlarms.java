@@ -52,8 +52,17 @@ final class FlushAlarms {
   }
 
   private static void run() {
-    for (Runnable alarm = awaitDue(); alarm != null; alarm = awaitDue()) {
-      alarm.run();
+    while (true) {
+      try {
+        Runnable alarm = awaitDue();
+        if (alarm == null) {
+          return;
+        }
+        alarm.run();
+      } catch (OutOfMemoryError e) {
+        // The search changes nothing, and a flusher fails its own store. The others need this
+        // thread.
+      }
     }
   }
 

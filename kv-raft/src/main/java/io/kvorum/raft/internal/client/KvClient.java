@@ -38,6 +38,7 @@ import io.kvorum.raft.internal.group.health.TimeObservers;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.StackReserve;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.store.ArgumentChecks;
@@ -94,7 +95,9 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
     this.end = end;
   }
 
+  /* Every call begins here, before it changes any shared state. */
   private Deadline deadline() {
+    StackReserve.check();
     Deadline ofCall = end;
     return ofCall == null ? threads.scheduler().deadline(timeout) : ofCall;
   }

@@ -18,6 +18,7 @@ import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.StackReserve;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
 import java.util.List;
@@ -63,6 +64,7 @@ public final class Router implements TimestampSource {
       CallThreads threads,
       Observation observation,
       SkippedTime skipped) {
+    StackReserve.check(); // initializes the class, which must not fail on a full stack
     this.owner = owner;
     this.group = group;
     this.scheduler = scheduler;

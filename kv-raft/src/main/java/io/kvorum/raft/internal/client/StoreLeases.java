@@ -10,6 +10,7 @@ import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.api.internal.StepResult;
 import io.kvorum.raft.internal.client.txn.RunningBody;
 import io.kvorum.raft.internal.runtime.Lifecycle;
+import io.kvorum.raft.internal.runtime.StackReserve;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.List;
@@ -64,6 +65,7 @@ final class StoreLeases implements LeaseLog {
 
   @Override
   public void checkCall(String call, byte[] key, byte[] value) {
+    StackReserve.check();
     RunningBody.refuseWrite(router.storeId(), call);
     ArgumentChecks.writeKey(key);
     router.routes().current().targetOf(key).writes().leaseChecks().value(value);

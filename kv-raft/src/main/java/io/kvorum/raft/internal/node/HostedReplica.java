@@ -5,7 +5,6 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.raft.internal.node.replica.Replica;
-import io.kvorum.raft.internal.node.replica.ReplicaStatus;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -43,10 +42,6 @@ public final class HostedReplica {
   /** The name of the group. */
   public String name() {
     return name;
-  }
-
-  public ReplicaStatus status() {
-    return started == null ? ReplicaStatus.FAILED : started.status();
   }
 
   /**
@@ -91,7 +86,7 @@ public final class HostedReplica {
 
   /** Whether the members of the group have removed this replica. */
   public boolean isRemoved() {
-    return status() == ReplicaStatus.REMOVED;
+    return started != null && started.isRemoved();
   }
 
   /** The id of the leader that this replica knows; empty while it knows none. */
@@ -104,11 +99,12 @@ public final class HostedReplica {
     return !replica().state().lifecycle().isClosing() && replica().server().isReadyLeader();
   }
 
-  /** Why this replica has not caught up; empty if it has. */
+  /** Why this replica has not caught up, or makes no progress; empty if it serves. */
   public Optional<String> behind() {
     return failure()
         .map(why -> "the replica has stopped: " + why.getMessage())
-        .or(() -> replica().caughtUp().behind());
+        .or(() -> replica().caughtUp().behind())
+        .or(() -> replica().health().stalled());
   }
 
   /** The histories in the replica's store; none if the store cannot be read. */

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.group.health.Callbacks;
 import io.kvorum.raft.internal.group.health.FurtherGroups;
+import io.kvorum.raft.internal.group.health.ProgressCheck;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
@@ -16,8 +18,11 @@ import io.kvorum.raft.internal.node.bootstrap.RaftPort;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.replica.ReplicaOwner;
 import io.kvorum.raft.internal.runtime.Lifecycle;
+import io.kvorum.raft.internal.runtime.Watchdog;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +44,7 @@ public final class Node<E extends NodeExtension> {
 
   private final NodeContext context;
   private final Closer opened;
+  private final Watchdog watchdog;
   private final Replicas replicas;
   private final E extension;
   private final HostedReplica first;
@@ -50,6 +56,7 @@ public final class Node<E extends NodeExtension> {
       throws IOException {
     this.context = context;
     this.opened = opened;
+    this.watchdog = opened.add(context.scheduler().watchdog());
     Replica replica =
         Replica.open(
             context,
@@ -95,6 +102,8 @@ public final class Node<E extends NodeExtension> {
     extension.start();
     context.keeper().start();
     seeds.ifPresent(SeedDiscovery::start);
+    watchdog.start(
+        new Watched(), ProgressCheck.period(context.settings().electionMax().toMillis()));
   }
 
   public NodeContext context() {
@@ -139,6 +148,7 @@ public final class Node<E extends NodeExtension> {
   /** Closes everything; once, in a thread that is never interrupted. */
   void close() {
     boolean unused = lifecycle().close();
+    watchdog.close();
     callbacks.ifPresent(Callbacks::close); // the owner knows what happens now
     seeds.ifPresent(SeedDiscovery::close);
     extension.close(); // first: the last moment of a backup needs all groups
@@ -184,6 +194,31 @@ public final class Node<E extends NodeExtension> {
       hosted.running().flatMap(Replica::leader).ifPresent(id -> leaders.put(hosted.name(), id));
     }
     return leaders;
+  }
+
+  private final class Watched implements Watchdog.Subject {
+
+    @Override
+    public CompletableFuture<?> selfTest() {
+      return CompletableFuture.allOf(
+          started().stream().map(Replica::selfTest).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /* The steps that need the least memory come first. */
+    @Override
+    public void stop(StoreFailedException reason) {
+      boolean unused = lifecycle().fail(reason);
+      List<Replica> all = started();
+      all.forEach(replica -> replica.state().lifecycle().fail(reason));
+      callbacks.ifPresent(Callbacks::wake);
+      all.forEach(Replica::stopAfterFailure);
+    }
+
+    private List<Replica> started() {
+      List<Replica> all = new ArrayList<>(List.of(replicas.first()));
+      replicas.further().values().forEach(hosted -> hosted.started().ifPresent(all::add));
+      return all;
+    }
   }
 
   /* The first group speaks for the node. It is opened before the extension exists. */

@@ -285,8 +285,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
             + settings.dataDir()
             + " could not be started: "
             + failure.getMessage()
-            + "; if its files are damaged, move the data directory away and start the replica"
-            + " again: it gets a copy from the other replicas",
+            + "; remove the cause and start it again. kv check tells whether its files are damaged",
         failure);
   }
 }

@@ -42,6 +42,7 @@ public final class Heartbeats implements AutoCloseable {
   private final Function<UUID, @Nullable RatisGroup> groups;
   private final BiPredicate<AppendEntriesRequestProto, PeerIdentity> guard;
   private final long periodMillis;
+  private final Scheduler scheduler;
   private final Set<String> unanswered = ConcurrentHashMap.newKeySet(); // by node
   private final CountDownLatch closing = new CountDownLatch(1);
 
@@ -54,10 +55,12 @@ public final class Heartbeats implements AutoCloseable {
       Followers followers,
       Function<UUID, @Nullable RatisGroup> groups,
       BiPredicate<AppendEntriesRequestProto, PeerIdentity> guard,
-      long electionMinMillis) {
+      long electionMinMillis,
+      Scheduler scheduler) {
     this.followers = followers;
     this.groups = groups;
     this.guard = guard;
+    this.scheduler = scheduler;
     this.periodMillis = periodMillis(electionMinMillis);
   }
 
@@ -73,12 +76,13 @@ public final class Heartbeats implements AutoCloseable {
    */
   public void start(String node, Peers links) {
     // A thread of its own: no slow task of another timer may cost a leadership.
-    Scheduler.SYSTEM.start("kvorum-" + node + "-heartbeats", () -> run(links));
+    scheduler.start("kvorum-" + node + "-heartbeats", () -> run(links));
   }
 
   private void run(Peers links) {
     try {
-      while (!closing.await(periodMillis, TimeUnit.MILLISECONDS)) {
+      // A failed node falls silent, so that the others elect a leader even if Ratis cannot close.
+      while (!closing.await(periodMillis, TimeUnit.MILLISECONDS) && !scheduler.hasFailed()) {
         try {
           followers.byReplica().forEach((replica, all) -> send(all, links, replica));
         } catch (RuntimeException | Error e) {

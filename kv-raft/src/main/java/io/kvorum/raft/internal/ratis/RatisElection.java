@@ -267,6 +267,9 @@ final class RatisElection {
     } catch (IllegalAccessException e) {
       throw new IllegalStateException(e);
     } catch (InvocationTargetException e) {
+      if (e.getCause() instanceof Error error) {
+        throw error;
+      }
       throw new IllegalStateException(method.getName() + " has failed", e.getCause());
     }
   }

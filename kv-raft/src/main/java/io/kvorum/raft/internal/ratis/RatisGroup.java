@@ -467,7 +467,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
     proposing.incrementAndGet();
     try {
       return submissions.submitClientRequestAsync(request).handle(RatisGroup::applied);
-    } catch (IOException | RuntimeException | Error e) {
+    } catch (IOException | RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     } finally {
       proposing.decrementAndGet();

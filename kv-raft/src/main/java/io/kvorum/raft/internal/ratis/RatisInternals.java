@@ -191,7 +191,7 @@ final class RatisInternals {
     try {
       return Optional.of(new LogWriter(valueOf(log, "fileLogWorker")));
     } catch (ReflectiveOperationException | RuntimeException e) {
-      missed("each group keeps a direct buffer for its longest entry", e);
+      missed("each group keeps a large direct buffer, and its log's writer is not watched", e);
       return Optional.empty();
     }
   }
@@ -224,24 +224,31 @@ final class RatisInternals {
      * Runs code in the writer's thread whenever it asks for a task, with the bytes of that task's
      * entry. If the code throws, Ratis closes the group.
      */
-    @SuppressWarnings("JdkObsolete") // as in Ratis
     void beforeEachTask(LongConsumer code) {
-      Queue<Object> watched =
-          new LinkedList<>() {
-            private static final long serialVersionUID = 1;
-
-            @Override
-            public @Nullable Object poll() {
-              code.accept(isEmpty() ? 0 : bytesOf.applyAsLong(peek()));
-              return super.poll();
-            }
-          };
       queueLock.lock();
       try {
-        watched.addAll((Queue<?>) get(tasks, queue));
+        Queue<?> old = (Queue<?>) get(tasks, queue);
+        Queue<Object> watched =
+            new Tasks(old instanceof Tasks earlier ? earlier.code.andThen(code) : code);
+        watched.addAll(old);
         set(tasks, queue, watched);
       } finally {
         queueLock.unlock();
+      }
+    }
+
+    @SuppressWarnings({"JdkObsolete", "serial"}) // a LinkedList, as in Ratis
+    private final class Tasks extends LinkedList<Object> {
+      private final LongConsumer code;
+
+      Tasks(LongConsumer code) {
+        this.code = code;
+      }
+
+      @Override
+      public @Nullable Object poll() {
+        code.accept(isEmpty() ? 0 : bytesOf.applyAsLong(peek()));
+        return super.poll();
       }
     }
 

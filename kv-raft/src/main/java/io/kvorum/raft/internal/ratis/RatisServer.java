@@ -51,6 +51,7 @@ final class RatisServer implements Environment.Raft {
   private final Environment.Inbox inbox;
   private final PortGuard guard;
   private final Heartbeats heartbeats;
+  private final NetworkErrors errors;
   private final Followers followers = new Followers(this::commit);
   private final AppendSequencer appends = new AppendSequencer(MAX_APPEND_WAIT.toMillis());
   private final Map<UUID, HostedGroup> hosted = new ConcurrentHashMap<>();
@@ -68,10 +69,15 @@ final class RatisServer implements Environment.Raft {
     this.connections = new RaftConnections(node.id(), dialling);
     this.threads = node.scheduler().onDemand("kvorum-" + node.id() + "-raft");
     this.inbox = inbox;
+    this.errors = new NetworkErrors(node.scheduler());
     this.guard = new PortGuard(RpcServer.SERVICE, inbox.gates());
     this.heartbeats =
         new Heartbeats(
-            followers, groups::get, guard::mayPass, node.settings().electionMin().toMillis());
+            followers,
+            groups::get,
+            guard::mayPass,
+            node.settings().electionMin().toMillis(),
+            node.scheduler());
   }
 
   @Override
@@ -101,6 +107,10 @@ final class RatisServer implements Environment.Raft {
               () -> LogCache.poll(caches.values(), node.memory().segmentCache()));
     }
     added.started(group::fail);
+    context
+        .scheduler()
+        .every(
+            RatisThreads.POLL_NANOS, new RatisThreads(added.division(), context.scheduler())::poll);
     RatisInternals.evictOn(threads, added.log());
     if (!isFirst) { // the first group has longer entries, and its buffer is in the node's budget
       buffers.share(added.division().getRaftLog());
@@ -133,6 +143,8 @@ final class RatisServer implements Environment.Raft {
                             .customize(builder, types)
                             .intercept(guard)
                             .intercept(new CallTap(inbox.calls()))
+                            .addTransportFilter(errors)
+                            .intercept(errors)
                             .intercept(new QuickAppends(this::takeAtOnce, threads)),
                         QuickAppends.METHOD),
                     node.group().messageBytes()));
@@ -184,6 +196,14 @@ final class RatisServer implements Environment.Raft {
   @Override
   public void start(Peers nodes) {
     heartbeats.start(node.id(), nodes);
+    node.scheduler()
+        .every(
+            RatisThreads.POLL_NANOS,
+            () -> {
+              if (!threads.isShutdown()) {
+                errors.poll();
+              }
+            });
     node.scheduler().every(Keepalive.PERIOD_NANOS, () -> connections.poll(peers()));
   }
 

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * The only source of time, timers, threads and randomness for a node or client, so that a
  * simulation can replace them all. Thread-safe.
  *
- * <p>A timer's task must not block. A task that throws is logged. After {@link #close()} no such
- * task runs any more, so the owner first settles the calls that are under way. The clock, its
- * timeouts, new threads and random numbers still work then.
+ * <p>A timer's task must not block. A task that throws is {@linkplain #report reported}. After
+ * {@link #close()} no such task runs any more, so the owner first settles the calls that are under
+ * way. The clock, its timeouts, new threads and random numbers still work then.
  */
 public final class Scheduler implements Ticker, AutoCloseable {
 
@@ -288,7 +288,30 @@ public final class Scheduler implements Ticker, AutoCloseable {
     }
   }
 
-  /** Logs a failure of background work, unless the replica stops. */
+  /** Creates the watchdog of the node that owns this scheduler; once. */
+  public Watchdog watchdog() {
+    Watchdog watchdog = new Watchdog(node, this, new HeapSensor());
+    failures.tell(watchdog);
+    return watchdog;
+  }
+
+  /**
+   * Has the {@link Watchdog} stop the node, because only a restart can repair its state in memory.
+   * Needs no memory, and does not wait. A client logs the cause and goes on.
+   */
+  public void fail(Throwable cause) {
+    failures.fail(node, cause);
+  }
+
+  /** Whether the watchdog is stopping the node, or has stopped it. */
+  public boolean hasFailed() {
+    return failures.hasFailed();
+  }
+
+  /**
+   * Logs a failure of background work, unless the replica stops. A VirtualMachineError can strike
+   * between any two statements, so it {@linkplain #fail stops the node}.
+   */
   public void report(Throwable failure) {
     if (!closed && !stopping) {
       failures.report(node, failure);

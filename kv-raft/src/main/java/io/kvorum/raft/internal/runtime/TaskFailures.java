@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.runtime;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,16 +22,49 @@ final class TaskFailures {
   private static final Duration QUIET = Duration.ofMinutes(1);
 
   private final Ticker ticker;
+  private volatile @Nullable Watchdog watchdog; // only a node has one
 
   // guarded by this
   private final Map<String, Deadline> quiet = new HashMap<>();
+
+  static {
+    // Resolves the class now: at the first error there may be no memory for that.
+    Class<?> unused = VirtualMachineError.class;
+  }
 
   TaskFailures(Ticker ticker) {
     this.ticker = ticker;
   }
 
-  /** Logs a failure under the name of its node or thread. */
-  synchronized void report(String owner, Throwable failure) {
+  void tell(Watchdog ofNode) {
+    watchdog = ofNode;
+  }
+
+  boolean hasFailed() {
+    Watchdog ofNode = watchdog;
+    return ofNode != null && ofNode.hasFailed();
+  }
+
+  /** Stops the node. Without a node the failure is only logged. */
+  void fail(String owner, Throwable failure) {
+    Watchdog ofNode = watchdog;
+    if (ofNode == null) {
+      log(owner, failure);
+    } else {
+      ofNode.fail(failure);
+    }
+  }
+
+  /** Logs a failure under the name of its node or thread. An error of the JVM stops the node. */
+  void report(String owner, Throwable failure) {
+    if (failure instanceof VirtualMachineError) {
+      fail(owner, failure);
+    } else {
+      log(owner, failure);
+    }
+  }
+
+  private synchronized void log(String owner, Throwable failure) {
     StackTraceElement[] trace = failure.getStackTrace();
     String kind = owner + " " + failure.getClass() + (trace.length == 0 ? "" : " at " + trace[0]);
     quiet.values().removeIf(Deadline::hasPassed);

@@ -74,9 +74,14 @@ public final class UserThreads extends ThreadPoolExecutor {
     return threads.contains(Thread.currentThread());
   }
 
+  /* A task is queued first, so it is not lost if no thread can start now. */
   @Override
   public void execute(Runnable task) {
-    super.execute(task);
+    boolean isQueued = !isShutdown() && getQueue().add(task);
+    if (!isQueued || (isShutdown() && remove(task))) {
+      throw new RejectedExecutionException("the threads have ended");
+    }
+    startThreads(1);
     if (!watched.get() && !getQueue().isEmpty()) {
       watch();
     }
@@ -90,7 +95,7 @@ public final class UserThreads extends ThreadPoolExecutor {
   List<Runnable> executeAll(List<Runnable> tasks) {
     List<Runnable> first = tasks.subList(0, tasks.size() - 1);
     Runnable last = tasks.get(first.size());
-    int unused = prestartAllCoreThreads(); // only execute would start one
+    startThreads(few);
     getQueue().addAll(first);
     try {
       execute(last); // it finds out whether the pool has ended
@@ -104,6 +109,19 @@ public final class UserThreads extends ThreadPoolExecutor {
   void end() {
     grow(most);
     shutdown();
+  }
+
+  /* Up to the few that need no reason. */
+  private void startThreads(int count) {
+    try {
+      for (int left = count; left > 0; left--) {
+        if (!prestartCoreThread()) {
+          return;
+        }
+      }
+    } catch (OutOfMemoryError e) {
+      // The process may have no more threads. The next poll tries again.
+    }
   }
 
   private void watch() {
@@ -129,6 +147,7 @@ public final class UserThreads extends ThreadPoolExecutor {
       }
       return;
     }
+    startThreads(1);
     long submitted = getTaskCount();
     long taken = submitted - getQueue().size();
     int size = getPoolSize();

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
@@ -34,7 +35,8 @@ class HeartbeatsTest {
   private final BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
   private final CompletableFuture<PeerAnswer> answer = new CompletableFuture<>();
   private final Heartbeats heartbeats =
-      new Heartbeats(followers, id -> null, (append, sender) -> true, ELECTION_MILLIS);
+      new Heartbeats(
+          followers, id -> null, (append, sender) -> true, ELECTION_MILLIS, Scheduler.SYSTEM);
 
   /* Of a group that may have nothing to say but that its leader lives. */
   private static final class Follower implements Followers.Follower {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -14,6 +16,23 @@ class UserThreadsTest {
 
   private static final int FEW = 4;
   private static final int WAITING = 60;
+
+  @Test
+  void aTaskWaitsUntilAThreadCanStart() throws Exception {
+    ManualClock clock = new ManualClock();
+    UserThreads threads = new UserThreads("scarce", 1, 4, clock.scheduler());
+    var working = threads.getThreadFactory();
+    threads.setThreadFactory(
+        task -> {
+          throw new OutOfMemoryError("unable to create native thread");
+        });
+    Future<String> task = threads.submit(() -> "done");
+    clock.advance(Duration.ofSeconds(1));
+    threads.setThreadFactory(working);
+    clock.advance(Duration.ofMillis(10));
+    assertThat(task.get(1, TimeUnit.MINUTES)).isEqualTo("done");
+    threads.shutdown();
+  }
 
   @Test
   void theyGrowWhileTasksWaitAndShrinkThoughTasksGoOnComing() {

@@ -20,6 +20,10 @@ public final class FailStop {
       "; the files are damaged: move the directory away and restore it from a snapshot or from"
           + " another replica";
 
+  private static final String MISSING =
+      "; if the volume is not mounted, mount it and open the store again. If the file is lost,"
+          + " move the directory away and restore it from a snapshot or from another replica";
+
   private final Path directory;
   private final AtomicReference<@Nullable StoreFailedException> first = new AtomicReference<>();
   private final AtomicReference<@Nullable Consumer<StoreFailedException>> listener =
@@ -87,6 +91,9 @@ public final class FailStop {
     if (isDiskFull(e)) {
       return new StoreFailedException(what + "; free disk space, then open the store again", e);
     }
+    if (isMissing(e)) {
+      return new StoreCorruptException(what + MISSING, e);
+    }
     if (isCorruption(e)) {
       return new StoreCorruptException(what + DAMAGED, e);
     }
@@ -110,9 +117,11 @@ public final class FailStop {
     Status status = e.getStatus();
     String text = text(e);
     return (status != null && status.getCode() == Status.Code.Corruption)
-        || text.contains("corruption")
-        || text.contains("no such file")
-        || text.contains("does not exist");
+        || text.contains("corruption");
+  }
+
+  private static boolean isMissing(RocksDBException e) {
+    return text(e).contains("no such file") || text(e).contains("does not exist");
   }
 
   private static String text(RocksDBException e) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.txn;
 
+import io.kvorum.raft.internal.runtime.StackReserve;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -24,6 +25,7 @@ final class BodyThread {
 
   /** Refuses a call of another thread, and each call after the end. */
   void check() {
+    StackReserve.check();
     if (Thread.currentThread() != owner) {
       state.compareAndSet(OPEN, usedBy(Thread.currentThread()));
     }

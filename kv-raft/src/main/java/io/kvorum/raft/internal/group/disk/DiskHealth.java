@@ -74,7 +74,7 @@ public final class DiskHealth {
   private boolean wasUnfit;
 
   /**
-   * @param damage tells which file is damaged
+   * @param damage tells which file is damaged, or why else the replica must not lead
    * @param writers of log and store, as {@link DiskWaits} samples them
    */
   public DiskHealth(

@@ -18,6 +18,7 @@ public final class Health {
   private final CaughtUp caughtUp;
   private final DiskReserve reserve;
   private final DiskHealth fitness;
+  private final ProgressCheck progress;
   private final Lifecycle lifecycle;
   private final Supplier<Optional<FurtherGroups>> further;
   private final Supplier<Optional<String>> unready;
@@ -31,6 +32,7 @@ public final class Health {
       CaughtUp caughtUp,
       DiskReserve reserve,
       DiskHealth fitness,
+      ProgressCheck progress,
       Lifecycle lifecycle,
       Supplier<Optional<FurtherGroups>> further,
       Supplier<Optional<String>> unready) {
@@ -40,6 +42,7 @@ public final class Health {
     this.caughtUp = caughtUp;
     this.reserve = reserve;
     this.fitness = fitness;
+    this.progress = progress;
     this.lifecycle = lifecycle;
   }
 
@@ -47,7 +50,11 @@ public final class Health {
   public HealthAnswer live() {
     return lifecycle
         .failure()
-        .map(why -> HealthAnswer.no("the replica has stopped for good: " + why.getMessage()))
+        .map(
+            why ->
+                HealthAnswer.no(
+                    "the replica has stopped for good: "
+                        + (why instanceof Error ? why : why.getMessage())))
         .orElseGet(
             () ->
                 lifecycle.isClosing()
@@ -62,6 +69,7 @@ public final class Health {
         .or(unready)
         .or(fitness::unready)
         .or(caughtUp::behind)
+        .or(progress::unready)
         .or(this::groupsBehind)
         .map(HealthAnswer::no)
         .orElseGet(() -> HealthAnswer.yes(role() + lowSpace() + caughtUp.losses()));
@@ -77,7 +85,12 @@ public final class Health {
     return new PeerAnswer.NodeStatus(status.setDiskWaitMillis(fitness.waitMillis()).build());
   }
 
-  /** Whether the disk keeps this replica from leading. */
+  /** Why the replica makes no progress; empty if it does. */
+  public Optional<String> stalled() {
+    return progress.unready();
+  }
+
+  /** Whether its disk, or a stall, keeps this replica from leading. */
   public boolean isUnfit() {
     return fitness.unfit().isPresent();
   }

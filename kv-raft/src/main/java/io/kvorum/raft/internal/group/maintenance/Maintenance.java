@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.group.maintenance;
 
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.fsm.interpret.LogTime;
-import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.clock.ClockQuestions;
 import io.kvorum.raft.internal.group.clock.GroupClock;
@@ -200,10 +199,7 @@ public final class Maintenance implements AutoCloseable {
   /* The next poll of the store shows whether the request was applied. */
   private CompletableFuture<?> propose(Request request) {
     return scheduler
-        .orTimeout(
-            log.propose(new MaintenanceCommand(Commands.of(request), 0)),
-            PROPOSAL_SECONDS,
-            TimeUnit.SECONDS)
+        .orTimeout(log.propose(request), PROPOSAL_SECONDS, TimeUnit.SECONDS)
         .handle(
             (reply, error) -> {
               if (error != null) {

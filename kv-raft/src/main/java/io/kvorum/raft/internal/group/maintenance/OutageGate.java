@@ -9,6 +9,7 @@ import io.kvorum.fsm.interpret.SessionRenewal;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Optional;
@@ -67,6 +68,11 @@ public final class OutageGate {
         ? CompletableFuture.failedFuture(
             new NotLeaderHereException("the leader renews the sessions after an outage"))
         : log.apply(command);
+  }
+
+  /** Proposes a request whose sender does not mind whether it goes into the log. */
+  public CompletableFuture<Reply> propose(Request request) {
+    return propose(new MaintenanceCommand(Commands.of(request), 0));
   }
 
   /** Whether a quiet group needs an entry, so that its silence is not taken for an outage. */

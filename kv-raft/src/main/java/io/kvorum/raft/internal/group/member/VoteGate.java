@@ -66,6 +66,7 @@ public final class VoteGate {
   private final long longestPromiseNanos;
   private final Object timer = new Object();
 
+  private volatile boolean wasToldRemoved;
   private volatile boolean hasJustStarted;
   private volatile @Nullable HandOver handOver;
 
@@ -234,6 +235,19 @@ public final class VoteGate {
    * @throws IOException if this replica may not; Raft counts that as a peer without an answer
    */
   public Vote ask(VoteRequest request, Line line) throws IOException {
+    Vote vote = send(request, line);
+    if (vote.isRemoved()) {
+      wasToldRemoved = true;
+    }
+    return vote;
+  }
+
+  /** Whether a leader has answered that this replica is no member any more. */
+  public boolean wasToldRemoved() {
+    return wasToldRemoved;
+  }
+
+  private Vote send(VoteRequest request, Line line) throws IOException {
     String peer = request.voter();
     if (!takesPartIn(request)) {
       throw new IOException("this replica may not stand for election before it is admitted");

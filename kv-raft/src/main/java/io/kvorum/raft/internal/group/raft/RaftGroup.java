@@ -115,10 +115,10 @@ public interface RaftGroup {
   // ---- log -----------------------------------------------------------------------------------
 
   /**
-   * Proposes a command to this replica as the leader. Never throws. The future completes when the
-   * command is applied here, on a thread that must not be held up. It fails when Raft lets go of
-   * the command; the gate then tells whether the command went into the log. A leader that takes no
-   * more commands fails it with OverloadedException, and the state machine with {@link
+   * Proposes a command to this replica as the leader. Throws no exception. The future completes
+   * when the command is applied here, on a thread that must not be held up. It fails when Raft lets
+   * go of the command; the gate then tells whether the command went into the log. A leader that
+   * takes no more commands fails it with OverloadedException, and the state machine with {@link
    * CommandRefusedException}.
    */
   CompletableFuture<Reply> propose(ProposalGate command);

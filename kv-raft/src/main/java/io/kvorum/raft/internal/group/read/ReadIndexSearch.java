@@ -5,6 +5,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Demand;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +33,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
   private final Scheduler scheduler;
   private final Deadline deadline;
   private final OpenCalls<ReadIndexSearch> open;
+  private final Demand demand;
   private final CompletableFuture<Long> result = new CompletableFuture<>();
   private volatile String lastError = "the leader did not answer";
 
@@ -39,11 +41,16 @@ final class ReadIndexSearch extends OpenCalls.Call {
   private int retries;
 
   ReadIndexSearch(
-      Oracle oracle, Scheduler scheduler, Deadline deadline, OpenCalls<ReadIndexSearch> open) {
+      Oracle oracle,
+      Scheduler scheduler,
+      Deadline deadline,
+      OpenCalls<ReadIndexSearch> open,
+      Demand demand) {
     this.oracle = oracle;
     this.scheduler = scheduler;
     this.deadline = deadline;
     this.open = open;
+    this.demand = demand;
   }
 
   CompletableFuture<Long> result() {
@@ -71,6 +78,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
     }
     CompletableFuture<Long> answer = oracle.ask();
     if (answer == null) {
+      demand.answered();
       fail(new NotConfirmedException("this replica does not lead"));
       return;
     }
@@ -85,7 +93,10 @@ final class ReadIndexSearch extends OpenCalls.Call {
   private void answered(@Nullable Long index, @Nullable Throwable error) {
     if (index == null) {
       tryLater(NotConfirmedException.why(error));
-    } else if (result.complete(index)) {
+      return;
+    }
+    demand.answered(); // also if it is too late for this read
+    if (result.complete(index)) {
       open.remove(this);
     }
   }

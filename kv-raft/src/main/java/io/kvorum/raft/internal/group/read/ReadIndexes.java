@@ -9,6 +9,7 @@ import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Demand;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.OptionalLong;
@@ -36,6 +37,7 @@ public final class ReadIndexes {
   private final SharedRounds<Long> leaseQuestions;
   private final OpenCalls<ReadIndexSearch> open;
 
+  private final Demand demand;
   private volatile @Nullable Supplier<KvException> stopped;
 
   /**
@@ -52,6 +54,7 @@ public final class ReadIndexes {
     this.peers = peers;
     this.scheduler = scheduler;
     this.open = new OpenCalls<>(scheduler);
+    this.demand = new Demand(() -> !open.isEmpty());
     // A round of probes that has no majority by then fails.
     this.roundNanos = TimeUnit.MILLISECONDS.toNanos(server.electionMinMillis());
     this.lease =
@@ -77,8 +80,14 @@ public final class ReadIndexes {
       return CompletableFuture.completedFuture(leased);
     }
     ReadIndexSearch search =
-        new ReadIndexSearch(new Leader(mayForward, byLease), scheduler, deadline, open);
-    search.start();
+        new ReadIndexSearch(new Leader(mayForward, byLease), scheduler, deadline, open, demand);
+    demand.asked();
+    try {
+      search.start();
+    } catch (Error e) { // the caller's thread reports to nobody
+      scheduler.fail(e);
+      throw e;
+    }
     reason = stopped;
     if (reason != null) {
       search.fail(reason.get());
@@ -104,6 +113,11 @@ public final class ReadIndexes {
         && question.term().getAsLong() <= term
         && !question.asker().equals(leader)
         && voters.isMajority(Set.of(leader, question.asker()));
+  }
+
+  /** Whether reads get their index. */
+  public Demand demand() {
+    return demand;
   }
 
   /** To be called before leadership is handed over: no lease holds for a while. */

@@ -105,6 +105,9 @@ public final class SharedRounds<T> {
       answer = round.get();
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);
+    } catch (Error e) {
+      scheduler.fail(e);
+      answer = CompletableFuture.failedFuture(e); // a client goes on
     }
     boolean atOnce = answer.isDone();
     CompletableFuture<T> unused =

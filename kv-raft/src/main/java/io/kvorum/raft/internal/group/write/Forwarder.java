@@ -99,8 +99,16 @@ final class Forwarder {
       }
       sending = true;
     }
-    for (Message message = next(); message != null; message = next()) {
-      send(message);
+    try {
+      for (Message message = next(); message != null; message = next()) {
+        send(message);
+      }
+    } catch (Error e) {
+      synchronized (this) {
+        sending = false; // a client goes on
+      }
+      scheduler.fail(e);
+      throw e;
     }
   }
 

@@ -224,10 +224,15 @@ final class ProposalBatcher {
       }
       proposing = true;
     }
-    List<Member> batch = next();
-    while (!batch.isEmpty()) {
-      propose(batch);
-      batch = next();
+    try {
+      List<Member> batch = next();
+      while (!batch.isEmpty()) {
+        propose(batch);
+        batch = next();
+      }
+    } catch (Error e) { // a future around this call would swallow it
+      scheduler.fail(e);
+      throw e;
     }
   }
 
@@ -313,7 +318,7 @@ final class ProposalBatcher {
     long began = scheduler.nanos();
     GatedCommand proposal =
         new GatedCommand(CommandPart.join(batch.stream().map(Member::command).toList()), scheduler);
-    CompletableFuture<Void> unused =
+    scheduler.watch(
         proposer
             .apply(proposal)
             .handle(
@@ -324,7 +329,7 @@ final class ProposalBatcher {
                     done(batch.size());
                   }
                   return null;
-                });
+                }));
   }
 
   private synchronized void succeeded(long began, @Nullable EntryTimes times) {

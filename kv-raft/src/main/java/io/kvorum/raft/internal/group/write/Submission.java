@@ -94,7 +94,15 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     callInDoubt = inDoubt;
   }
 
+  /** The other kinds have shortcuts, and can pass while the ordinary ones are stuck. */
+  boolean isOrdinary() {
+    return kind == Kind.NUMBERED || kind == Kind.FORWARDED;
+  }
+
   void start() {
+    if (isOrdinary()) {
+      submitter.demand().asked();
+    }
     submitter.open().add(this, deadline.remainingNanos());
     attempt();
   }
@@ -280,6 +288,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   void applied(Attempt attempt, Reply reply) {
+    meetDemand();
     release(); // first: a caller that is answered may send its next write at once
     Outcome outcome = reply.outcomes().get(0);
     if (kind == Kind.NUMBERED && outcome instanceof Outcome.SessionUnknown) {
@@ -376,6 +385,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   /* A refusal before the log: final only if no earlier attempt can contradict it. */
   private void refuse(RuntimeException refusal) {
+    meetDemand();
     if (progress.settleUnlessInDoubt()) {
       settle(null, refusal);
     } else {
@@ -427,6 +437,12 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
                 ticket.session().answered(ticket);
               }
             });
+  }
+
+  private void meetDemand() {
+    if (isOrdinary()) {
+      submitter.demand().answered();
+    }
   }
 
   private void release() {

@@ -10,6 +10,7 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Demand;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.EntryTimes;
@@ -51,6 +52,7 @@ public final class Submitter {
   private final int maxCommandBytes;
   private final OpenCalls<Submission> open;
 
+  private final Demand demand;
   private final AtomicBoolean polls = new AtomicBoolean();
 
   private volatile @Nullable Supplier<KvException> stopped;
@@ -72,6 +74,7 @@ public final class Submitter {
     this.route = route;
     this.scheduler = scheduler;
     this.open = new OpenCalls<>(scheduler);
+    this.demand = new Demand(() -> open.all().stream().anyMatch(Submission::isOrdinary));
     this.reserve = reserve;
     this.inFlight = new InFlight(budget.inFlight);
     this.delayed = new InFlight(budget.delayed);
@@ -212,8 +215,13 @@ public final class Submitter {
   }
 
   private Submission start(Submission submission) {
-    submission.start();
-    pollLater();
+    try {
+      submission.start();
+      pollLater();
+    } catch (Error e) { // the caller's thread reports to nobody
+      scheduler.fail(e);
+      throw e;
+    }
     Supplier<KvException> reason = stopped;
     if (reason != null) {
       submission.stop(reason.get());
@@ -262,6 +270,11 @@ public final class Submitter {
   /** The requests and bytes in flight, and their limits. */
   public NodeStatistics.InFlight inFlight() {
     return inFlight.now();
+  }
+
+  /** Whether ordinary writes get answers. */
+  public Demand demand() {
+    return demand;
   }
 
   /** The sessions of this node. */

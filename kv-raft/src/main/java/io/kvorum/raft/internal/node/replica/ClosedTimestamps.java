@@ -73,7 +73,12 @@ final class ClosedTimestamps {
           new NotLeaderHereException("this replica has just begun to lead"));
     }
     proposals.incrementAndGet();
-    return server.propose(command).whenComplete((reply, error) -> proposals.decrementAndGet());
+    try {
+      return server.propose(command).whenComplete((reply, error) -> proposals.decrementAndGet());
+    } catch (Error e) { // the entry may be half appended
+      state.scheduler().fail(e);
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   /*

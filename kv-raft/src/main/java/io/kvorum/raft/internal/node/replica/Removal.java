@@ -7,6 +7,7 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -80,7 +81,7 @@ final class Removal {
               .thenAccept(
                   reply -> {
                     if (reply.filter(this::isLeaderWithoutSelf).isPresent()) {
-                      failed.accept(removed(wayBack));
+                      failed.accept(new Removed(wayBack));
                     }
                   });
     }
@@ -90,9 +91,16 @@ final class Removal {
     return reply.isFromLeader() && !reply.members().containsKey(server.self());
   }
 
-  /** Tells the owner how the replica comes back. */
-  static StoreFailedException removed(String wayBack) {
-    return new Removed(wayBack);
+  /**
+   * The removal for which Raft has closed this replica; empty if there is no sign of one.
+   *
+   * @param wasTold whether a leader has refused its vote for that reason
+   */
+  Optional<Throwable> find(boolean wasTold) {
+    boolean isMember = server.voters().current().contains(server.self()) || server.isLearner();
+    return wasTold || (!isMember && isAdmitted.getAsBoolean())
+        ? Optional.of(new Removed(wayBack))
+        : Optional.empty();
   }
 
   /** Whether a replica has failed because it was removed. */

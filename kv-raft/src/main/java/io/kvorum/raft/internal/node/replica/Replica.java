@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.node.replica;
 
 import io.kvorum.api.KvException;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.FeatureLevel;
@@ -23,6 +24,7 @@ import io.kvorum.raft.internal.group.disk.StoreUse;
 import io.kvorum.raft.internal.group.health.CaughtUp;
 import io.kvorum.raft.internal.group.health.DiskUse;
 import io.kvorum.raft.internal.group.health.Health;
+import io.kvorum.raft.internal.group.health.ProgressCheck;
 import io.kvorum.raft.internal.group.health.Statistics;
 import io.kvorum.raft.internal.group.maintenance.Maintenance;
 import io.kvorum.raft.internal.group.maintenance.OutageGate;
@@ -132,6 +134,8 @@ public final class Replica {
   private final NodeContext context;
   private final CaughtUp caughtUp;
   private final Health health;
+  private final ReplicaProbe probe;
+  private final ProgressCheck progress;
   private final Statistics statistics;
   private final ReplicaOwner owner;
   private final AtomicReference<String> loggedLeader = new AtomicReference<>("");
@@ -228,7 +232,14 @@ public final class Replica {
     this.watches =
         new Watches(context.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
     this.leadership = new Leadership(server, links, reads, closed, context.scheduler());
-    this.disk = ReplicaDisk.of(context, state, handle, submitter, leadership);
+    this.probe = new ReplicaProbe(this, submitter, reads, log);
+    this.progress =
+        new ProgressCheck(
+            context.id() + " in " + context.group().cluster(),
+            probe,
+            server.electionMaxMillis(),
+            scheduler);
+    this.disk = ReplicaDisk.of(context, state, handle, submitter, leadership, progress);
     this.membership =
         new Membership(
             server,
@@ -344,6 +355,7 @@ public final class Replica {
             caughtUp,
             context.reserve(),
             disk.fitness(),
+            progress,
             lifecycle,
             owner::furtherGroups,
             owner::unready);
@@ -439,10 +451,8 @@ public final class Replica {
         .events()
         .connect(
             dispatcher,
-            () -> {
-              scheduler.start("kvorum-" + context.id() + "-failed", this::stopAfterFailure);
-              owner.statusChanged();
-            },
+            this::whyRaftClosed,
+            this::failed,
             () -> {
               logLeader();
               owner.statusChanged();
@@ -460,6 +470,7 @@ public final class Replica {
     }
     maintenance.start();
     disk.start(scheduler);
+    progress.start();
     context.keeper().add(context.group().cluster(), groupBlobs);
     level.start();
     new FailureDetector(server, links, scheduler).start();
@@ -588,24 +599,20 @@ public final class Replica {
     }
   }
 
-  /** The state of this replica in its group. Never blocks. */
-  public ReplicaStatus status() {
-    Optional<Throwable> failure = state.lifecycle().failure();
-    if (failure.isPresent()) {
-      return Removal.is(failure.get()) ? ReplicaStatus.REMOVED : ReplicaStatus.FAILED;
-    } else if (state.lifecycle().isClosing()) {
-      return ReplicaStatus.CLOSED;
-    } else if (getsData()) {
-      return ReplicaStatus.JOINING;
-    } else if (!hasTakenPart() && !server.isElected()) {
-      return ReplicaStatus.FOUNDING;
-    }
-    return server.voters().current().contains(server.self())
-        ? ReplicaStatus.VOTER
-        : ReplicaStatus.LEARNER;
+  /** Whether the replica has stopped because the members have removed it. */
+  public boolean isRemoved() {
+    return state.lifecycle().failure().filter(Removal::is).isPresent();
   }
 
-  /** Whether the replica is {@link ReplicaStatus#JOINING}, or was when it stopped. */
+  /** Completes normally once the replica has written, read and applied an empty entry. */
+  public CompletableFuture<?> selfTest() {
+    return probe.selfTest();
+  }
+
+  /**
+   * Whether the replica copies the data of a group that has run without it, or did when it stopped.
+   * Only the other members can answer for the group then.
+   */
   public boolean getsData() {
     boolean joins =
         !context.group().join().isEmpty() && !context.directory().identity().isAdmitted();
@@ -697,8 +704,37 @@ public final class Replica {
 
   // ---- its end -------------------------------------------------------------------------------
 
-  /* A failure is told by a thread of the replica, which cannot stop it. The files stay open. */
-  private void stopAfterFailure() {
+  /* Ratis closes a replica that was removed, and one whose thread has failed. It tells no cause. */
+  private Throwable whyRaftClosed() {
+    return state
+        .machine()
+        .failure()
+        .or(() -> removal.find(handle.gate().wasToldRemoved()))
+        .orElseGet(
+            () ->
+                new StoreFailedException(
+                    "Raft has closed the replica after a failure that the logger org.apache.ratis names, such as an OutOfMemoryError;"
+                        + " restart the node, and keep its data directory",
+                    null));
+  }
+
+  /* A failure is told by a thread of the replica, which cannot stop it. */
+  private void failed() {
+    try {
+      Throwable failure = state.lifecycle().failure().orElseThrow();
+      if (failure instanceof VirtualMachineError
+          || failure.getCause() instanceof VirtualMachineError) {
+        scheduler.fail(failure); // it is the node's, whichever group it has struck
+      }
+      scheduler.start("kvorum-" + context.id() + "-failed", this::stopAfterFailure);
+      owner.statusChanged();
+    } catch (Error e) {
+      scheduler.fail(e);
+    }
+  }
+
+  /** Settles the calls of a failed replica, and stops its Raft. The files stay open. Idempotent. */
+  public void stopAfterFailure() {
     settle();
     var unused = stop.begin();
   }

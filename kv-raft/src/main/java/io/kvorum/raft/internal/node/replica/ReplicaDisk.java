@@ -10,6 +10,7 @@ import io.kvorum.raft.internal.group.disk.DiskHealth;
 import io.kvorum.raft.internal.group.disk.FileMaintenance;
 import io.kvorum.raft.internal.group.disk.StoreRepair;
 import io.kvorum.raft.internal.group.disk.StoreUse;
+import io.kvorum.raft.internal.group.health.ProgressCheck;
 import io.kvorum.raft.internal.group.member.VotingEligibility;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.Voters;
@@ -44,7 +45,8 @@ record ReplicaDisk(DiskHealth fitness, @Nullable FileMaintenance files) {
       ReplicaState state,
       GroupHandle handle,
       Submitter submitter,
-      Leadership leadership) {
+      Leadership leadership,
+      ProgressCheck progress) {
     RaftGroup server = handle.server();
     FileMaintenance files =
         state.store() instanceof RocksMvccStore rocks
@@ -59,7 +61,7 @@ record ReplicaDisk(DiskHealth fitness, @Nullable FileMaintenance files) {
             new Peers(server, leadership, handle.eligibility(), context.scheduler()),
             server.electionMaxMillis(),
             context.reserve(),
-            files == null ? Optional::empty : files::damage,
+            files == null ? progress::unfit : () -> files.damage().or(progress::unfit),
             List.of(() -> logWrite(state, server), () -> storeWrite(state))),
         files);
   }

@@ -17,6 +17,7 @@ import io.kvorum.raft.internal.node.service.Dispatcher;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +32,9 @@ final class ReplicaEvents implements ReplicaListener {
   private final Runnable discardLog;
   private final Runnable noteHistory;
   private final Observation observation;
-  private final String wayBack;
+
   private volatile @Nullable Dispatcher service;
+  private volatile @Nullable Supplier<Throwable> closeReason;
   private volatile @Nullable Runnable onFailure;
   private volatile @Nullable Runnable onLeader;
   private volatile Runnable onRoutes = () -> {};
@@ -41,7 +43,6 @@ final class ReplicaEvents implements ReplicaListener {
   /**
    * @param discardLog removes the entries of the Raft log, which is not open
    * @param noteHistory run after entries were applied, before a read can see them
-   * @param wayBack how a removed replica comes back
    */
   ReplicaEvents(
       MvccStore store,
@@ -49,32 +50,33 @@ final class ReplicaEvents implements ReplicaListener {
       Lifecycle lifecycle,
       Runnable discardLog,
       Runnable noteHistory,
-      Observation observation,
-      String wayBack) {
+      Observation observation) {
     this.store = store;
     this.waiters = waiters;
     this.lifecycle = lifecycle;
     this.discardLog = discardLog;
     this.noteHistory = noteHistory;
     this.observation = observation;
-    this.wayBack = wayBack;
   }
 
   /**
    * Connects the node.
    *
+   * @param whyClosed explains a close by Raft itself
    * @param whenFailed run once after a failure, from before or later
    * @param whenLeaderChanged run whenever this replica has found a leader; must not block
    * @param whenRoutesChanged run for each new catalog of routes; must not block
    */
   void connect(
       Dispatcher dispatcher,
+      Supplier<Throwable> whyClosed,
       Runnable whenFailed,
       Runnable whenLeaderChanged,
       Runnable whenRoutesChanged) {
     onRoutes = whenRoutesChanged;
     onLeader = whenLeaderChanged;
     service = dispatcher;
+    closeReason = whyClosed;
     onFailure = whenFailed;
     if (lifecycle.failure().isPresent()) {
       whenFailed.run();
@@ -155,8 +157,9 @@ final class ReplicaEvents implements ReplicaListener {
   /** Only the owner may end a node unnoticed. */
   @Override
   public void closed() {
-    if (service != null && !lifecycle.isClosing() && lifecycle.failure().isEmpty()) {
-      failed(Removal.removed(wayBack));
+    Supplier<Throwable> why = closeReason;
+    if (why != null && !lifecycle.isClosing() && lifecycle.failure().isEmpty()) {
+      failed(why.get());
     }
   }
 

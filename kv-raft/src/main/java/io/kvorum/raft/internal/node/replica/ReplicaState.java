@@ -76,8 +76,7 @@ public record ReplicaState(
                 identity.noteHistory(store);
               }
             },
-            observation,
-            context.group().profile().wayBack());
+            observation);
     KvStateMachine machine =
         opened.add(
             new KvStateMachine(

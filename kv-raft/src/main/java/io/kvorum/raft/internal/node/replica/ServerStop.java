@@ -8,7 +8,6 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +23,9 @@ final class ServerStop {
   private final GroupHandle handle;
   private final KvStateMachine machine;
   private final Scheduler scheduler;
-  private final AtomicBoolean begun = new AtomicBoolean();
+
   private final CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
+  private boolean hasBegun; // guarded by this
 
   ServerStop(GroupHandle handle, KvStateMachine machine, Scheduler scheduler) {
     this.handle = handle;
@@ -37,9 +37,10 @@ final class ServerStop {
    * Begins the stop, unless it has begun. The future completes when nothing uses the stores any
    * more, and fails when that is not certain.
    */
-  CompletableFuture<@Nullable Void> begin() {
-    if (!begun.getAndSet(true)) {
+  synchronized CompletableFuture<@Nullable Void> begin() {
+    if (!hasBegun) {
       scheduler.start("kvorum-" + handle.server().self() + "-stop", this::stop);
+      hasBegun = true; // only now: the thread may fail to start
     }
     return end;
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
+import io.kvorum.raft.internal.runtime.Demand;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -69,7 +70,12 @@ class ReadIndexSearchTest {
       Leaderless nobody = new Leaderless(scheduler, ends);
       OpenCalls<ReadIndexSearch> open = new OpenCalls<>(scheduler);
       ReadIndexSearch search =
-          new ReadIndexSearch(nobody, scheduler, scheduler.deadline(Duration.ofSeconds(10)), open);
+          new ReadIndexSearch(
+              nobody,
+              scheduler,
+              scheduler.deadline(Duration.ofSeconds(10)),
+              open,
+              new Demand(() -> false));
       search.start();
 
       clock.advance(Duration.ofMillis(9_999));

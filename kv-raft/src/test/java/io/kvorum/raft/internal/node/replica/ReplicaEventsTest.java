@@ -28,8 +28,7 @@ class ReplicaEventsTest {
           new Lifecycle("n1", activity),
           () -> {},
           () -> {},
-          new Observation(Scheduler.SYSTEM),
-          "join");
+          new Observation(Scheduler.SYSTEM));
 
   @Test
   void aNodeIsBusyWithTheWritesOfUsersAndNotWithLargeValues() {

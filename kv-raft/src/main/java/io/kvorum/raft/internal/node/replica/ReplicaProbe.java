@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.replica;
+
+import io.kvorum.api.DiskFullException;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.health.ProgressCheck;
+import io.kvorum.raft.internal.group.health.ProgressCheck.Work;
+import io.kvorum.raft.internal.group.maintenance.OutageGate;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.read.ReadIndexes;
+import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Lifecycle;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/** Observes and tries the work of a replica, for its {@link ProgressCheck} and its self-test. */
+final class ReplicaProbe implements ProgressCheck.Group {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final Request EMPTY = new Request.Clock(0);
+
+  private final Replica replica;
+  private final RaftGroup server;
+  private final Submitter submitter;
+  private final ReadIndexes reads;
+  private final OutageGate log;
+  private final Scheduler scheduler;
+  private long sampledIndex; // one sample at a time
+
+  ReplicaProbe(Replica replica, Submitter submitter, ReadIndexes reads, OutageGate log) {
+    this.replica = replica;
+    this.server = replica.server();
+    this.submitter = submitter;
+    this.reads = reads;
+    this.log = log;
+    this.scheduler = submitter.scheduler();
+  }
+
+  /** Writes, reads and applies. A replica that is not expected to serve passes at once. */
+  CompletableFuture<?> selfTest() {
+    return serves()
+        ? write()
+            .thenCompose(reply -> reads.find(deadline(), true, true))
+            .thenCompose(index -> replica.readTimestamps().catchUp(deadline()))
+        : CompletableFuture.completedFuture(null);
+  }
+
+  private boolean serves() {
+    Lifecycle lifecycle = replica.state().lifecycle();
+    return lifecycle.failure().isEmpty()
+        && !lifecycle.isClosing()
+        && replica.hasTakenPart()
+        && !replica.getsData();
+  }
+
+  @Override
+  public boolean isLed() {
+    return serves() && server.isAlive() && server.leader().isPresent();
+  }
+
+  @Override
+  public boolean leads() {
+    return server.isElected();
+  }
+
+  /* A follower that does not apply its log has not caught up, which CaughtUp reports. */
+  @Override
+  public Set<Work> sample() {
+    Set<Work> standing = EnumSet.noneOf(Work.class);
+    long applied = replica.state().applied().applied().index();
+    if (applied == sampledIndex && leads() && applied < server.lastIndex()) {
+      standing.add(Work.LOG);
+    }
+    sampledIndex = applied;
+    if (submitter.demand().isUnmet()) {
+      standing.add(Work.WRITES);
+    }
+    if (reads.demand().isUnmet()) {
+      standing.add(Work.READS);
+    }
+    return standing;
+  }
+
+  @Override
+  public void excuse() {
+    submitter.demand().answered();
+    reads.demand().answered();
+  }
+
+  @Override
+  public CompletableFuture<Boolean> hasSoundMajority() {
+    if (waitsForDisk(replica.health().nodeStatus())) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return replica
+        .leadership()
+        .nodeStatuses(server.others(), server.electionMinMillis())
+        .thenApply(this::areSound);
+  }
+
+  private boolean areSound(Map<String, PeerAnswer.NodeStatus> others) {
+    Set<String> sound = new TreeSet<>(Set.of(server.self()));
+    others.forEach(
+        (id, status) -> {
+          if (!waitsForDisk(status) && status.behind().isEmpty()) {
+            sound.add(id);
+          }
+        });
+    return server.voters().isMajority(sound) && server.leader().filter(sound::contains).isPresent();
+  }
+
+  private boolean waitsForDisk(PeerAnswer.NodeStatus status) {
+    return status.status().getDiskWaitMillis()
+        >= ProgressCheck.period(server.electionMaxMillis()).toMillis() / 2;
+  }
+
+  @Override
+  public void probe(Work work) {
+    CompletableFuture<?> unused =
+        work == Work.READS ? reads.find(deadline(), true, false) : write();
+  }
+
+  /* A full disk, or the load of another group, says nothing against this replica. */
+  private CompletableFuture<Reply> write() {
+    return CompletableFuture.completedFuture(Commands.request(EMPTY))
+        .thenCompose(request -> submitter.write(request, deadline()).reply())
+        .exceptionallyCompose(
+            error -> {
+              Throwable cause = CompletionCause.of(error);
+              return cause instanceof OverloadedException || cause instanceof DiskFullException
+                  ? replica.urgently(EMPTY, deadline())
+                  : CompletableFuture.failedFuture(cause);
+            })
+        .thenApply(
+            reply -> {
+              submitter.demand().answered();
+              return reply;
+            });
+  }
+
+  @Override
+  public CompletableFuture<?> overtake() {
+    return leads() ? log.propose(EMPTY) : replica.urgently(EMPTY, deadline());
+  }
+
+  /* A transfer needs a follower with the whole log. A later term needs nobody. */
+  @Override
+  public void stepDown() {
+    if (server.others().isEmpty()) {
+      return;
+    }
+    long next = server.term() + 1;
+    replica
+        .context()
+        .threads()
+        .background()
+        .execute(
+            () -> {
+              try {
+                server.voter().enterTerm(next);
+              } catch (IOException e) { // the replica is closing, or stops for its disk
+                scheduler.reportStep(e);
+              }
+            });
+  }
+
+  private Deadline deadline() {
+    return scheduler.deadline(TIMEOUT);
+  }
+}

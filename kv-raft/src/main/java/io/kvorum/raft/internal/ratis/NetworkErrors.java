@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.raft.internal.net.rpc.RpcServer;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.List;
+import org.apache.ratis.thirdparty.io.grpc.Attributes;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
+import org.apache.ratis.thirdparty.io.netty.util.concurrent.EventExecutor;
+import org.apache.ratis.thirdparty.io.netty.util.internal.ThreadExecutorMap;
+
+/**
+ * Stops the node after an error on a thread of gRPC. gRPC would only end the call, and leave an
+ * append or a vote half done. And Netty does not replace an event loop that an error has ended, so
+ * a part of all later connections would fail. Thread-safe.
+ */
+final class NetworkErrors extends ServerTransportFilter implements ServerInterceptor {
+
+  private final Scheduler scheduler;
+  private volatile Iterable<EventExecutor> loops = List.of();
+
+  NetworkErrors(Scheduler scheduler) {
+    this.scheduler = scheduler;
+  }
+
+  /* Runs on one of the event loops that all connections of the process share. */
+  @Override
+  public Attributes transportReady(Attributes attributes) {
+    EventExecutor loop = ThreadExecutorMap.currentExecutor();
+    if (loop != null) {
+      loops = loop.parent();
+    }
+    return attributes;
+  }
+
+  /** Checks the event loops. gRPC keeps them as long as the port is open. */
+  void poll() {
+    for (EventExecutor loop : loops) {
+      if (loop.isShuttingDown()) {
+        scheduler.fail(new IllegalStateException("an error has ended a network thread of gRPC"));
+      }
+    }
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    ServerCall.Listener<Q> listener = next.startCall(call, headers);
+    if (RpcServer.SERVICE.equals(call.getMethodDescriptor().getServiceName())) {
+      return listener; // as for a local caller, the paths of writes and reads report by themselves
+    }
+    return new SimpleForwardingServerCallListener<>(listener) {
+      @Override
+      public void onMessage(Q message) {
+        reporting(() -> super.onMessage(message));
+      }
+
+      @Override
+      public void onHalfClose() {
+        reporting(super::onHalfClose);
+      }
+    };
+  }
+
+  private void reporting(Runnable event) {
+    try {
+      event.run();
+    } catch (Error e) {
+      scheduler.fail(e);
+      throw e;
+    }
+  }
+}
