@@ -6,6 +6,9 @@
 export LC_ALL=C.UTF-8
 failures=()
 
+# The slow tests that .ci/run takes. .ci/long takes all others.
+gate_tags='(gate | simulated & !long)'
+
 # step NAME COMMAND...: a failure ends the step, and the script goes on with the next one.
 # Never call it in a condition, where Bash ignores "set -e".
 step() {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The contract holds on every node, although each group lives on one of them only. */
 @Timeout(900)
 @Tag("slow")
+@Tag("long")
 @Simulated
 class FarGroupsContractTest {
 

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Several groups as one store keep the contract. Borders lie between the keys of each promise. */
 @Timeout(900)
 @Tag("slow")
+@Tag("long")
 @Simulated
 class ShardedKvContractTest {
 
