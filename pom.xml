@@ -279,20 +279,6 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- Rules that hold in every module are compiled with the tests of each. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>test-rules</id>
-            <goals><goal>add-test-source</goal></goals>
-            <configuration>
-              <sources><source>../test-rules/java</source></sources>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
         <version>${spotless.version}</version>
@@ -381,12 +367,24 @@
 
   <profiles>
     <profile>
-      <!-- mvn -Panalysis: static analysis and the format check. Error Prone makes the compiler five
-           times slower, so it has a build and a folder of its own, and can run beside the tests. -->
+      <!-- Static analysis and the format check: part of every build without -DskipTests. -->
       <id>analysis</id>
+      <activation><property><name>skipTests</name><value>!true</value></property></activation>
+      <properties>
+        <!-- The slowest of the checks for libraries that Kvorum does not use. -->
+        <errorprone.otherLibraries>
+          -Xep:ASTHelpersSuggestions:OFF -Xep:AutoValueSubclassLeaked:OFF
+          -Xep:ChainedAssertionLosesContext:OFF -Xep:DirectInvocationOnMock:OFF -Xep:DoNotMock:OFF
+          -Xep:DoNotMockAutoValue:OFF -Xep:FloggerArgumentToString:OFF -Xep:JodaDateTimeConstants:OFF
+          -Xep:JodaNewPeriod:OFF -Xep:JodaPlusMinusLong:OFF -Xep:JodaToSelf:OFF
+          -Xep:JodaWithDurationAddedLong:OFF -Xep:MemoizeConstantVisitorStateLookups:OFF
+          -Xep:MisformattedTestData:OFF -Xep:MockitoUsage:OFF -Xep:MockNotUsedInProduction:OFF
+          -Xep:PrivateSecurityContractProtoAccess:OFF -Xep:RectIntersectReturnValueIgnored:OFF
+          -Xep:RxReturnValueIgnored:OFF -Xep:TreeToString:OFF -Xep:TruthAssertExpected:OFF
+          -Xep:TruthIncompatibleType:OFF -Xep:TypeEquals:OFF -Xep:UnnecessaryMethodInvocationMatcher:OFF
+        </errorprone.otherLibraries>
+      </properties>
       <build>
-        <defaultGoal>test-compile</defaultGoal>
-        <directory>${project.basedir}/target/analysis</directory>
         <plugins>
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
@@ -397,7 +395,7 @@
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-Xlint:all,-processing,-serial,-options,-try,-classfile</arg>
                 <arg>-Werror</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/analysis/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF ${errorprone.otherLibraries}</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -412,6 +410,35 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
+          </plugin>
+          <plugin>
+            <!-- The compiler takes the classes of a quick build for up to date, and would leave
+                 their sources unchecked. So classes newer than the last analysis are deleted. -->
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>drop-unanalysed-classes</id>
+                <phase>initialize</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target>
+                    <delete>
+                      <fileset dir="${project.build.directory}" includes="classes/**/*.class">
+                        <depend targetdir="${project.build.directory}"><mapper type="merge" to="analysed"/></depend>
+                      </fileset>
+                    </delete>
+                  </target>
+                </configuration>
+              </execution>
+              <execution>
+                <id>note-analysis</id>
+                <phase>process-classes</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target><touch file="${project.build.directory}/analysed" verbose="false"/></target>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <!-- What a call returns must not hang on the machine: String.format writes other digits in
@@ -438,8 +465,30 @@
             <executions>
               <execution>
                 <id>format</id>
-                <phase>test-compile</phase>
+                <phase>verify</phase>
                 <goals><goal>check</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- The shared JUnit extensions are compiled in each module that has tests. -->
+      <id>test-rules</id>
+      <activation><file><exists>${basedir}/src/test/java</exists></file></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>test-rules</id>
+                <goals><goal>add-test-source</goal></goals>
+                <configuration>
+                  <sources><source>../test-rules/java</source></sources>
+                </configuration>
               </execution>
             </executions>
           </plugin>

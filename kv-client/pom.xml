@@ -16,7 +16,6 @@
 
   <properties>
     <!-- The tests are a project of their own, src/it: .ci/installed runs it on the published poms. -->
-    <maven.test.skip>true</maven.test.skip>
     <forbiddenapis.skip>true</forbiddenapis.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>

@@ -24,12 +24,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A read that {@link NewestCache} answers finds what the database would say. */
 @Timeout(120)
+@Tag("slow")
 class CachedReadsTest {
 
   private static final int KEYS = 500;

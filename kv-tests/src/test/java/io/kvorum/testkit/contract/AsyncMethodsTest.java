@@ -69,6 +69,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tries each public method that returns a future, on each kind of store, also under a guard. */
 @Timeout(300)
 @Tag("slow")
+@Tag("long")
 @Simulated
 class AsyncMethodsTest {
 
