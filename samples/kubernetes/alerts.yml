@@ -17,7 +17,12 @@ groups:
         expr: kvorum_disk_free_bytes < 4 * kvorum_disk_reserve_bytes
         annotations: {summary: "Writes will soon be refused. Enlarge the disk."}
       - alert: KvorumNoRecentBackup
-        expr: absent(kvorum_backup_age_seconds < 300)
+        # One alert for each cluster, up to an hour after its last node has gone. A further group
+        # is named CLUSTER/GROUP. Add any other label that tells your clusters apart to both lists.
+        expr: |
+          count by (namespace, job, group) (count_over_time(kvorum_backup_age_seconds{group!~".+/.+"}[1h]))
+            unless on (namespace, job, group) kvorum_backup_age_seconds < 300
+            or absent(kvorum_backup_age_seconds)
         for: 10m
         annotations: {summary: "No instance keeps backups, or its folder is behind."}
       - alert: KvorumCertificateEnds
