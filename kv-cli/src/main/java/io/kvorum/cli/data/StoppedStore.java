@@ -11,15 +11,22 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
+import io.kvorum.fsm.interpret.Holdings;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.ReplicaCheck;
+import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.node.bootstrap.DivergenceNote;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -30,8 +37,11 @@ final class StoppedStore implements KeySpace {
 
   private final @Nullable DirectoryLock replica;
   private final CheckpointableStore store;
+  private final Consumer<String> warnings;
 
-  private StoppedStore(@Nullable DirectoryLock replica, CheckpointableStore store) {
+  private StoppedStore(
+      @Nullable DirectoryLock replica, CheckpointableStore store, Consumer<String> warnings) {
+    this.warnings = warnings;
     this.replica = replica;
     this.store = store;
   }
@@ -39,7 +49,7 @@ final class StoppedStore implements KeySpace {
   /**
    * Opens the directory.
    *
-   * @param warnings receives a warning when newer writes may be missing
+   * @param warnings receives a warning when entries may be missing or wrong
    * @throws InvalidArgumentException if the directory holds neither a replica nor a store
    * @throws io.kvorum.api.StoreLockedException if the directory is in use
    */
@@ -54,9 +64,12 @@ final class StoppedStore implements KeySpace {
       lock = isReplica ? DirectoryLock.takeExisting(dir) : null;
       Path store = isReplica ? dir.resolve("store") : dir;
       StoppedStore opened =
-          new StoppedStore(lock, RocksMvccStore.open(store, StoreOptions.defaults()));
+          new StoppedStore(lock, RocksMvccStore.open(store, StoreOptions.defaults()), warnings);
       if (isReplica) {
         UnappliedLog.warning(dir, opened.store.appliedPosition()).ifPresent(warnings);
+      }
+      if (new DivergenceNote(dir).exists()) {
+        warnings.accept("entries may be wrong: this replica has diverged from its group");
       }
       return opened;
     } catch (IOException e) {
@@ -78,6 +91,7 @@ final class StoppedStore implements KeySpace {
   @Override
   public <T> @Nullable T get(
       byte[] key, Function<byte[], T> loaded, Function<InputStream, T> large) {
+    checkWhole(KeyRange.of(key, Arrays.copyOf(key, key.length + 1)));
     try {
       byte[] value = store.getAt(key, store.lastCommitTs());
       return value == null ? null : loaded.apply(value);
@@ -92,12 +106,30 @@ final class StoppedStore implements KeySpace {
 
   @Override
   public void forEach(KeyRange range, boolean reverse, Visitor visitor) {
+    checkWhole(range);
     try (MvccCursor cursor = store.openCursor(range, store.lastCommitTs(), reverse)) {
       AnnouncedKeys announced = new AnnouncedKeys(store, range);
       boolean goesOn = true;
       while (goesOn && cursor.next()) {
         goesOn = visitor.visit(cursor.entry(), announced.expireAt(cursor));
       }
+    }
+  }
+
+  /* A node's directory stands for its whole store; a further group's only for that group. */
+  private void checkWhole(KeyRange range) {
+    Optional<Holdings> held = StateReads.held(store).holdings();
+    List<String> others = Sharding.groupsWithKeys(store);
+    if (held.filter(holdings -> !holdings.isNewest(range)).isPresent()) {
+      if (StateReads.routes(store).isPresent()) {
+        throw new InvalidInputException(
+            "the store is spread over several groups, and --dir reads only the first, which does not hold all of"
+                + " these keys; start the node, and use --at HOST:PORT");
+      }
+      warnings.accept("other groups hold some of these keys, which are missing or outdated here");
+    } else if (held.isEmpty() && !others.isEmpty()) {
+      warnings.accept(
+          "the groups " + others + " are not read; for their keys use --at HOST:PORT --sharded");
     }
   }
 
