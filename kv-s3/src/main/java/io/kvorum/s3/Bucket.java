@@ -6,6 +6,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.UnavailableException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
@@ -202,7 +203,9 @@ final class Bucket implements AutoCloseable {
               + e.statusCode()
               + (code != null && code.matches("[A-Za-z]{1,64}") ? " " + code : "")
               + (e.statusCode() == 403 ? "; check the keys, their rights and the region" : ""),
-          null);
+          e.statusCode() == 403 || "KMS.DisabledException".equals(code)
+              ? new AccessDeniedException(key)
+              : null);
     } catch (SdkException e) {
       Throwable root = e;
       while (root.getCause() != null && !(root instanceof CancelledException)) {

@@ -3,6 +3,7 @@ package io.kvorum.s3;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CancelledException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.backup.ObjectStorage;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.ByteArrayOutputStream;
@@ -236,9 +237,16 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
 
   @Override
   public boolean share(Path file, Path copy, long bytes, String sha256) throws IOException {
-    Optional<Bucket.Head> source = intact(file, bytes, sha256);
-    checkLeases();
-    return source.isPresent() && bucket.copy(key(file), source.get(), key(copy));
+    try {
+      Optional<Bucket.Head> source = intact(file, bytes, sha256);
+      checkLeases();
+      return source.isPresent() && bucket.copy(key(file), source.get(), key(copy));
+    } catch (UnavailableException e) {
+      if (!ObjectStorage.isDenied(e)) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /* Some servers have real directories, and list an empty one until it is deleted too. */

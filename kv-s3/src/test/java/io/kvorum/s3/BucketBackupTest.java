@@ -155,6 +155,34 @@ class BucketBackupTest {
   }
 
   @Test
+  void anArchivedOldBackupIsNamedAndPassedOver(@TempDir Path dir) throws IOException {
+    Requests requests = new Requests();
+    try (S3Folder bucket = requests.open(server().folder("archived"));
+        KvNode node = open(dir.resolve("node"))) {
+      Path folder = bucket.path();
+      Commit unused = node.kv().putStream(LARGE, new ByteArrayInputStream(large(1)));
+      Path old = node.backup(folder).path();
+      unused = node.kv().put(KEY, bytes("second"));
+      Backup second = node.backup(folder);
+
+      requests.isArchived = key -> key.contains(second.path().getFileName() + "/");
+      assertThatThrownBy(() -> restore(folder, MvccStore.LATEST, dir.resolve("none")))
+          .isInstanceOf(UnavailableException.class);
+
+      requests.isArchived = key -> key.contains(old.getFileName() + "/");
+      unused = node.kv().put(KEY, bytes("third"));
+      Backup third = node.backup(folder);
+      assertThat(BackupFolder.list(folder)).containsExactly(second, third);
+      assertThat(restore(folder, MvccStore.LATEST, dir.resolve("new"))).isEqualTo(third.last());
+      assertThat(BackupFolder.verify(folder).problems())
+          .singleElement()
+          .asString()
+          .contains(old.toString());
+      assertThat(BackupFolder.prune(folder, 2, Duration.ZERO)).containsExactly(old);
+    }
+  }
+
+  @Test
   void eachMomentRestoresAndNothingIsSentTwice(@TempDir Path dir) throws IOException {
     Requests requests = new Requests();
     try (S3Folder bucket = requests.open(server().folder("moments"))) {

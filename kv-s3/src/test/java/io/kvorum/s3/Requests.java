@@ -17,7 +17,10 @@ import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.SdkHttpResponse;
+import software.amazon.awssdk.services.s3.model.CopyObjectRequest;
+import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Sees the requests of one folder on their way to the server, and lets them fail or wait. */
 final class Requests implements ExecutionInterceptor {
@@ -26,6 +29,9 @@ final class Requests implements ExecutionInterceptor {
   final List<String> sent = new CopyOnWriteArrayList<>();
 
   volatile boolean isCut;
+
+  /** The keys whose content the server seems to have archived. */
+  volatile Predicate<String> isArchived = key -> false;
 
   /** Whether the server's clock seems an hour ahead, so that every lease has ended. */
   volatile boolean isLater;
@@ -63,6 +69,11 @@ final class Requests implements ExecutionInterceptor {
   public void beforeExecution(Context.BeforeExecution context, ExecutionAttributes attributes) {
     if (isCut) {
       throw SdkClientException.create("the network is cut");
+    }
+    if ((context.request() instanceof GetObjectRequest get && isArchived.test(get.key()))
+        || (context.request() instanceof CopyObjectRequest copy
+            && isArchived.test(copy.getValueForField("CopySource", String.class).orElseThrow()))) {
+      throw S3Exception.builder().statusCode(403).build();
     }
     if (context.request() instanceof PutObjectRequest put) {
       sent.add(put.key());

@@ -8,6 +8,7 @@ import io.kvorum.raft.backup.BackupFolder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -16,11 +17,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code kv backups}: lists and prunes a folder of backups. */
+/** {@code kv backups}: lists, prunes and assigns a folder of backups. */
 @Command(
     name = "backups",
     mixinStandardHelpOptions = true,
-    description = "Lists or prunes a folder of backups.")
+    description = "Lists, prunes or assigns a folder of backups.")
 public final class BackupsCommand {
 
   @Spec private @Nullable CommandSpec spec;
@@ -43,6 +44,33 @@ public final class BackupsCommand {
     }
     Terminal terminal = Terminal.of(spec);
     BackupFolder.list(folder).forEach(backup -> terminal.print(BackupCommand.line(backup, json)));
+    return 0;
+  }
+
+  @Command(
+      name = "assign",
+      mixinStandardHelpOptions = true,
+      description = "Gives a folder to a restored copy of its cluster, or back to the original.",
+      footer = {"", "Stop the backups of the other cluster first. Nothing is deleted."})
+  int assign(
+      @Parameters(index = "0", paramLabel = "FOLDER", description = "the folder of backups")
+          String folder,
+      @Parameters(
+              index = "1",
+              paramLabel = "HISTORY",
+              description = "the id in the refused cluster's message")
+          UUID history,
+      @Mixin BucketOptions bucket) {
+    return bucket.in(folder, path -> assign(path, history));
+  }
+
+  private int assign(Path folder, UUID history) {
+    try {
+      BackupFolder.assign(folder, history);
+    } catch (InvalidArgumentException e) {
+      throw new InvalidInputException(String.valueOf(e.getMessage()));
+    }
+    Terminal.of(spec).print(folder + " now accepts the backups of history " + history);
     return 0;
   }
 

@@ -9,6 +9,7 @@ import io.kvorum.store.check.StoreCheck;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 
 /**
  * Lists, verifies and prunes a folder of backups, of one group or of all groups of a store. No
@@ -26,8 +27,8 @@ public final class BackupFolder {
 
   /**
    * The finished backups of a folder, group by group, the oldest first. Reads only their {@code
-   * BACKUP} files, and leaves out a backup if that file is damaged; {@link #verify} reports such a
-   * backup.
+   * BACKUP} files, and leaves out a backup if that file is damaged or denied; {@link #verify}
+   * reports such a backup.
    */
   public static List<Backup> list(Path folder) {
     return Folders.list(folder);
@@ -66,5 +67,18 @@ public final class BackupFolder {
    */
   public static List<Path> prune(Path folder, int keep, Duration olderThan) {
     return Folders.prune(folder, keep, olderThan, Scheduler.SYSTEM);
+  }
+
+  /**
+   * Gives a folder to a restored copy of its cluster, or back to the original. Nothing is deleted,
+   * and the kept commits of both clusters still restore. A cluster that has backups in the folder
+   * owns it at once, any other from its first backup on; so a wrong id takes nothing away.
+   *
+   * @param history the id in the message with which the folder has refused that cluster
+   * @throws InvalidArgumentException if this is no folder of backups
+   * @throws StoreLockedException if a node is still writing into the folder after ten seconds
+   */
+  public static void assign(Path folder, UUID history) {
+    Folders.assign(folder, history, Scheduler.SYSTEM);
   }
 }

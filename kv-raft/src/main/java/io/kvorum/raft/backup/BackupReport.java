@@ -52,7 +52,7 @@ public final class BackupReport {
     return spans;
   }
 
-  /** The data that was left out when the backups were taken. */
+  /** The data that was left out when the backups were taken, or that the newest state lacks. */
   public List<String> warnings() {
     return warnings;
   }

@@ -22,6 +22,7 @@ import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.internal.group.log.StoredLog;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
 import java.io.IOException;
@@ -113,6 +114,40 @@ final class DivergedReplicaTest {
       Files.move(dir, folder.resolve("aside"));
       assertThat(cluster.start("n3").kv().get(KEY)).isEqualTo(RIGHT);
       assertThat(cluster.running()).allMatch(node -> node.failure().isEmpty());
+    }
+  }
+
+  private KvNode seeded(String id, int port, int seed) {
+    return KvNode.builder()
+        .dataDir(folder.resolve(id))
+        .peer(id, "127.0.0.1:" + port)
+        .seeds("127.0.0.1:" + seed)
+        .replicas(1)
+        .requestTimeout(PATIENCE)
+        .start();
+  }
+
+  @Test
+  void aLearnerStopsAndTheOnlyVoterGoesOn() throws IOException {
+    List<Integer> ports = FreePorts.choose(2);
+    try (KvNode voter = seeded("n1", ports.get(0), ports.get(0))) {
+      try (KvNode learner = seeded("n2", ports.get(1), ports.get(0))) {
+        await()
+            .atMost(PATIENCE)
+            .until(() -> learner.ready().isYes() && learner.featureLevel() == FeatureLevel.NEWEST);
+        voter.kv().put(KEY, RIGHT);
+        assertThat(learner.kv().get(KEY)).isEqualTo(RIGHT);
+      }
+      diverge(folder.resolve("n2"));
+      assertThatThrownBy(
+              () -> { // it may stop during its start
+                try (KvNode learner = seeded("n2", ports.get(1), ports.get(0))) {
+                  await().atMost(PATIENCE).until(() -> learner.failure().isPresent());
+                  learner.kv().put(KEY, RIGHT);
+                }
+              })
+          .hasMessageContaining("has applied other log entries than n1");
+      assertThat(voter.kv().get(KEY)).isEqualTo(RIGHT);
     }
   }
 

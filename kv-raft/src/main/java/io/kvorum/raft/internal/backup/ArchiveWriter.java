@@ -150,7 +150,11 @@ final class ArchiveWriter implements AutoCloseable {
     if (walk.isStopped() || walk.damage().isPresent()) {
       return Optional.empty();
     }
-    LogFile file = plan.files().get(plan.files().size() - 1);
+    LogFile file =
+        plan.files().stream()
+            .filter(each -> !plan.histories().isSetAside(each.begin()))
+            .max(LogFile.ORDER)
+            .orElseThrow();
     AtomicReference<LogReplay.Entry> lastCommand = new AtomicReference<>();
     LogFile.End end =
         file.read(

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.backup;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CancelledException;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.BlobReads;
@@ -178,14 +179,25 @@ public final class BackupBlobs {
 
   /** The bytes of a blob, from the first directory that has an intact copy. */
   public static Optional<byte[]> find(Blob blob, List<Path> directories) throws IOException {
+    UnavailableException denied = null;
     for (Path directory : directories) {
       Path file = directory.resolve(blob.sha256());
-      if (Files.exists(file) && Files.size(file) == blob.length()) {
-        byte[] content = Files.readAllBytes(file);
-        if (Blob.of(ByteBuffer.wrap(content)).equals(blob)) {
-          return Optional.of(content);
+      try {
+        if (Files.exists(file) && Files.size(file) == blob.length()) {
+          byte[] content = Files.readAllBytes(file);
+          if (Blob.of(ByteBuffer.wrap(content)).equals(blob)) {
+            return Optional.of(content);
+          }
         }
+      } catch (UnavailableException e) {
+        if (!ObjectStorage.isDenied(e)) {
+          throw e;
+        }
+        denied = e;
       }
+    }
+    if (denied != null) {
+      throw denied;
     }
     return Optional.empty();
   }

@@ -9,6 +9,11 @@ public final class CommitTimes {
 
   private CommitTimes() {}
 
+  /** Whether a restore asks for this commit: by its timestamp, or by its time. */
+  static boolean names(long wanted, long commitTs) {
+    return wanted == commitTs || wanted == LogTime.ofMillis(LogTime.millisOf(commitTs) + 1) - 1;
+  }
+
   /** The time and the timestamp. */
   public static String describe(long commitTs) {
     return time(commitTs) + " (commit " + commitTs + ")";

@@ -12,6 +12,7 @@ import io.kvorum.store.check.StoreCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -73,11 +74,39 @@ final class FolderCheck {
       BackupManifest base = backups.get(i);
       BackupManifest next = i + 1 < backups.size() ? backups.get(i + 1) : null;
       Commit end = commits(plan, base, next);
-      long last = next == null ? end.timestamp() : Math.min(end.timestamp(), next.timestamp());
+      boolean reachesNext = next != null && end.position().equals(next.position());
+      long last =
+          next != null && (reachesNext || next.history().equals(base.history()))
+              ? Math.min(end.timestamp(), next.timestamp())
+              : end.timestamp();
       add(spans, base.timestamp(), Math.max(base.timestamp(), last), isJoined);
-      isJoined = next != null && end.position().equals(next.position());
+      isJoined = reachesNext;
     }
+    spans.sort(Comparator.comparingLong(Span::first));
+    warnOfRival(plan);
     return spans;
+  }
+
+  /* Releases before 0.5 let any restored copy take a folder. */
+  private void warnOfRival(RestorePlan plan) {
+    Histories histories = plan.histories();
+    HistoryName owner = histories.owner().map(Histories.Point::history).orElse(HistoryName.NONE);
+    histories.points().stream()
+        .filter(point -> point.history().beginTs() < owner.beginTs())
+        .filter(point -> point.commit().timestamp() > owner.beginTs())
+        .map(Histories.Point::history)
+        .filter(history -> !history.isNone())
+        .distinct()
+        .forEach(
+            history ->
+                warnings.add(
+                    "the newest state in "
+                        + plan.folder()
+                        + " is that of a copy from "
+                        + CommitTimes.time(owner.beginTs())
+                        + ", and lacks later commits of history "
+                        + history.id()
+                        + "; kv backups assign gives the folder back"));
   }
 
   /* Checks the commits from one backup to the next. A gap before that is no damage, unless its
@@ -90,7 +119,11 @@ final class FolderCheck {
             (file, entry) ->
                 (next == null || !Positions.isBehind(next.position(), entry.position()))
                     && hasBlobs(file, entry));
-    if (next == null && !walk.isStopped()) {
+    boolean isLast =
+        next == null
+            || (plan.histories().isSetAside(next.position())
+                && !plan.histories().isSetAside(base.position()));
+    if (isLast && !walk.isStopped()) {
       walk.gap().ifPresent(gap -> problem(plan.folder(), gap));
     } else {
       walk.damage().ifPresent(damage -> problem(plan.folder(), damage));

@@ -6,14 +6,14 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.raft.internal.backup.Histories.Point;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /** Decides whether a group may write into a backup folder. The package gives the rules. */
 final class FolderOwner {
@@ -49,23 +49,16 @@ final class FolderOwner {
   }
 
   /**
-   * Refuses a group that does not continue the newest history of a folder.
+   * Refuses a group that neither owns a folder nor may take it over.
    *
    * @param state the last commit of the replica that wants to write
    * @throws InvalidArgumentException naming the folder
    */
   static void checkHistory(RestorePlan plan, Lineage lineage, Commit state) throws IOException {
-    List<Point> timestamps = new ArrayList<>();
-    plan.backups().forEach(note -> timestamps.add(new Point(note.history(), note.backup().last())));
-    plan.runs().forEach(run -> timestamps.add(new Point(run.history(), run.end())));
-    if (timestamps.isEmpty()) {
+    Point newest = plan.histories().owner().orElse(null);
+    if (newest == null) {
       return;
     }
-    Point newest =
-        Collections.max(
-            timestamps,
-            Comparator.comparingLong((Point point) -> point.history().beginTs())
-                .thenComparingLong(point -> point.commit().timestamp()));
     HistoryName owner = newest.history();
     HistoryName writer = HistoryName.of(lineage);
     boolean isRelated =
@@ -81,14 +74,124 @@ final class FolderOwner {
       if (!owner.isNone() && !areOfOneLog(newest.commit(), state)) {
         throw refusal(plan.folder(), "holds commits that this group has lost or never had");
       }
-    } else if (!owner.isNone()
-        && (writer.beginTs() <= owner.beginTs()
-            || state.position().term() <= newest.commit().position().term())) {
-      throw refusal(
-          plan.folder(),
-          "is continued by a group that was restored or recovered at "
-              + CommitTimes.time(owner.beginTs()));
+    } else if (!owner.isNone()) {
+      checkSuccessor(plan, owner, new Point(writer, state));
     }
+  }
+
+  private static void checkSuccessor(RestorePlan plan, HistoryName owner, Point writer)
+      throws IOException {
+    Path folder = plan.folder();
+    HistoryName history = writer.history();
+    String continued =
+        "is continued by a group that was restored or recovered at "
+            + CommitTimes.time(owner.beginTs());
+    if (history.isNone()
+        || !plan.histories().points().stream().allMatch(point -> areOrdered(point, writer))) {
+      throw refusal(folder, continued);
+    } else if (plan.histories().isAssignedTo(history)) {
+      return;
+    } else if (history.beginTs() <= owner.beginTs()) {
+      throw unassigned(folder, history, continued);
+    }
+    long kept = newestTimestamp(plan);
+    if (kept >= history.beginTs()) {
+      throw unassigned(
+          folder,
+          history,
+          "belongs to a cluster that has gone on until "
+              + CommitTimes.time(kept)
+              + ", after this one was restored or recovered from it");
+    }
+  }
+
+  /* A position names one entry in the whole folder only if later histories have higher terms. */
+  private static boolean areOrdered(Point one, Point other) {
+    int byTerm = Long.compare(one.commit().position().term(), other.commit().position().term());
+    return one.history().isNone()
+        || one.history().equals(other.history())
+        || (byTerm != 0
+            && byTerm == Long.compare(one.history().beginTs(), other.history().beginTs()));
+  }
+
+  /* The first group is checked first, and answers for all groups of its store. */
+  private static long newestTimestamp(RestorePlan plan) throws IOException {
+    Path folder = plan.folder();
+    Path store = storeOf(folder);
+    List<Point> points = plan.histories().points();
+    long own = points.stream().mapToLong(point -> point.commit().timestamp()).max().orElse(0);
+    if (folder.equals(store)) {
+      return own;
+    } else if (folder.equals(RestorePoint.ofFirst(store))) {
+      return new Moments(store).all().stream().mapToLong(RestorePoint::ts).reduce(own, Math::max);
+    }
+    return points.get(points.size() - 1).history().beginTs();
+  }
+
+  /* The folder of all groups in which a group's folder lies; else that folder itself. */
+  private static Path storeOf(Path folder) {
+    Path parent = folder.getParent();
+    if (parent != null && folder.endsWith("first") && RestorePoint.areIn(parent)) {
+      return parent;
+    }
+    Path above = parent != null && parent.endsWith("groups") ? parent.getParent() : null;
+    return above != null && RestorePoint.areIn(above) ? above : folder;
+  }
+
+  /** See {@link io.kvorum.raft.backup.BackupFolder#assign}. */
+  static void assign(Path folder, UUID history, Ticker ticker) throws IOException {
+    Path store = storeOf(folder);
+    Path first = RestorePoint.ofFirst(store);
+    boolean isOfAll = folder.equals(first) || RestorePoint.areIn(folder);
+    Path group = isOfAll ? first : folder;
+    BackupStorage.of(group).create(LogFile.directory(group));
+    try (BackupStorage.Lock log = Folders.awaitLock(LogFile.directory(group), ticker);
+        BackupStorage.Lock backups = Folders.awaitLock(group, ticker)) {
+      RestorePlan plan = new RestorePlan(group);
+      if (isOfAll) {
+        assignFurther(store, plan, history, ticker);
+      }
+      Assignment.write(group, plan.histories().assignedTo(history));
+    }
+  }
+
+  /* Each further group goes back to the history that it had at the cluster's last moment. */
+  private static void assignFurther(Path store, RestorePlan first, UUID history, Ticker ticker)
+      throws IOException {
+    RestorePoint last =
+        new Moments(store)
+            .all().stream()
+                .filter(
+                    moment ->
+                        first
+                            .keptBy(moment.firstTs())
+                            .filter(keeper -> keeper.id().equals(history))
+                            .isPresent())
+                .reduce((earlier, later) -> later)
+                .orElse(null);
+    if (last == null) {
+      return;
+    }
+    for (String name : last.groups()) {
+      Path group = RestorePoint.of(store, name);
+      Optional<HistoryName> own = new RestorePlan(group).keptBy(last.ts());
+      if (own.isPresent()) {
+        assign(group, own.get().id(), ticker);
+      }
+    }
+  }
+
+  private static InvalidArgumentException unassigned(
+      Path folder, HistoryName writer, String found) {
+    return new InvalidArgumentException(
+        folder
+            + " "
+            + found
+            + "; choose another folder for these backups. To give the folder to this cluster"
+            + " instead, stop the other one and run: kv backups assign "
+            + folder
+            + " "
+            + writer.id());
   }
 
   /* False for a group that went on from an older copy of its data directories. */
@@ -130,6 +233,4 @@ final class FolderOwner {
     return new InvalidArgumentException(
         folder + " " + found + "; choose another folder for these backups");
   }
-
-  private record Point(HistoryName history, Commit commit) {}
 }

@@ -20,11 +20,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Carries out the calls of {@link io.kvorum.raft.backup.BackupFolder}, which documents them. */
 public final class Folders {
 
+  private static final Logger LOG = LoggerFactory.getLogger(Folders.class);
   private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(10);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -50,7 +54,9 @@ public final class Folders {
       List<Path> groups = new ArrayList<>(List.of(folder));
       groups.addAll(RestorePoint.areIn(folder) ? Moments.folders(folder) : List.of());
       for (Path group : groups) {
-        new RestorePlan(group).backups().forEach(note -> backups.add(note.backup()));
+        RestorePlan plan = new RestorePlan(group);
+        plan.backups().forEach(note -> backups.add(note.backup()));
+        plan.damaged().values().forEach(why -> LOG.warn("not listed: {}", why));
       }
       return backups;
     } catch (IOException e) {
@@ -77,9 +83,7 @@ public final class Folders {
   public static List<Path> prune(Path folder, int keep, Duration olderThan, Ticker ticker) {
     ArgumentChecks.notNull(folder, "folder");
     checkLimits(keep, olderThan);
-    if (!holdsBackups(folder) || BackupManifest.isBackup(folder)) {
-      throw new InvalidArgumentException(folder + " is no folder of backups");
-    }
+    checkFolder(folder);
     long since =
         olderThan.isZero()
             ? MvccStore.LATEST
@@ -90,6 +94,26 @@ public final class Folders {
           : Pruning.ofGroup(folder, keep, since, ticker);
     } catch (IOException e) {
       throw new KvException(folder + " was not pruned to the end: " + DiskError.reason(e), e);
+    }
+  }
+
+  public static void assign(Path folder, UUID history, Ticker ticker) {
+    ArgumentChecks.notNull(folder, "folder");
+    ArgumentChecks.notNull(history, "history");
+    if (history.equals(HistoryName.NONE.id())) {
+      throw new InvalidArgumentException(history + " is not the id of a history");
+    }
+    checkFolder(folder);
+    try {
+      FolderOwner.assign(folder, history, ticker);
+    } catch (IOException e) {
+      throw new KvException(folder + " was not assigned: " + DiskError.reason(e), e);
+    }
+  }
+
+  private static void checkFolder(Path folder) {
+    if (!holdsBackups(folder) || BackupManifest.isBackup(folder)) {
+      throw new InvalidArgumentException(folder + " is no folder of backups");
     }
   }
 

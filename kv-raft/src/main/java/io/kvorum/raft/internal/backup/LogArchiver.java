@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -281,9 +282,14 @@ public final class LogArchiver extends ContinuousBackup {
   private ArchiveWriter begin() throws IOException {
     RestorePlan plan = new RestorePlan(folder);
     FolderOwner.checkHistory(plan, source.lineage(), source.applied());
-    Optional<ArchiveWriter.Tip> tip = ArchiveWriter.tip(plan, stepping(() -> isAbandoned));
+    HistoryName history = HistoryName.of(source.lineage());
+    Predicate<LogRun> isOwn =
+        run -> history.isNone() || run.history().isNone() || run.history().equals(history);
+    Optional<ArchiveWriter.Tip> tip =
+        ArchiveWriter.tip(plan, stepping(() -> isAbandoned))
+            .filter(found -> isOwn.test(found.run()));
     if (tip.isPresent() && goesOnAt(tip.get())) {
-      BackupManifest newest = plan.backups().get(plan.backups().size() - 1);
+      BackupManifest newest = plan.current().get(plan.current().size() - 1);
       regular.found(ageOf(newest.path(), scheduler));
       sinceTs = newest.timestamp();
       ArchiveWriter resumed = ArchiveWriter.resume(plan, tip.get(), scheduler);
@@ -293,7 +299,7 @@ public final class LogArchiver extends ContinuousBackup {
     LogPosition applied = source.applied().position();
     if (Stream.concat(
             tip.stream().map(found -> found.end().last()),
-            plan.runs().stream().map(run -> run.end().position()))
+            plan.runs().stream().filter(isOwn).map(run -> run.end().position()))
         .anyMatch(end -> Positions.isBehind(applied, end))) {
       throw new UnavailableException(
           "replica " + replica + " has not caught up with the commits in " + folder + " yet", null);

@@ -2,7 +2,9 @@
 package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
+import io.kvorum.api.UnavailableException;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -15,6 +17,14 @@ import java.util.List;
  * written, and each of its threads makes at most one more change.
  */
 public interface ObjectStorage extends BackupStorage {
+
+  /**
+   * Whether the server works but denies the request, as it does for an archived object or a
+   * disabled encryption key. Other objects may still be readable.
+   */
+  static boolean isDenied(UnavailableException failure) {
+    return failure.getCause() instanceof AccessDeniedException;
+  }
 
   /**
    * Sends a file of this host.

@@ -14,12 +14,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Deletes the old backups of a folder, and the log files that only they need.
  *
  * <p>Invariant: the oldest backup that stays was read and found sound. Backups go before log files,
- * so a crash leaves a sound folder.
+ * so a crash leaves a sound folder. Histories that are set aside go once they are older than that
+ * backup, their log files first: alone, these would pass for later commits of the owner.
  */
 final class Pruning {
 
@@ -99,10 +101,8 @@ final class Pruning {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
       BackupStorage.of(folder).deleteUnfinished(folder);
       RestorePlan plan = new RestorePlan(folder);
-      List<BackupManifest> backups = plan.backups();
-      int first =
-          Math.min(
-              backups.size() - keep, plan.base(since, any -> {}).map(backups::indexOf).orElse(-1));
+      List<BackupManifest> backups = plan.current();
+      int first = Math.min(backups.size() - keep, firstNeeded(plan, since));
       if (first == 0 && !hasOlderFiles(plan, backups.get(0))) {
         return List.of(); // spares reading a whole backup
       }
@@ -111,6 +111,22 @@ final class Pruning {
       }
       return first < 0 ? List.of() : deleteBefore(plan, backups.subList(first, backups.size()));
     }
+  }
+
+  /* The index in the current backups; -1 if none is old enough. Histories may overlap in time. */
+  private static int firstNeeded(RestorePlan plan, long since) {
+    List<BackupManifest> backups = plan.current();
+    long oldestLive =
+        plan.histories().points().stream()
+            .filter(point -> point.commit().timestamp() >= since)
+            .mapToLong(point -> point.history().beginTs())
+            .min()
+            .orElse(Long.MAX_VALUE);
+    return IntStream.range(0, backups.size())
+        .filter(i -> backups.get(i).timestamp() <= since)
+        .filter(i -> backups.get(i).history().beginTs() <= oldestLive)
+        .max()
+        .orElse(-1);
   }
 
   private static boolean hasOlderFiles(RestorePlan plan, BackupManifest oldest) {
@@ -126,8 +142,20 @@ final class Pruning {
         kept.stream().map(BackupManifest::position).min(Positions.ORDER).orElseThrow();
     BackupStorage storage = BackupStorage.of(plan.folder());
     List<Path> deleted = new ArrayList<>();
+    Histories histories = plan.histories();
+    boolean endsAside =
+        histories.points().stream()
+            .filter(point -> histories.isSetAside(point.commit().position()))
+            .allMatch(point -> point.commit().timestamp() < kept.get(0).timestamp());
+    for (LogFile file : plan.files()) {
+      if (endsAside && histories.isSetAside(file.begin())) {
+        delete(file);
+      }
+    }
     for (Path backup : CheckpointExport.copies(plan.folder())) {
-      if (Positions.ORDER.compare(CheckpointExport.position(backup).orElseThrow(), oldest) < 0) {
+      LogPosition position = CheckpointExport.position(backup).orElseThrow();
+      if (Positions.ORDER.compare(position, oldest) < 0
+          || (endsAside && histories.isSetAside(position))) {
         storage.retire(backup);
         deleted.add(backup);
       }
@@ -137,10 +165,15 @@ final class Pruning {
     kept.forEach(backup -> plan.fileAfter(backup.position()).ifPresent(needed::add));
     for (LogFile file : plan.files()) {
       if (Positions.ORDER.compare(file.begin(), oldest) < 0 && !needed.contains(file)) {
-        storage.delete(BackupBlobs.directory(file));
-        storage.delete(file.path());
+        delete(file);
       }
     }
     return deleted;
+  }
+
+  private static void delete(LogFile file) throws IOException {
+    BackupStorage storage = BackupStorage.of(file.path());
+    storage.delete(BackupBlobs.directory(file));
+    storage.delete(file.path());
   }
 }

@@ -13,7 +13,6 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.interpret.Lineage;
-import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.group.blob.LocalBlobs;
 import io.kvorum.store.DurableFiles;
@@ -169,7 +168,7 @@ public final class Restore {
   /* The end of a span restores by timestamp, and by time: the last tick of a millisecond. */
   private static Optional<String> gapBefore(RestorePlan.Walk walk, long upTo) {
     long end = walk.end().timestamp();
-    boolean isInSpan = upTo <= end || upTo == LogTime.ofMillis(LogTime.millisOf(end) + 1) - 1;
+    boolean isInSpan = upTo <= end || CommitTimes.names(upTo, end);
     return isInSpan ? Optional.empty() : walk.gap();
   }
 

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.backup;
 import io.kvorum.api.Commit;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.wire.Command;
@@ -29,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  * the writers all follow this plan. One thread.
  *
  * <p>Invariants: (1) a moment is restored from the last sound backup, in the order of histories and
- * timestamps, that is not after it. (2) Commits that end before the moment restore it only if the
- * folder knows of no later commits.
+ * timestamps, that is not after it, and not of a later history than the one that has kept the
+ * moment. (2) Commits that end before the moment restore it only if the folder knows of no later
+ * commits.
  */
 final class RestorePlan {
 
@@ -39,6 +41,7 @@ final class RestorePlan {
   private final SortedMap<Path, String> damaged = new TreeMap<>();
   private final List<LogRun> runs = new ArrayList<>();
   private final List<LogFile> files;
+  private final Histories histories;
 
   /** Reads the names and notes of a folder. The end comes first: a writer notes it last. */
   RestorePlan(Path folder) throws IOException {
@@ -49,11 +52,17 @@ final class RestorePlan {
     } catch (StoreCorruptException e) {
       damaged.put(end.path(), String.valueOf(e.getMessage()));
     }
+    Map<Path, UnavailableException> denied = new TreeMap<>();
     for (Path path : CheckpointExport.copies(folder)) {
       try {
         backups.add(BackupManifest.read(path));
       } catch (StoreCorruptException e) {
         damaged.put(path, String.valueOf(e.getMessage()));
+      } catch (UnavailableException e) {
+        if (!ObjectStorage.isDenied(e)) {
+          throw e;
+        }
+        denied.put(path, e);
       }
     }
     backups.sort(
@@ -61,6 +70,30 @@ final class RestorePlan {
             .thenComparingLong(BackupManifest::timestamp)
             .thenComparing(BackupManifest::position, Positions.ORDER));
     files = LogFile.in(folder);
+    histories = new Histories(backups, runs, Assignment.read(folder));
+    denied.forEach(this::passOver);
+  }
+
+  /* The newest backup is never passed over: it tells the owner, and the keys may be wrong. */
+  private void passOver(Path backup, UnavailableException why) {
+    LogPosition position = CheckpointExport.position(backup).orElseThrow();
+    boolean isOld =
+        histories.isSetAside(position)
+            || current().stream()
+                .anyMatch(other -> Positions.ORDER.compare(other.position(), position) > 0);
+    if (!isOld || !ObjectStorage.isDenied(why)) {
+      throw why;
+    }
+    damaged.put(backup, String.valueOf(why.getMessage()));
+  }
+
+  Histories histories() {
+    return histories;
+  }
+
+  /** The {@link #backups} that are not set aside. */
+  List<BackupManifest> current() {
+    return backups.stream().filter(backup -> !histories.isSetAside(backup.position())).toList();
   }
 
   Path folder() {
@@ -72,7 +105,7 @@ final class RestorePlan {
     return List.copyOf(backups);
   }
 
-  /** The backups and notes that are known to be damaged, each with its damage. */
+  /** The backups and notes that are known to be damaged or denied, each with the reason. */
   SortedMap<Path, String> damaged() {
     return damaged;
   }
@@ -85,27 +118,62 @@ final class RestorePlan {
     return files;
   }
 
-  /** Checks a backup. If that throws StoreCorruptException, the plan goes on without it. */
+  /** Checks a backup. If it is damaged, or old and denied, the plan goes on without it. */
   boolean passes(BackupManifest backup, Consumer<BackupManifest> check) {
     try {
       check.accept(backup);
       return true;
     } catch (StoreCorruptException e) {
-      backups.remove(backup);
       damaged.put(backup.path(), String.valueOf(e.getMessage()));
-      return false;
+    } catch (UnavailableException e) {
+      passOver(backup.path(), e);
     }
+    backups.remove(backup);
+    return false;
   }
 
   /** The backup from which a moment is restored, among those that pass a check. */
   Optional<BackupManifest> base(long ts, Consumer<BackupManifest> check) {
-    for (int i = backups.size() - 1; i >= 0; i--) {
-      BackupManifest backup = backups.get(i);
+    List<BackupManifest> candidates =
+        keptBy(ts)
+            .map(
+                keeper ->
+                    backups.stream()
+                        .filter(backup -> backup.history().beginTs() <= keeper.beginTs())
+                        .toList())
+            .orElseGet(this::current);
+    for (int i = candidates.size() - 1; i >= 0; i--) {
+      BackupManifest backup = candidates.get(i);
       if (backup.timestamp() <= ts && passes(backup, check)) {
         return Optional.of(backup);
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * The history that has kept a moment; empty for a moment after all that is kept. One history
+   * keeps commits at a time. Runs overlap only because a new owner's first backup has the timestamp
+   * of its last commit, which may be old; so the run that ends first has the commits of that time.
+   */
+  Optional<HistoryName> keptBy(long ts) {
+    return backups.stream()
+        .filter(backup -> CommitTimes.names(ts, backup.timestamp()))
+        .map(BackupManifest::history)
+        .reduce((earlier, later) -> later)
+        .or(
+            () ->
+                runs.stream()
+                    .filter(run -> mayCover(run, ts))
+                    .min(Comparator.comparingLong(run -> run.end().timestamp()))
+                    .map(LogRun::history));
+  }
+
+  private boolean mayCover(LogRun run, long ts) {
+    long end = run.end().timestamp();
+    return (ts <= end || CommitTimes.names(ts, end))
+        && backups.stream()
+            .noneMatch(backup -> backup.position().equals(run.begin()) && backup.timestamp() > ts);
   }
 
   /** The only file in which the entry after a position can be. */
@@ -266,8 +334,10 @@ final class RestorePlan {
       damaged
           .keySet()
           .forEach(path -> CheckpointExport.position(path).ifPresent(at -> known.put(at, path)));
+      known.keySet().removeIf(histories::isSetAside);
       return backups.stream()
           .skip(backups.indexOf(base) + 1L)
+          .filter(backup -> !histories.isSetAside(backup.position()))
           .map(BackupManifest::path)
           .findFirst()
           .or(() -> Optional.ofNullable(known.higherEntry(position)).map(Map.Entry::getValue));

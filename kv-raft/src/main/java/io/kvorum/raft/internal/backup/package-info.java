@@ -13,6 +13,7 @@
  *   log/log-TERM_INDEX         the entries committed after this position
  *   log/log-TERM_INDEX.parts/  bytes of large values that these commits refer to
  *   END                        how far the log files were durable
+ *   OWNER                      the history to which an operator has assigned the folder, if any
  *   LOCK, log/LOCK             held while a replica writes a backup or archives commits there
  *   keeper/LOCK                held by the node that keeps the backups of its cluster
  *   unfinished-.../            being written, or left by a crash; the next backup deletes it
@@ -28,6 +29,7 @@
  *   BACKUP   := "kvorum-backup 1\n" "commit " timestamp "\n" "history " history "\n"
  *               "parts " count "\n" { "lost-part " sha256 "\n" } { "lost-key " hex "\n" }
  *   END      := "kvorum-end 1\n" { run "\n" } checksum "\n"
+ *   OWNER    := "kvorum-owner 1\n" { uuid " " timestamp "\n" } checksum "\n"
  *   run      := term " " index " " term " " index " " timestamp " " history
  *   history  := uuid " " uuid " " timestamp
  *   checksum := CRC32C of all text before it, in hexadecimal
@@ -54,10 +56,11 @@
  * release continues such a file without noting its end, so changed bytes behind the noted end count
  * as damage there.
  *
- * <p><b>Who may write.</b> The newest history in the notes owns the folder. A group may write if it
- * is in that history, or in a later one with the same first id and a higher term. So a position
- * names one entry in the whole folder. Backups without an id are compared by timestamps and
- * positions.
+ * <p><b>Who may write.</b> The newest history in the notes owns the folder, unless {@code OWNER}
+ * names another. A history with the same first id takes the folder over if it began after the last
+ * kept commit, or if the folder is assigned to it. Later histories must have higher terms. So a
+ * position names one entry in the whole folder. Backups without an id are compared by timestamps
+ * and positions.
  *
  * <p>A folder of a store over several groups holds a folder as above for each group, and the
  * moments to which all can be restored together:
@@ -91,10 +94,10 @@
  * </pre>
  *
  * <p><b>Restoring to a timestamp.</b> The sound backups are ordered by history, then by timestamp.
- * The last backup that is not above the timestamp is installed. The commands of the log files after
- * that backup are then applied as on a replica, up to the timestamp. The same entries on the same
- * content give the same bytes (invariant T3 of {@link io.kvorum.fsm.interpret}), so the result is
- * the state of that moment.
+ * The last backup that is not above the timestamp is installed, leaving out histories after the one
+ * that has kept this timestamp. The commands of the log files after that backup are then applied as
+ * on a replica, up to the timestamp. The same entries on the same content give the same bytes
+ * (invariant T3 of {@link io.kvorum.fsm.interpret}), so the result is the state of that moment.
  *
  * <p><b>What is not in a backup</b>: the members of the group, the promises between replicas, and
  * the node-local stores. The restored directory is that of a group of one, which other replicas

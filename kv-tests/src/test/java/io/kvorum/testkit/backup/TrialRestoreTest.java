@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.backup;
+
+import static io.kvorum.api.MvccStore.LATEST;
+import static io.kvorum.testkit.backup.Folders.PATIENCE;
+import static io.kvorum.testkit.backup.Folders.assertRefused;
+import static io.kvorum.testkit.backup.Folders.keep;
+import static io.kvorum.testkit.backup.Folders.put;
+import static io.kvorum.testkit.backup.Folders.restored;
+import static io.kvorum.testkit.backup.Folders.start;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.Routes;
+import io.kvorum.api.StoreLockedException;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
+import io.kvorum.testkit.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A cluster and a restored copy of it, which both want the same folder. */
+@Timeout(300)
+@Tag("slow")
+final class TrialRestoreTest {
+
+  @TempDir Path folder;
+  private final Map<Long, String> kept = new HashMap<>();
+
+  private Path backups() {
+    return folder.resolve("backups");
+  }
+
+  private KvNode.Builder in(String dir) {
+    return KvNode.builder().dataDir(folder.resolve(dir)).requestTimeout(PATIENCE);
+  }
+
+  private UUID history(String dir) throws IOException {
+    return Objects.requireNonNull(ReplicaIdentity.read(folder.resolve(dir)).history());
+  }
+
+  private void write(KvNode node, String value) {
+    try (ContinuousBackup backup = keep(node, backups())) {
+      kept.put(put(node, "before " + value).timestamp(), "before " + value);
+      kept.put(put(node, value).timestamp(), value);
+    }
+  }
+
+  private void assertAllRestore(String newest) throws IOException {
+    var report = BackupFolder.verify(backups());
+    assertThat(report.problems()).isEmpty();
+    for (Map.Entry<Long, String> commit : kept.entrySet()) {
+      long ts = commit.getKey();
+      assertThat(restored(backups(), ts)).isEqualTo(commit.getValue());
+      assertThat(report.spans()).anyMatch(span -> span.first() <= ts && ts <= span.last());
+    }
+    assertThat(restored(backups(), LATEST)).isEqualTo(newest);
+  }
+
+  @Test
+  void aFolderChangesHandsOnlyWhenToldAndEveryCommitRestores() throws IOException {
+    try (KvNode production = start(in("production"))) {
+      write(production, "both");
+      in("trial").restore(backups());
+      try (KvNode trial = start(in("trial"))) {
+        write(production, "gone on");
+        BackupFolder.assign(backups(), UUID.randomUUID());
+        assertRefused(trial, backups(), "kv backups assign " + backups() + " " + history("trial"));
+
+        BackupFolder.assign(backups(), history("trial"));
+        write(trial, "trial");
+        assertAllRestore("trial");
+        assertThat(BackupFolder.verify(backups()).warnings())
+            .singleElement()
+            .asString()
+            .contains(history("production").toString());
+        assertRefused(production, backups(), history("production").toString());
+
+        put(production, "not kept");
+        write(trial, "more of the trial");
+        BackupFolder.assign(backups(), history("production"));
+        assertThat(restored(backups(), LATEST)).isEqualTo("gone on");
+        assertRefused(trial, backups(), "has gone on");
+      }
+      write(production, "back");
+      write(production, "resumed");
+      assertThat(BackupFolder.list(backups())).hasSize(3);
+      assertThat(BackupFolder.prune(backups(), 1, Duration.ofDays(1))).isEmpty();
+      assertAllRestore("resumed");
+
+      production.backup(backups());
+      assertThat(BackupFolder.prune(backups(), 1, Duration.ZERO)).hasSize(3);
+      kept.clear();
+      write(production, "pruned");
+    }
+    in("successor").restore(backups());
+    try (KvNode successor = start(in("successor"))) {
+      write(successor, "after a disaster");
+    }
+    assertAllRestore("after a disaster");
+  }
+
+  @Test
+  void aFolderInUseIsNotAssigned() {
+    assertThatThrownBy(() -> BackupFolder.assign(backups(), UUID.randomUUID()))
+        .isInstanceOf(InvalidArgumentException.class);
+    try (KvNode node = start(in("production"));
+        ContinuousBackup backup = keep(node, backups())) {
+      assertThatThrownBy(() -> BackupFolder.assign(backups(), UUID.randomUUID()))
+          .isInstanceOf(StoreLockedException.class);
+    }
+  }
+
+  private Instant writeAll(KvNode node, String value) {
+    node.groups().sharded().put(new byte[] {1}, value.getBytes(UTF_8));
+    return node.groups().backup(backups());
+  }
+
+  @Test
+  void allGroupsChangeHandsTogether() throws IOException {
+    Map<String, Instant> moments = new HashMap<>();
+    String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
+    try (KvNode production = start(in("production").peer("n1", address))) {
+      production.groups().add("a", "n1=" + address).awaitLeader(PATIENCE);
+      production.groups().route(Routes.all("a"));
+      moments.put("both", writeAll(production, "both"));
+      in("trial").restore(backups());
+      moments.put("gone on", writeAll(production, "gone on"));
+      try (KvNode trial = start(in("trial"))) {
+        assertThatThrownBy(() -> writeAll(trial, "refused")).hasMessageContaining("has gone on");
+        BackupFolder.assign(backups(), history("trial"));
+        moments.put("trial", writeAll(trial, "trial"));
+      }
+      BackupFolder.assign(backups().resolve("first"), history("production")); // as a refusal says
+      moments.put("back", writeAll(production, "back"));
+    }
+    assertThat(BackupFolder.verify(backups()).problems()).isEmpty();
+    moments.forEach(
+        (value, time) -> {
+          in("at " + value).restore(backups(), time);
+          try (KvNode node = start(in("at " + value))) {
+            assertThat(node.groups().sharded().get(new byte[] {1}))
+                .asString(UTF_8)
+                .isEqualTo(value);
+          }
+        });
+  }
+}
