@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import java.util.HexFormat;
+import io.kvorum.api.internal.KeyText;
 
 /**
  * The codec of a {@link KvMap} cannot decode a stored key or value. Another program, or another
@@ -19,7 +19,6 @@ import java.util.HexFormat;
 public final class CodecException extends KvException {
 
   private static final long serialVersionUID = 1L;
-  private static final int SHOWN_KEY_BYTES = 64;
 
   private final byte[] key;
 
@@ -33,24 +32,11 @@ public final class CodecException extends KvException {
         "the "
             + part
             + " of the entry "
-            + shown(key)
+            + KeyText.of(key)
             + " cannot be decoded, so another codec has written it: "
             + cause.getMessage(),
         cause);
     this.key = key.clone();
-  }
-
-  /** Formats a key for a message: text unchanged, other bytes in hex. */
-  private static String shown(byte[] key) {
-    int length = Math.min(key.length, SHOWN_KEY_BYTES);
-    StringBuilder text = new StringBuilder("\"");
-    for (int i = 0; i < length; i++) {
-      if (key[i] < ' ' || key[i] == 127) {
-        return HexFormat.of().formatHex(key, 0, length) + (key.length > length ? "..." : "");
-      }
-      text.append((char) key[i]);
-    }
-    return text + (key.length > length ? "..." : "") + "\"";
   }
 
   /** The stored key, with the prefix of its map; a fresh array. */

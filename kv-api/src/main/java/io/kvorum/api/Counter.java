@@ -54,6 +54,11 @@ public final class Counter {
         : add(delta);
   }
 
+  /** This counter, with one deadline from now for all its calls. */
+  Counter withOneDeadline() {
+    return new Counter(GuardedKv.withOneDeadline(kv), name, window);
+  }
+
   /** See {@link #add(long)}. */
   public CompletableFuture<Long> addAsync(long delta) {
     return AsyncCall.extend(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import java.util.HexFormat;
+import io.kvorum.api.internal.KeyText;
 
 /**
  * The value was written as a stream and is not loaded into an array. Read it with {@link
@@ -20,16 +20,12 @@ public final class LargeValueException extends KvException {
 
   private static final long serialVersionUID = 1L;
 
-  /** A key may have 64 KiB; the message shows only enough bytes to identify it. */
-  private static final int SHOWN_BYTES = 64;
-
   private final long length;
 
   public LargeValueException(byte[] key, long length) {
     super(
         "the value of key "
-            + HexFormat.of().formatHex(key, 0, Math.min(key.length, SHOWN_BYTES))
-            + (key.length > SHOWN_BYTES ? "..." : "")
+            + KeyText.of(key)
             + " is a large one of "
             + length
             + " bytes, which is not loaded into an array; read it with openStream");

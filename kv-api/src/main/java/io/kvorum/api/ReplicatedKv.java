@@ -175,7 +175,9 @@ public interface ReplicatedKv {
    *
    * <p>Transactions on a contended key take turns. A body may then read writes of earlier turns
    * that are still being committed. The body's result or exception counts only if those writes
-   * commit; otherwise the body runs again.
+   * commit; otherwise the body runs again. A transaction that keeps losing reserves its keys and
+   * ranges, and younger transactions wait until it has committed. Plain writes and updates never
+   * wait for it.
    *
    * <p>In the body, write to this store through the {@link Transaction} only. Any other write to
    * this store, or a transaction in a transaction, throws {@link IllegalStateException}. Stores of
@@ -197,7 +199,7 @@ public interface ReplicatedKv {
    * @throws IllegalStateException if the body writes to this store outside its transaction, or
    *     another thread has called the transaction; nothing of the transaction is written
    * @throws WriteConflictException if the last run before the timeout ended with a conflict
-   * @throws KeyLockedException if a prepared transaction locks a key
+   * @throws KeyLockedException if another transaction had locked or reserved a key at the timeout
    * @throws UnavailableException also if every run took longer than the node's retention, or if no
    *     leader confirmed in time the reads of a body that has thrown or written nothing
    * @throws OutcomeUnknownException if the transaction may or may not have committed
@@ -471,8 +473,9 @@ public interface ReplicatedKv {
    * {@code subscribe} returns, in the calling thread.
    *
    * @param range only changes of these keys are published
-   * @param afterTs 0 for all retained commits; may lie above the newest commit, and the watch then
-   *     begins at that timestamp
+   * @param afterTs 0 for all commits that are retained when the subscriber first requests some,
+   *     without an error for older ones; may lie above the newest commit, and the watch then begins
+   *     at that timestamp
    */
   Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs);
 

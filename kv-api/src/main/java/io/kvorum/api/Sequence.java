@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 
 /**
  * Hands out numbers from 1 on, each at most once among all threads and replicas. It reserves them
@@ -24,8 +23,13 @@ public final class Sequence {
   private final Counter counter;
   private final int blockSize;
 
-  /** The next and the last number of each block that is not used up. Guarded by itself. */
-  private final NavigableMap<Long, Long> blocks = new TreeMap<>();
+  private final Object lock = new Object();
+
+  /** The first number of the newest block; fails if the block was not reserved. Guarded by lock. */
+  private CompletableFuture<Long> block = new CompletableFuture<>();
+
+  /** How many numbers of that block are promised to no call yet. Guarded by lock. */
+  private int left;
 
   Sequence(Counter counter, int blockSize) {
     if (blockSize < 1) {
@@ -40,23 +44,40 @@ public final class Sequence {
    * transaction may call it; a run that does not commit leaves a gap.
    */
   public long next() {
-    synchronized (blocks) {
-      Map.Entry<Long, Long> block = blocks.pollFirstEntry();
-      if (block != null) {
-        return take(block.getKey(), block.getValue());
+    CompletableFuture<Long> first;
+    int offset;
+    synchronized (lock) {
+      if (left == 0 || block.isCompletedExceptionally()) {
+        block = new CompletableFuture<>();
+        left = blockSize;
       }
+      first = block;
+      offset = blockSize - left--;
     }
-    // Outside of the lock, so that no call waits for the deadline of another.
-    long last = counter.addBesideBody(blockSize);
-    synchronized (blocks) {
-      return take(last - blockSize + 1, last);
+    return offset == 0 ? reserve(first) : await(first, offset);
+  }
+
+  private long reserve(CompletableFuture<Long> first) {
+    try {
+      long number = counter.addBesideBody(blockSize) - blockSize + 1;
+      first.complete(number);
+      return number;
+    } catch (Throwable e) {
+      first.completeExceptionally(e);
+      throw e;
     }
   }
 
-  private long take(long first, long last) {
-    if (first < last) {
-      blocks.put(first + 1, last);
+  /* The call that reserves the block began earlier, so it ends before this call's deadline. */
+  private long await(CompletableFuture<Long> first, int offset) {
+    Counter own = first.isDone() ? counter : counter.withOneDeadline();
+    try {
+      return first.get() + offset;
+    } catch (ExecutionException ofAnotherCall) {
+      return own.addBesideBody(1);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new UnavailableException("interrupted while a block of numbers was reserved", e);
     }
-    return first;
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import java.util.HexFormat;
+import io.kvorum.api.internal.KeyText;
 
 /**
  * A key has changed since the write's start timestamp, or a value that a replicated transaction has
@@ -21,7 +21,6 @@ import java.util.HexFormat;
 public final class WriteConflictException extends ConflictException {
 
   private static final long serialVersionUID = 1L;
-  private static final int SHOWN_KEY_BYTES = 64;
 
   private final ConflictKind kind;
   private final byte[] key;
@@ -47,8 +46,7 @@ public final class WriteConflictException extends ConflictException {
         "conflict on "
             + (kind == ConflictKind.WRITE ? "written" : "read")
             + " key "
-            + HexFormat.of().formatHex(key, 0, Math.min(key.length, SHOWN_KEY_BYTES))
-            + (key.length > SHOWN_KEY_BYTES ? "..." : "")
+            + KeyText.of(key)
             + ": "
             + why);
     this.kind = kind;

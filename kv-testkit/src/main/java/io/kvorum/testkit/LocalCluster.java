@@ -2,6 +2,7 @@
 package io.kvorum.testkit;
 
 import io.kvorum.api.AddressInUseException;
+import io.kvorum.api.GroupMember;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import java.nio.file.Files;
@@ -15,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,16 +42,19 @@ public final class LocalCluster implements AutoCloseable {
   private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final int START_ATTEMPTS = 5;
+  private static final int MAX_REPLICAS = 7;
 
   private final Path folder;
   private final int size;
+  private final boolean hasSeeds;
   private final Consumer<KvNode.Builder> settings;
   private final List<Integer> ports = new ArrayList<>();
 
   // guarded by itself
   private final TreeMap<String, KvNode> nodes = new TreeMap<>();
 
-  private LocalCluster(Path folder, int size, Consumer<KvNode.Builder> settings) {
+  private LocalCluster(Path folder, int size, boolean hasSeeds, Consumer<KvNode.Builder> settings) {
+    this.hasSeeds = hasSeeds;
     this.folder = folder;
     this.size = size;
     this.settings = settings;
@@ -67,11 +72,29 @@ public final class LocalCluster implements AutoCloseable {
    * timeout. The settings are applied again at every {@link #start(String)}.
    */
   public static LocalCluster start(Path folder, int replicas, Consumer<KvNode.Builder> settings) {
+    return start(folder, replicas, false, settings);
+  }
+
+  /**
+   * Starts a new cluster in an empty folder with {@code seeds} and {@code replicas}, and waits
+   * until all nodes vote. More nodes than {@code replicas} allows are named by hand.
+   */
+  static LocalCluster startWithSeeds(Path folder, int replicas, Consumer<KvNode.Builder> settings) {
+    return start(folder, replicas, replicas <= MAX_REPLICAS, settings);
+  }
+
+  private static LocalCluster start(
+      Path folder, int replicas, boolean hasSeeds, Consumer<KvNode.Builder> settings) {
     if (replicas < 1) {
       throw new IllegalArgumentException("replicas is " + replicas + ", it must be positive");
     }
     for (int attempt = 1; ; attempt++) {
-      LocalCluster cluster = new LocalCluster(folder, replicas, settings);
+      LocalCluster cluster =
+          new LocalCluster(
+              hasSeeds && attempt > 1 ? folder.resolve("attempt" + attempt) : folder,
+              replicas,
+              hasSeeds,
+              settings);
       try {
         cluster.ports.addAll(FreePorts.choose(replicas));
         cluster.startAll();
@@ -98,7 +121,7 @@ public final class LocalCluster implements AutoCloseable {
    */
   public static LocalCluster reopen(
       Path folder, List<Integer> ports, Consumer<KvNode.Builder> settings) {
-    LocalCluster cluster = new LocalCluster(folder, ports.size(), settings);
+    LocalCluster cluster = new LocalCluster(folder, ports.size(), false, settings);
     cluster.ports.addAll(ports);
     try {
       cluster.startAll();
@@ -206,9 +229,27 @@ public final class LocalCluster implements AutoCloseable {
     List<Runnable> starts = new ArrayList<>();
     for (String id : ids()) {
       KvNode.Builder builder = described(id);
-      starts.add(() -> start(id, builder));
+      if (hasSeeds && running().isEmpty()) {
+        builder.init(); // spares the seconds in which empty seeds listen for an existing cluster
+        start(id, builder);
+      } else {
+        starts.add(() -> start(id, builder));
+      }
     }
     Together.run(starts, AddressInUseException.class::isInstance);
+    if (hasSeeds && size > 1) {
+      await("all nodes to vote", () -> leader().filter(this::hasAllVoters));
+      awaitConverged();
+    }
+  }
+
+  private boolean hasAllVoters(KvNode leader) {
+    return leader.members().values().stream()
+                .filter(
+                    member -> member.role() == GroupMember.Role.VOTER && member.trouble().isEmpty())
+                .count()
+            == size
+        && running().stream().allMatch(node -> node.ready().isYes());
   }
 
   private KvNode.Builder described(String id) {
@@ -216,8 +257,14 @@ public final class LocalCluster implements AutoCloseable {
         KvNode.builder()
             .dataDir(directory(id))
             .peer(id, address(id))
-            .group(group())
             .electionTimeout(Duration.ofMillis(300), Duration.ofMillis(600));
+    if (hasSeeds) {
+      builder
+          .seeds(ids().stream().map(this::address).collect(Collectors.joining(",")))
+          .replicas(size);
+    } else {
+      builder.group(group());
+    }
     settings.accept(builder);
     return builder;
   }
@@ -248,7 +295,7 @@ public final class LocalCluster implements AutoCloseable {
     return start(id);
   }
 
-  /** The list {@code n1=host:port,...} that every node is configured with. */
+  /** The list {@code n1=host:port,...} of all nodes. */
   public String group() {
     StringBuilder group = new StringBuilder();
     for (int i = 0; i < size; i++) {

@@ -20,16 +20,20 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
  * The clock of a {@link ThrowawayGroup}. It runs as the machine's clock does, and a test can move
  * it ahead. Thread-safe.
  *
- * <p>Expiries and leases follow this clock. Timeouts, waits for locks and elections take real time.
+ * <p>Expiries, leases and the retention follow this clock. Timeouts, waits for locks and elections
+ * take real time.
  *
  * <pre>{@code
  * kv.put(key, value, Duration.ofHours(1));
@@ -46,6 +50,9 @@ public final class TestClock {
 
   /** An expiry may lie within a millisecond, and the log's clock counts whole milliseconds. */
   private static final Duration MARGIN = Duration.ofMillis(2);
+
+  /** How long a step waits for a subscriber, which may block on purpose. */
+  private static final Duration CATCH_UP = Duration.ofSeconds(2);
 
   private static final byte[] ANY_KEY = "kvorum.clock".getBytes(UTF_8);
 
@@ -66,6 +73,10 @@ public final class TestClock {
    * false and other callers can take them. Listeners and mirrors are notified in their own threads,
    * soon after.
    *
+   * <p>A step beyond the retention ends the snapshots from before it: reads, streams and watches at
+   * their timestamps throw {@link io.kvorum.api.ReadTimestampCompactedException}. Running watches
+   * get a moment to catch up first, except on a client or over several groups.
+   *
    * <p>While a majority of the replicas is stopped, the step lengthens that outage: the clock
    * moves, and the replicas learn the time once they have a leader again.
    *
@@ -82,11 +93,22 @@ public final class TestClock {
       return;
     }
     stampLogs(); // the grace period that a new leader gives to leases begins before the step
-    renewLeases();
+    await(skipped.renewLeases(), "the renewal of the leases");
+    cluster.awaitConverged();
+    awaitWatches(skipped.replicas().stream().map(SkippedTime.Retention::beforeSkip).toList());
     skipped.skip(step.plus(MARGIN).toNanos());
     stampLogs();
-    renewLeases();
+    await(skipped.renewLeases(), "the renewal of the leases");
+    skipped.replicas().forEach(replica -> await(replica.afterSkip(), "the end of old snapshots"));
     cluster.awaitConverged();
+  }
+
+  private static void awaitWatches(List<BooleanSupplier> haveCaughtUp) {
+    long end = System.nanoTime() + CATCH_UP.toNanos();
+    while (!haveCaughtUp.stream().allMatch(BooleanSupplier::getAsBoolean)
+        && System.nanoTime() - end < 0) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+    }
   }
 
   /** This clock in UTC, for code of yours that reads the time. */
@@ -136,14 +158,14 @@ public final class TestClock {
     }
   }
 
-  private void renewLeases() {
+  private static void await(CompletableFuture<?> step, String what) {
     try {
-      skipped.renewLeases().get(PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
+      step.get(PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new UnavailableException("interrupted while the leases were renewed", e);
+      throw new UnavailableException("interrupted while waiting for " + what, e);
     } catch (ExecutionException | TimeoutException e) {
-      throw new UnavailableException("the leases were not renewed within a minute", e);
+      throw new UnavailableException("waited a minute for " + what, e);
     }
   }
 }

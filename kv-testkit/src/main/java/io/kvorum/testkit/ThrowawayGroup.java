@@ -16,7 +16,8 @@ import java.util.function.Consumer;
  * A group for a test, in a temporary folder and with a {@link TestClock}. {@link KvorumTest} gives
  * a group to each test. Start a group yourself for other settings, or in another test framework.
  *
- * <p>Its nodes keep no disk reserve. Otherwise they are like the nodes of a {@link LocalCluster}.
+ * <p>Its nodes start with {@code seeds} and {@code replicas}, as in production, and keep no disk
+ * reserve. Otherwise they are like the nodes of a {@link LocalCluster}.
  *
  * <pre>{@code
  * try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> node.cluster("orders"))) {
@@ -41,7 +42,7 @@ public final class ThrowawayGroup implements AutoCloseable {
   }
 
   /**
-   * Starts that many nodes, and returns when one of them leads.
+   * Starts that many nodes, and returns when all of them vote and one leads.
    *
    * @param settings for each node, as in {@link LocalCluster#start(Path, int, Consumer)}
    */
@@ -51,7 +52,7 @@ public final class ThrowawayGroup implements AutoCloseable {
     LocalCluster cluster = null;
     try {
       cluster =
-          LocalCluster.start(
+          LocalCluster.startWithSeeds(
               folder,
               replicas,
               builder -> {

@@ -3,10 +3,14 @@ package io.kvorum.guide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.Counter;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +20,26 @@ import org.junit.jupiter.api.io.TempDir;
 class ClientGuideTest {
 
   @TempDir Path folder;
+
+  @Test
+  @Tag("slow")
+  void racingCallersCountOnceEachWhileTheLeaderIsLost() {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3, StableLeader::settings);
+        KvorumClient client = KvorumClient.builder().seeds(cluster.address("n1")).start()) {
+      Counter visits = client.kv().withTimeout(Duration.ofMinutes(1)).counter("visits/home");
+      Race.of(
+          8,
+          caller -> {
+            for (int i = 0; i < 10; i++) {
+              if (visits.increment() == 20) {
+                cluster.stop(cluster.awaitLeader().id());
+              }
+            }
+            return caller;
+          });
+      assertThat(visits.get()).isEqualTo(80);
+    }
+  }
 
   @Test
   void aClientCountsOnANode() {

@@ -181,25 +181,22 @@ class ErrorExamplesTest {
   @Test
   void theRecipeOfTheGuidesTakesNoDoubtForAnAnswer() {
     OutcomeUnknownException doubt = new OutcomeUnknownException("late", ID, null);
-    assertThat(save(doubt, () -> new RequestOutcome.Committed(COMMIT))).isTrue();
-    assertThat(save(doubt, RequestOutcome.NeverApplied::new)).isFalse();
-    assertThatThrownBy(() -> save(doubt, RequestOutcome.Forgotten::new)).isSameAs(doubt);
+    assertThat(wasCommitted(doubt, () -> new RequestOutcome.Committed(COMMIT))).isTrue();
+    assertThat(wasCommitted(doubt, RequestOutcome.NeverApplied::new)).isFalse();
+    assertThatThrownBy(() -> wasCommitted(doubt, RequestOutcome.Forgotten::new)).isSameAs(doubt);
     Supplier<RequestOutcome> outage =
         () -> {
           throw new UnavailableException("no leader", null);
         };
-    assertThatThrownBy(() -> save(doubt, outage)).isSameAs(doubt);
+    assertThatThrownBy(() -> wasCommitted(doubt, outage)).isSameAs(doubt);
     OutcomeUnknownException unnamed = new OutcomeUnknownException("of several commits", null);
-    assertThatThrownBy(() -> save(unnamed, outage)).isSameAs(unnamed);
+    assertThatThrownBy(() -> wasCommitted(unnamed, outage)).isSameAs(unnamed);
   }
 
-  private static boolean save(OutcomeUnknownException doubt, Supplier<RequestOutcome> outcome) {
-    Supplier<Commit> put =
-        () -> {
-          throw doubt;
-        };
-    return new WritesGuide(stub(ReplicatedKv.class, "outcomeOf", put, outcome))
-        .save(new byte[1], new byte[1]);
+  private static boolean wasCommitted(
+      OutcomeUnknownException doubt, Supplier<RequestOutcome> outcome) {
+    return new WritesGuide(stub(ReplicatedKv.class, "outcomeOf", () -> COMMIT, outcome))
+        .wasCommitted(doubt);
   }
 
   private static String told(RequestOutcome given) {

@@ -3,9 +3,11 @@ package io.kvorum.guide;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.MvccCursor;
@@ -18,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 
 /** The code of docs/guide/large-values.md. */
 final class LargeValuesGuide {
@@ -29,39 +32,42 @@ final class LargeValuesGuide {
   }
 
   // guide: write
-  Commit store(byte[] key, Path file) throws IOException {
-    try (InputStream in = Files.newInputStream(file)) {
-      return kv.putStream(key, in);
-    }
+  static byte[] key(String name) {
+    return Codec.utf8().encode("files/" + name);
+  }
+
+  Commit store(String name, InputStream content) {
+    return kv.putStream(key(name), content);
   }
 
   // guide ends
 
   // guide: copy
-  boolean publish(byte[] draft, byte[] photo, byte[] title, byte[] text) {
-    return kv.transact(
+  /** Makes a file and its title visible together. A draft that a crash leaves behind expires. */
+  void publish(String name, String title, InputStream content) {
+    KvMap<String, String> titles = kv.map("titles/", Codec.utf8(), Codec.utf8());
+    byte[] draft = key(name + ".draft-" + UUID.randomUUID());
+    kv.putStream(draft, content, Duration.ofHours(1));
+    kv.transact(
         tx -> {
-          if (!tx.copy(draft, photo)) {
-            return false; // there is no draft
+          if (!tx.copy(draft, key(name))) {
+            throw new IllegalStateException("the draft has expired");
           }
           tx.delete(draft);
-          tx.put(title, text);
-          return true;
+          titles.in(tx).put(name, title);
+          return null;
         });
   }
 
   // guide ends
 
   // guide: read
-  boolean load(byte[] key, Path file) throws IOException {
-    try (LargeValue value = kv.openStream(key)) {
+  boolean load(String name, OutputStream out) throws IOException {
+    try (LargeValue value = kv.openStream(key(name))) {
       if (value == null) {
         return false;
       }
-      System.out.println(value.length() + " bytes follow");
-      try (OutputStream out = Files.newOutputStream(file)) {
-        value.transferTo(out);
-      }
+      value.transferTo(out);
       return true;
     }
   }

@@ -1,69 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.guide;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.api.Commit;
+import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.KeyValue;
-import io.kvorum.api.KvPage;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.KvorumTest;
 import io.kvorum.testkit.LocalCluster;
-import io.kvorum.testkit.StableLeader;
-import java.nio.file.Path;
-import java.util.HashSet;
-import java.util.Locale;
-import java.util.Set;
+import io.kvorum.testkit.TestClock;
+import java.time.Duration;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Timeout;
 
-/** What the page about reads shows, done on every replica. */
+/** The recipes of the page about reads. */
+@Timeout(300)
 class ReadsGuideTest {
 
-  @TempDir Path folder;
-
   @Test
-  void thePageDoesWhatItSays() {
-    try (LocalCluster cluster = LocalCluster.start(folder, 3, StableLeader::patient)) {
-      byte[] key = bytes("key");
-      ReplicatedKv kv = cluster.awaitKv();
-      Commit unused = kv.put(key, bytes("1"));
-      Commit second = kv.put(key, bytes("2"));
-      for (int i = 0; i < 120; i++) {
-        unused = kv.put(bytes(String.format(Locale.ROOT, "list/%03d", i)), bytes("12345"));
-      }
-      KeyRange list = KeyRange.prefix(bytes("list/"));
-      for (KvNode node : cluster.running()) {
-        ReadsGuide guide = new ReadsGuide(node.kv());
-        assertThat(guide.current(key)).isEqualTo(bytes("2"));
-        assertThat(guide.currentByLease(key)).isEqualTo(bytes("2"));
-        assertThat(guide.before(key, second)).isEqualTo(bytes("1"));
-        assertThat(guide.dashboard(list)).hasSizeLessThanOrEqualTo(100);
-        assertThat(guide.bytesIn(list)).isEqualTo(120 * 5);
-        for (KvNode there : cluster.running()) {
-          byte[] value = bytes(node.id() + there.id());
-          assertThat(guide.writeHereReadThere(bytes("own"), value, there.kv())).isEqualTo(value);
-        }
-      }
-      assertThat(pagesFromAllReplicas(cluster, list)).hasSize(120);
-    }
-  }
+  @Tag("slow")
+  @KvorumTest(replicas = 3)
+  void readsGoOnAfterTheLeaderIsLostAndTheRetentionHasPassed(
+      LocalCluster cluster, TestClock clock) {
+    KvNode leader = cluster.awaitLeader();
+    ReplicatedKv survivor =
+        cluster.running().stream().filter(node -> node != leader).findFirst().orElseThrow().kv();
+    ReadsGuide first = new ReadsGuide(leader.kv());
+    ReadsGuide second = new ReadsGuide(survivor);
+    first
+        .prices()
+        .putAll(
+            IntStream.range(100, 170).boxed().collect(Collectors.toMap(String::valueOf, i -> 1L)));
+    long commitTs = first.prices().put("100", 2L).timestamp();
+    assertThat(second.after("100", commitTs)).isEqualTo(2);
+    assertThat(second.before("100", commitTs)).isOne();
+    String token = first.page(null).next();
 
-  private static Set<String> pagesFromAllReplicas(LocalCluster cluster, KeyRange range) {
-    Set<String> seen = new HashSet<>();
-    String token = null;
-    for (int page = 0; page == 0 || token != null; page++) {
-      ReadsGuide guide = new ReadsGuide(cluster.running().get(page % 3).kv());
-      KvPage<KeyValue> found = guide.page(range, token);
-      found.items().forEach(entry -> assertThat(seen.add(new String(entry.key(), UTF_8))).isTrue());
-      token = found.next();
+    try (MvccCursor cursor = survivor.openCursor(KeyRange.all())) {
+      first.prices().put("100", 3L);
+      cluster.stop(leader.id());
+      clock.advance(Duration.ofHours(1));
+      assertThat(cursor.next()).isTrue();
+      assertThat(Codec.int64().decode(cursor.value())).isEqualTo(2);
     }
-    return seen;
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
+    assertThat(second.current("100")).isEqualTo(3);
+    assertThat(second.after("100", commitTs)).isEqualTo(3);
+    assertThatThrownBy(() -> second.before("100", commitTs))
+        .isInstanceOf(ReadTimestampCompactedException.class);
+    assertThat(second.page(token).items()).hasSize(20);
+    assertThat(second.total()).isEqualTo(72);
   }
 }

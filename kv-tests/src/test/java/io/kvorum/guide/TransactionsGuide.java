@@ -1,18 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.guide;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.kvorum.api.Commit;
-import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.KeyRange;
-import io.kvorum.api.KeyValue;
-import io.kvorum.api.OutcomeUnknownException;
-import io.kvorum.api.ReadOptions;
+import io.kvorum.api.Codec;
+import io.kvorum.api.Counter;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.WriteConflictException;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
+import io.kvorum.api.TransactionMap;
+import java.util.function.Consumer;
 
 /** The code of docs/guide/transactions.md. */
 final class TransactionsGuide {
@@ -25,15 +19,19 @@ final class TransactionsGuide {
 
   // guide: transfer
   /** Moves an amount between two accounts; false if the first one has too little. */
-  boolean transfer(byte[] from, byte[] to, long amount) {
+  boolean transfer(String from, String to, long amount) {
+    if (amount <= 0) {
+      throw new IllegalArgumentException("amount is " + amount);
+    }
+    KvMap<String, Long> accounts = kv.map("accounts/", Codec.utf8(), Codec.int64());
     return kv.transact(
         tx -> {
-          long source = number(tx.get(from));
-          if (source < amount) {
-            return false; // nothing was written: this costs no log entry
+          TransactionMap<String, Long> balances = accounts.in(tx);
+          if (balances.getOrDefault(from, 0L) < amount) {
+            return false; // writes nothing, so it costs no log entry
           }
-          tx.put(from, bytes(source - amount));
-          tx.put(to, bytes(number(tx.get(to)) + amount));
+          balances.merge(from, -amount, Math::addExact);
+          balances.merge(to, amount, Math::addExact);
           return true;
         });
   }
@@ -41,14 +39,18 @@ final class TransactionsGuide {
   // guide ends
 
   // guide: range
-  /** Books a room unless one of its bookings exists already: a scanned range counts as read. */
-  boolean book(byte[] room, byte[] guest, byte[] name) {
+  record Booking(String room, String guest) {}
+
+  /** Books a bed in a room; false if all beds are taken. */
+  boolean book(String room, int beds, String guest) {
+    KvMap<Booking, String> bookings =
+        kv.map("bookings/", Codec.ofRecord(Booking.class), Codec.utf8());
     return kv.transact(
         tx -> {
-          if (!tx.scan(KeyRange.prefix(room), 1).isEmpty()) {
+          if (bookings.in(tx).keys().under(room).count() >= beds) {
             return false;
           }
-          tx.put(concat(room, guest), name);
+          bookings.in(tx).put(new Booking(room, guest), "confirmed");
           return true;
         });
   }
@@ -56,61 +58,20 @@ final class TransactionsGuide {
   // guide ends
 
   // guide: commit
-  /** Adds one on this replica, and reads the sum on another that is at least as new. */
-  long incrementAndReadAt(byte[] key, ReplicatedKv other) {
-    AtomicReference<Commit> commit = new AtomicReference<>();
-    kv.transact(
+  /** Sells a ticket if one is left, and then passes its number to {@code mail}. */
+  boolean sell(String show, long seats, Consumer<Long> mail) {
+    Counter sold = kv.counter("sold/" + show);
+    return kv.transact(
         tx -> {
-          tx.put(key, bytes(number(tx.get(key)) + 1));
-          tx.onCommit(commit::set);
-          return null;
+          long ticket = sold.get(tx) + 1;
+          if (ticket > seats) {
+            return false;
+          }
+          sold.add(tx, 1);
+          tx.onCommit(commit -> mail.accept(ticket));
+          return true;
         });
-    return number(other.get(key, ReadOptions.atLeast(commit.get().timestamp())));
   }
 
   // guide ends
-
-  // guide: errors
-  /** Whether it was committed. */
-  boolean tryTransfer(byte[] from, byte[] to, long amount) {
-    try {
-      return transfer(from, to, amount);
-    } catch (WriteConflictException e) {
-      return false; // others were faster, again and again until the timeout
-    } catch (InvalidArgumentException e) {
-      throw new IllegalStateException("a limit was exceeded, see the message", e);
-    } catch (OutcomeUnknownException e) {
-      return wasCommitted(e); // the deadline passed with the answer under way
-    }
-  }
-
-  // guide ends
-
-  private boolean wasCommitted(OutcomeUnknownException doubt) {
-    return new WritesGuide(kv).wasCommitted(doubt);
-  }
-
-  /** The sum of all accounts, from one state. */
-  long sum(byte[] prefix) {
-    long sum = 0;
-    for (KeyValue account : kv.scan(KeyRange.prefix(prefix), 1_000)) {
-      sum += number(account.value());
-    }
-    return sum;
-  }
-
-  static long number(byte @Nullable [] value) {
-    return value == null ? 0 : Long.parseLong(new String(value, UTF_8));
-  }
-
-  static byte[] bytes(long number) {
-    return Long.toString(number).getBytes(UTF_8);
-  }
-
-  private static byte[] concat(byte[] first, byte[] second) {
-    byte[] both = new byte[first.length + second.length];
-    System.arraycopy(first, 0, both, 0, first.length);
-    System.arraycopy(second, 0, both, first.length, second.length);
-    return both;
-  }
 }

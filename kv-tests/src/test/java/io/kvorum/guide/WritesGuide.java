@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.guide;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.ConflictException;
-import io.kvorum.api.Mutation;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RequestOutcome;
@@ -11,8 +12,12 @@ import io.kvorum.api.TryLaterException;
 import io.kvorum.api.Update;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /** The code of docs/guide/writes-and-errors.md. */
 final class WritesGuide {
@@ -24,27 +29,31 @@ final class WritesGuide {
   }
 
   // guide: together
-  /** Renames a key: other readers see both changes or none. */
-  Commit rename(byte[] from, byte[] to, byte[] value) {
-    return kv.write(List.of(Mutation.put(to, value), Mutation.delete(from)));
+  /** Readers see both new prices or neither. */
+  Commit reprice(long tea, long coffee) {
+    KvMap<String, Long> prices = kv.map("prices/", Codec.utf8(), Codec.int64());
+    return prices.putAll(Map.of("tea", tea, "coffee", coffee));
   }
 
   // guide ends
 
   // guide: updates
   /** Registers a name and counts it, both or neither; false if the name is taken. */
-  boolean register(byte[] name, byte[] user, byte[] count) {
-    List<Update> updates = List.of(Update.putIfAbsent(name, user), Update.add(count, 1));
-    return kv.write(List.of(), updates).isApplied();
+  boolean register(String name, String email) {
+    Codec<String> text = Codec.utf8();
+    Update claim = Update.putIfAbsent(text.encode("emails/" + name), text.encode(email));
+    Update count = Update.add(text.encode("registered"), 1); // the key of a Counter
+    return kv.write(List.of(), List.of(claim, count)).isApplied();
   }
 
   // guide ends
 
   // guide: errors
   /** Whether the value was written; false if it was not and never will be. */
-  boolean save(byte[] key, byte[] value) {
+  boolean save(String name, String email) {
+    KvMap<String, String> emails = kv.map("emails/", Codec.utf8(), Codec.utf8());
     try {
-      kv.put(key, value);
+      emails.put(name, email);
       return true;
     } catch (TryLaterException | ConflictException e) {
       return false; // nothing was written
@@ -53,7 +62,7 @@ final class WritesGuide {
     }
   }
 
-  /** Settles a write in doubt. Throws the same exception if the outcome stays unknown. */
+  /** Finds the outcome of a write. Throws the same exception if the outcome stays unknown. */
   boolean wasCommitted(OutcomeUnknownException doubt) {
     RequestOutcome outcome;
     try {
@@ -71,16 +80,20 @@ final class WritesGuide {
 
   // guide: expiry
   /** Remembers a login for half an hour. */
-  Commit login(byte[] token, byte[] user) {
-    return kv.put(token, user, Duration.ofMinutes(30));
+  Commit login(UUID token, String user) {
+    KvMap<UUID, String> logins = kv.map("logins/", Codec.uuid(), Codec.utf8());
+    return logins.put(token, user, Duration.ofMinutes(30));
   }
 
   // guide ends
 
   // guide: async
-  /** The size of the value, without blocking the caller. */
-  CompletableFuture<Integer> size(byte[] key, Executor own) {
-    return kv.getAsync(key).thenApplyAsync(value -> value == null ? 0 : value.length, own);
+  /** Mails a user, if there is one, without blocking the caller. */
+  CompletableFuture<Void> greet(String name, Consumer<String> mail, Executor own) {
+    KvMap<String, String> emails = kv.map("emails/", Codec.utf8(), Codec.utf8());
+    return emails
+        .getAsync(name)
+        .thenAcceptAsync(to -> Optional.ofNullable(to).ifPresent(mail), own);
   }
   // guide ends
 }

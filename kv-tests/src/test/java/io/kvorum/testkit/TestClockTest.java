@@ -7,18 +7,26 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
+import io.kvorum.api.CommitEvent;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -117,6 +125,90 @@ class TestClockTest {
         assertThat(next.lock("job", Duration.ofMinutes(1)).isHeld()).isTrue();
       }
     }
+  }
+
+  @Test
+  void theRetentionPassesWithTheClockAndSparesARunningWatch(ReplicatedKv kv, TestClock clock) {
+    Queue<Object> signals = watch(kv, 1);
+    long first = kv.put(KEY, KEY).timestamp();
+    long second = kv.delete(KEY).timestamp();
+    clock.advance(Duration.ofMinutes(5));
+    assertThat(kv.get(KEY, ReadOptions.at(first))).isEqualTo(KEY);
+    long third = kv.put(KEY, KEY).timestamp();
+
+    clock.advance(Duration.ofMinutes(5));
+
+    assertThatThrownBy(() -> kv.get(KEY, ReadOptions.at(second)))
+        .isInstanceOf(ReadTimestampCompactedException.class);
+    assertThat(kv.get(KEY, ReadOptions.at(third))).isEqualTo(KEY);
+    long fourth = kv.delete(KEY).timestamp();
+    clock.advance(LIFE);
+    long fifth = kv.put(KEY, KEY).timestamp();
+    await()
+        .untilAsserted(
+            () -> assertThat(signals).containsExactly(first, second, third, fourth, fifth));
+  }
+
+  @Test
+  @Tag("slow")
+  void aWatchFromZeroBeginsAtTheOldestRetainedCommit(
+      KvNode node, LocalCluster cluster, TestClock clock) {
+    byte[] high = {(byte) 0xF0};
+    node.cluster().createGroup("low", Duration.ofMinutes(1)); // needs the setting replicas
+    node.cluster().createGroup("high", Duration.ofMinutes(1));
+    node.groups().route(Routes.all("low").from(high, "high"));
+    try (KvorumClient client = KvorumClient.builder().seeds(cluster.address("n1")).start()) {
+      for (ReplicatedKv kv :
+          List.of(node.kv(), client.kv(), node.groups().sharded(), client.sharded())) {
+        long old = kv.put(KEY, KEY).timestamp();
+        kv.put(high, KEY);
+        clock.advance(Duration.ofMinutes(11));
+        long retained = kv.put(KEY, KEY).timestamp();
+
+        Queue<Object> fromZero = watch(kv, 0);
+        Queue<Object> fromOld = watch(kv, old);
+        await().untilAsserted(() -> assertThat(fromZero).containsExactly(retained));
+        long live = kv.put(high, KEY).timestamp();
+        await().untilAsserted(() -> assertThat(fromZero).containsExactly(retained, live));
+        await().until(() -> fromOld.peek() instanceof ReadTimestampCompactedException);
+      }
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aGroupThatIsHeldBelowPlacementStillGetsAllItsVoters() {
+    try (ThrowawayGroup group = ThrowawayGroup.start(3, node -> node.holdFeatureLevel(1))) {
+      group.cluster().stop(group.node().id());
+      assertThat(group.cluster().awaitKv().counter("n").increment()).isOne();
+    }
+  }
+
+  /* The timestamps of the events, and the error. */
+  private static Queue<Object> watch(ReplicatedKv kv, long afterTs) {
+    Queue<Object> signals = new ConcurrentLinkedQueue<>();
+    kv.watch(KeyRange.all(), afterTs)
+        .subscribe(
+            new Flow.Subscriber<CommitEvent>() {
+              @Override
+              public void onSubscribe(Flow.Subscription subscription) {
+                subscription.request(Long.MAX_VALUE);
+              }
+
+              @Override
+              public void onNext(CommitEvent event) {
+                signals.add(event.commitTs());
+              }
+
+              @Override
+              public void onError(Throwable error) {
+                signals.add(error);
+              }
+
+              @Override
+              public void onComplete() {}
+            });
+    return signals;
   }
 
   @Test

@@ -16,6 +16,9 @@ public final class KeyText {
   /** Without control characters, line breaks and the replacement of malformed input. */
   private static final Pattern TEXT = Pattern.compile("[^\\p{C}\\p{Zl}\\p{Zp}\\x{FFFD}]*");
 
+  private static final Pattern STORED_KEY =
+      Pattern.compile("^(the value of key )((?:[0-9a-f]{2})+)\\b");
+
   private KeyText() {}
 
   /**
@@ -38,6 +41,17 @@ public final class KeyText {
           isPrintable ? escaped(Character.toString(key[i])) : "\\x" + HEX.toHexDigits(key[i]));
     }
     return shown + more + "\"";
+  }
+
+  /**
+   * Rewrites the key in the refusal of an update. The state machine stores that message, so all
+   * releases must build the same one, with the key in hex.
+   */
+  public static String inRefusal(String stored) {
+    return STORED_KEY
+        .matcher(stored)
+        .replaceFirst(
+            found -> Matcher.quoteReplacement(found.group(1) + of(HEX.parseHex(found.group(2)))));
   }
 
   private static String escaped(String text) {

@@ -5,15 +5,31 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /**
- * The time that a test has skipped; zero in production. The clock of the log and the validity of
- * locks count it. Timeouts and elections do not. Thread-safe.
+ * The time that a test has skipped; zero in production. The clock of the log, the retention and the
+ * validity of locks count it. Timeouts and elections do not. Thread-safe.
  */
 public final class SkippedTime {
 
   private final AtomicLong nanos = new AtomicLong();
   private final Set<Renewer> leases = ConcurrentHashMap.newKeySet();
+
+  private final Set<Retention> replicas = ConcurrentHashMap.newKeySet();
+
+  /** The retention of an open replica. */
+  public interface Retention {
+
+    /**
+     * Notes that the newest commit was made before the next skip. The result tells whether the
+     * watches have read it.
+     */
+    BooleanSupplier beforeSkip();
+
+    /** Raises the watermark now, if the replica leads and that is due. */
+    CompletableFuture<?> afterSkip();
+  }
 
   /** An open lease. */
   public interface Renewer {
@@ -29,6 +45,11 @@ public final class SkippedTime {
 
   public void skip(long moreNanos) {
     nanos.addAndGet(moreNanos);
+  }
+
+  /** The open replicas, which add and remove themselves. */
+  public Set<Retention> replicas() {
+    return replicas;
   }
 
   public void add(Renewer lease) {

@@ -21,7 +21,7 @@ public final class FeatureLevel {
   /** The highest level that this release supports. */
   public static final int NEWEST = Commands.VERSION;
 
-  /** The highest level that changes a client's requests; a client asks until it has seen it. */
+  /** The highest level that a client waits to learn. It asks for higher ones only on demand. */
   public static final int NEWEST_FOR_CLIENTS = 3;
 
   private FeatureLevel() {}

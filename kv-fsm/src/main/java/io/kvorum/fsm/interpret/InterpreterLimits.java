@@ -57,6 +57,9 @@ public final class InterpreterLimits {
   /** How long a reservation lasts after the request that has made or renewed it. */
   public static final long RESERVATION_MILLIS = 1_000;
 
+  /** The longest reservation, for a slow body: half of the default timeout of those who wait. */
+  public static final long MAX_RESERVATION_MILLIS = 5_000;
+
   /** A lock that is older waits for a group or node that is away: nothing is reserved behind it. */
   public static final long STUCK_MILLIS = 2_000;
 

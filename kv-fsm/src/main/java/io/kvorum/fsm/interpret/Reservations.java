@@ -36,6 +36,9 @@ final class Reservations {
   /** The age of a waiting write that is no transaction: older than all transactions. */
   private static final long PLAIN = 0;
 
+  /** In the record, marks the count of a reservation that has a duration of its own. */
+  private static final int HAS_DURATION = 0x80;
+
   private static final Comparator<Reservation> OLDEST_FIRST =
       Comparator.comparingLong(Reservation::since);
 
@@ -44,13 +47,11 @@ final class Reservations {
   private @Nullable List<Reservation> known; // the oldest first
   private long hint;
 
-  /** Keys of one reservation, and whether their owner writes or only reads them. */
-  private record Wanted(KeyRange keys, boolean isWritten) {}
-
   /**
    * @param madeAt the clock hint of the entry that has asked for it last
+   * @param millis how long it lasts from then on
    */
-  private record Reservation(long since, long madeAt, List<Wanted> wanted) {}
+  private record Reservation(long since, long madeAt, long millis, List<ReservedRange> wanted) {}
 
   Reservations(RaftBatch batch, Totals totals) {
     this.batch = batch;
@@ -85,7 +86,7 @@ final class Reservations {
     NavigableSet<byte[]> written = sorted(writtenKeys(transaction));
     NavigableSet<byte[]> read = sorted(transaction.readKeys().stream());
     for (Reservation one : older) {
-      for (Wanted wanted : one.wanted()) {
+      for (ReservedRange wanted : one.wanted()) {
         byte[] key = firstKeyIn(wanted.keys(), written);
         if (key == null && takesLocks && wanted.isWritten()) {
           key = firstKeyIn(wanted.keys(), read);
@@ -100,39 +101,80 @@ final class Reservations {
   }
 
   /**
-   * Makes or renews the reservation of a transaction, if it asks for one. If there are too many
-   * keys, the keys for which the transaction was refused come first.
+   * Makes or renews the reservation of a transaction, if it asks for one.
    *
-   * @param refused the key of this request's refusal; null if there is none
+   * @param refusal of this request; null if there is none
    */
-  void reserve(TransactionRequest transaction, byte @Nullable [] refused) {
-    long since = transaction.priority().since();
-    if (!transaction.priority().reserves() || !arePossible()) {
+  void reserve(TransactionRequest transaction, @Nullable Outcome refusal, long now) {
+    if (!transaction.priority().reserves()) {
       return;
     }
-    List<Wanted> wanted =
-        Stream.of(
-                writtenKeys(transaction)
-                    .map(key -> new Wanted(shortened(KeyRange.only(key)), true)),
-                transaction.readRanges().stream().map(range -> new Wanted(shortened(range), false)),
-                transaction.readKeys().stream()
-                    .map(key -> new Wanted(shortened(KeyRange.only(key)), false)))
-            .flatMap(some -> some)
-            .toList();
-    Stream<Wanted> first =
+    long since = transaction.priority().since();
+    Predicate<Reservation> isOwn = one -> one.since() == since;
+    Reservation earlier = all().stream().filter(isOwn).findFirst().orElse(brief(since, List.of()));
+    if (FeatureLevel.of(batch) >= Request.FULL_RESERVATION_LEVEL) {
+      replace(isOwn, full(transaction, earlier, refusal, now));
+    } else if (isShardWithPriorities()) {
+      replace(isOwn, partial(transaction, earlier, keyOf(refusal)));
+    }
+  }
+
+  private Reservation full(
+      TransactionRequest transaction, Reservation earlier, @Nullable Outcome refusal, long now) {
+    List<ReservedRange> before = earlier.wanted();
+    List<ReservedRange> wanted = new ArrayList<>(before);
+    wanted.addAll(wantedBy(transaction));
+    long millis = earlier.millis();
+    if (refusal instanceof Outcome.Conflict conflict) {
+      if (!before.isEmpty()
+          && before.stream().noneMatch(one -> one.keys().contains(conflict.key()))) {
+        wanted.add(ReservedRange.around(conflict.key(), before)); // its keys differ from run to run
+      }
+      long runMillis = LogTime.millisOf(now - transaction.startTs());
+      millis = Math.min(Math.max(millis, 2 * runMillis), InterpreterLimits.MAX_RESERVATION_MILLIS);
+    }
+    return new Reservation(
+        earlier.since(),
+        hint,
+        millis,
+        ReservedRange.covering(
+            wanted.stream().distinct().toList(), InterpreterLimits.RESERVED_RANGES));
+  }
+
+  /* Level 3. If there are too many keys, those for which the transaction was refused come first. */
+  private Reservation partial(
+      TransactionRequest transaction, Reservation earlier, byte @Nullable [] refused) {
+    List<ReservedRange> wanted = wantedBy(transaction);
+    Stream<ReservedRange> first =
         wanted.stream().filter(one -> refused != null && one.keys().contains(refused));
-    Stream<Wanted> kept =
-        all().stream()
-            .filter(one -> one.since() == since)
-            .flatMap(one -> one.wanted().stream())
-            .filter(wanted::contains);
-    List<Wanted> chosen =
+    Stream<ReservedRange> kept = earlier.wanted().stream().filter(wanted::contains);
+    return brief(
+        earlier.since(),
         Stream.of(first, kept, wanted.stream())
             .flatMap(some -> some)
             .distinct()
             .limit(InterpreterLimits.RESERVED_RANGES)
-            .toList();
-    replace(one -> one.since() == since, since, chosen);
+            .toList());
+  }
+
+  private Reservation brief(long since, List<ReservedRange> wanted) {
+    return new Reservation(since, hint, InterpreterLimits.RESERVATION_MILLIS, wanted);
+  }
+
+  private static List<ReservedRange> wantedBy(TransactionRequest transaction) {
+    return Stream.of(
+            writtenKeys(transaction).map(key -> ReservedRange.of(KeyRange.only(key), true)),
+            transaction.readRanges().stream().map(range -> ReservedRange.of(range, false)),
+            transaction.readKeys().stream().map(key -> ReservedRange.of(KeyRange.only(key), false)))
+        .flatMap(some -> some)
+        .toList();
+  }
+
+  private static byte @Nullable [] keyOf(@Nullable Outcome refusal) {
+    if (refusal instanceof Outcome.Conflict conflict) {
+      return conflict.key();
+    }
+    return refusal instanceof Outcome.Locked locked ? locked.key() : null;
   }
 
   /** A call has committed, or has given up. */
@@ -146,23 +188,23 @@ final class Reservations {
 
   /** A write of these keys has met a lock. */
   void reserve(KeyRange keys) {
-    if (arePossible()) {
-      List<Wanted> wanted = List.of(new Wanted(shortened(keys), true));
-      replace(one -> one.since() == PLAIN && one.wanted().equals(wanted), PLAIN, wanted);
+    if (isShardWithPriorities()) {
+      List<ReservedRange> wanted = List.of(ReservedRange.of(keys, true));
+      replace(one -> one.since() == PLAIN && one.wanted().equals(wanted), brief(PLAIN, wanted));
     }
   }
 
   /** A write of these keys has met no lock. */
   void passed(KeyRange keys) {
-    if (!isEmpty()) {
-      KeyRange reserved = shortened(keys);
+    if (mayHavePlain()) {
+      KeyRange reserved = ReservedRange.of(keys, true).keys();
       drop(one -> one.since() == PLAIN && one.wanted().get(0).keys().equals(reserved));
     }
   }
 
   /** A write of the keys of these mutations has met no lock. */
   void passed(List<Mutation> mutations) {
-    for (int i = 0; i < mutations.size() && !isEmpty(); i++) {
+    for (int i = 0; i < mutations.size() && mayHavePlain(); i++) {
       passed(KeyRange.only(mutations.get(i).key()));
     }
   }
@@ -182,7 +224,7 @@ final class Reservations {
   }
 
   private static byte @Nullable [] firstKeyIn(KeyRange range, NavigableSet<byte[]> keys) {
-    byte[] first = keys.ceiling(startOf(range));
+    byte[] first = keys.ceiling(ReservedRange.startOf(range));
     return first != null && range.contains(first) ? first : null;
   }
 
@@ -190,47 +232,27 @@ final class Reservations {
     return others.stream()
         .map(range::intersection)
         .filter(Ranges::mayHoldKeys)
-        .map(Reservations::startOf)
+        .map(ReservedRange::startOf)
         .findFirst()
         .orElse(null);
   }
 
-  private static byte[] startOf(KeyRange range) {
-    byte[] start = range.start();
-    return start == null ? new byte[0] : start;
-  }
-
-  /* A range with short bounds that has at least these keys. */
-  private static KeyRange shortened(KeyRange range) {
-    int most = InterpreterLimits.RESERVED_KEY_BYTES;
-    byte[] start = range.start();
-    byte[] end = range.end();
-    return new KeyRange(
-        start == null || start.length <= most ? start : Arrays.copyOf(start, most),
-        end == null || end.length <= most + 1
-            ? end
-            : KeyRange.prefix(Arrays.copyOf(end, most)).end());
-  }
-
   // ---- the record ----------------------------------------------------------------------------
 
-  private boolean arePossible() {
+  private boolean isShardWithPriorities() {
     return totals.holdingsTs() != 0 && FeatureLevel.of(batch) >= Request.PRIORITY_LEVEL;
   }
 
   private boolean hasEnded(Reservation one) {
-    return LogTime.millisOf(Math.abs(hint - one.madeAt())) >= InterpreterLimits.RESERVATION_MILLIS;
+    return LogTime.millisOf(Math.abs(hint - one.madeAt())) >= one.millis();
   }
 
-  private boolean isEmpty() {
-    return all().isEmpty();
+  /* The plain writes of a group that is a store by itself are spared the lookup. */
+  private boolean mayHavePlain() {
+    return totals.holdingsTs() != 0 && !all().isEmpty();
   }
 
-  /* A group that is a store by itself is spared the lookup. */
   private List<Reservation> all() {
-    if (totals.holdingsTs() == 0) {
-      return List.of();
-    }
     List<Reservation> all = known;
     if (all == null) {
       all = decode(batch.getRecord(RecordKeys.reservations()));
@@ -240,8 +262,7 @@ final class Reservations {
   }
 
   /* At the limit the youngest reservation is dropped. */
-  private void replace(Predicate<Reservation> earlier, long since, List<Wanted> wanted) {
-    Reservation next = new Reservation(since, hint, wanted);
+  private void replace(Predicate<Reservation> earlier, Reservation next) {
     write(
         Stream.concat(
                 all().stream().filter(one -> !hasEnded(one) && !earlier.test(one)), Stream.of(next))
@@ -251,7 +272,7 @@ final class Reservations {
   }
 
   private void drop(Predicate<Reservation> gone) {
-    if (!isEmpty() && all().stream().anyMatch(gone)) {
+    if (!all().isEmpty() && all().stream().anyMatch(gone)) {
       write(all().stream().filter(gone.negate()).toList());
     }
   }
@@ -265,10 +286,14 @@ final class Reservations {
     }
   }
 
+  private static boolean hasDuration(Reservation one) {
+    return one.millis() != InterpreterLimits.RESERVATION_MILLIS;
+  }
+
   private static byte[] encode(List<Reservation> all) {
     int length = 0;
     for (Reservation one : all) {
-      length += 2 * Long.BYTES + 1;
+      length += 2 * Long.BYTES + 1 + (hasDuration(one) ? Integer.BYTES : 0);
       length +=
           one.wanted().stream()
               .mapToInt(wanted -> 1 + RecordKeys.encode(wanted.keys()).length)
@@ -276,8 +301,13 @@ final class Reservations {
     }
     ByteBuffer bytes = ByteBuffer.allocate(length);
     for (Reservation one : all) {
-      bytes.putLong(one.since()).putLong(one.madeAt()).put((byte) one.wanted().size());
-      for (Wanted wanted : one.wanted()) {
+      bytes.putLong(one.since()).putLong(one.madeAt());
+      if (hasDuration(one)) {
+        bytes.put((byte) (one.wanted().size() | HAS_DURATION)).putInt((int) one.millis());
+      } else {
+        bytes.put((byte) one.wanted().size());
+      }
+      for (ReservedRange wanted : one.wanted()) {
         bytes.put((byte) (wanted.isWritten() ? 1 : 0)).put(RecordKeys.encode(wanted.keys()));
       }
     }
@@ -290,12 +320,15 @@ final class Reservations {
     while (bytes.hasRemaining()) {
       long since = bytes.getLong();
       long madeAt = bytes.getLong();
-      List<Wanted> wanted = new ArrayList<>();
-      for (int left = bytes.get(); left > 0; left--) {
+      List<ReservedRange> wanted = new ArrayList<>();
+      int count = Byte.toUnsignedInt(bytes.get());
+      long millis =
+          (count & HAS_DURATION) == 0 ? InterpreterLimits.RESERVATION_MILLIS : bytes.getInt();
+      for (int left = count & ~HAS_DURATION; left > 0; left--) {
         boolean isWritten = bytes.get() == 1;
-        wanted.add(new Wanted(RecordKeys.range(bytes), isWritten));
+        wanted.add(new ReservedRange(RecordKeys.range(bytes), isWritten));
       }
-      all.add(new Reservation(since, madeAt, wanted));
+      all.add(new Reservation(since, madeAt, millis, wanted));
     }
     return all;
   }

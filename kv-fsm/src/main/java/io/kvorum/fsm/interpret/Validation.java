@@ -121,16 +121,9 @@ final class Validation {
     if (refusal == null && !takesLocks) {
       reservations.end(transaction.priority().since());
     } else {
-      reservations.reserve(transaction, keyOf(refusal));
+      reservations.reserve(transaction, refusal, now);
     }
     return refusal;
-  }
-
-  private static byte @Nullable [] keyOf(@Nullable Outcome refusal) {
-    if (refusal instanceof Outcome.Conflict conflict) {
-      return conflict.key();
-    }
-    return refusal instanceof Outcome.Locked locked ? locked.key() : null;
   }
 
   /**

@@ -79,6 +79,12 @@
  *       abort of one of its runs does not.
  * </ul>
  *
+ * <p>From level 4 on, transactions reserve in a group without holdings too. Their reservation keeps
+ * the keys of earlier runs, and joins ranges instead of dropping them. A conflict on a key outside
+ * it adds all keys with the prefix that this key shares with the nearest reserved range, one byte
+ * at least. After a conflict it lasts twice the age of the run's snapshot if that is longer, up to
+ * {@value io.kvorum.fsm.interpret.InterpreterLimits#MAX_RESERVATION_MILLIS} ms.
+ *
  * <p><b>Ends.</b> {@code Commit} and {@code Abort} may be repeated and then say {@code
  * AlreadyCommitted} or {@code AlreadyAborted}, as does a {@code Prepare} that comes too late. A
  * {@code Commit} without a {@code Prepare} is {@code NotPrepared}. An {@code Abort} without a
@@ -246,7 +252,8 @@
  *   id, lease, entry := u64 high u64 low
  *   bound := u32 length bytes | u32 -1                                none
  *   part  := u8 state u64 since u64 move bound bound                  state: as they are declared
- *   reservation := u64 since u64 hint u8 count (u8 isWritten bound bound)*   since 0: no transaction
+ *   reservation := u64 since u64 hint u8 count [u32 millis] (u8 isWritten bound bound)*
+ *                  since 0: no transaction; from level 4 on, count + 128 announces millis
  *   history := id u8 isFork u64 term u64 index u64 parentTs u64 beginTs u64 foundedTs
  *
  *   commit  := varint (commitTs - that of the commit before, or itself) varint changes  change*

@@ -54,6 +54,11 @@ public sealed interface Request {
   /** From this level on a transaction may name more ranges that it has read. */
   int MANY_RANGES_LEVEL = 4;
 
+  /**
+   * From this level on every group keeps reservations, and they cover all keys of a transaction.
+   */
+  int FULL_RESERVATION_LEVEL = 4;
+
   /** From this level on a {@link Prepare} may decide, and a {@link Settled} may name several. */
   int SHORT_COMMIT_LEVEL = 3;
 

@@ -18,6 +18,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -179,6 +180,66 @@ final class ReservationsTest {
     assertReserved(commit(writing(1 + tail)), 1);
     assertThat(commit(writing((InterpreterLimits.RESERVATIONS + 1) + tail)))
         .isInstanceOf(Outcome.Committed.class);
+  }
+
+  @Test
+  void fromLevelFourItCoversAnyNumberOfKeys() {
+    log.play(new Request.RaiseLevel(Request.FULL_RESERVATION_LEVEL));
+    String[] keys =
+        IntStream.range(100, 300).mapToObj(i -> (i < 200 ? "a" : "z") + i).toArray(String[]::new);
+    lose(writing(keys), "a100");
+    Stream.of(keys).forEach(key -> assertReserved(commit(writing(key)), OLD.since()));
+    assertThat(commit(writing("m"))).isInstanceOf(Outcome.Committed.class);
+  }
+
+  @Test
+  void fromLevelFourItGrowsWhenTheConflictMoves() {
+    log.play(new Request.RaiseLevel(Request.FULL_RESERVATION_LEVEL));
+    lose(writing("job/1"), "job/1");
+    lose(writing("job/1"), "job/1");
+    assertThat(commit(writing("job/3"))).isInstanceOf(Outcome.Committed.class);
+    lose(writing("job/2"), "job/2");
+    assertReserved(commit(writing("job/3")), OLD.since());
+    assertThat(commit(writing("jobs"))).isInstanceOf(Outcome.Committed.class);
+  }
+
+  @Test
+  void fromLevelFourItOutlastsASlowRunUpToALimit() {
+    log.play(new Request.RaiseLevel(Request.FULL_RESERVATION_LEVEL));
+    TransactionRequest slow = writing("k");
+    log.pass(60_000);
+    lose(slow, "k");
+    log.pass(InterpreterLimits.MAX_RESERVATION_MILLIS - 1);
+    assertReserved(commit(writing("k")), OLD.since());
+    log.pass(1);
+    assertThat(commit(writing("k"))).isInstanceOf(Outcome.Committed.class);
+  }
+
+  @Test
+  void aGroupWithoutHoldingsReservesAndTakesManyRangesOnlyFromLevelFour() {
+    LeaseLogPlay alone = new LeaseLogPlay(StoreKind.MEMORY.open(Path.of("unused")));
+    try (var store = alone.store) {
+      for (int level = 3; level <= 4; level++) {
+        alone.play(new Request.RaiseLevel(level));
+        TransactionRequest late = writing("k").startingAt(store.lastCommitTs()).with(OLD);
+        alone.play(new Request.Write(puts("k")));
+        assertThat(alone.play(new Request.OnePhase(late))).isInstanceOf(Outcome.Conflict.class);
+        assertThat(alone.records(RecordKeys.RESERVATIONS)).hasSize(level - 3);
+
+        List<KeyRange> many =
+            Collections.nCopies(InterpreterLimits.MANY_READ_RANGES, KeyRange.all());
+        assertThat(
+                alone.play(
+                    new Request.OnePhase(
+                        request(puts("x"), List.of(), many).startingAt(store.lastCommitTs()))))
+            .isInstanceOf(level == 3 ? Outcome.Invalid.class : Outcome.Committed.class);
+      }
+    }
+  }
+
+  private void lose(TransactionRequest run, String key) {
+    put(key);
+    assertThat(commit(run.with(OLD))).isInstanceOf(Outcome.Conflict.class);
   }
 
   @Test

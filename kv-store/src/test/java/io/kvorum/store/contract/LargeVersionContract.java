@@ -33,7 +33,7 @@ public interface LargeVersionContract extends StoreSuite {
     assertThatThrownBy(() -> store().getAt(b("k"), 5))
         .isInstanceOfSatisfying(
             LargeValueException.class, e -> assertThat(e.length()).isEqualTo(5L << 30))
-        .hasMessageContaining("6b")
+        .hasMessageContaining("key \"k\"")
         .hasMessageContaining("openStream");
     assertThat(store().largeAt(b("k"), 5)).isEqualTo(LARGE);
     assertThat(store().largeAt(b("k"), 4)).isNull();

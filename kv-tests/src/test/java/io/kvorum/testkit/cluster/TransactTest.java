@@ -277,7 +277,7 @@ class TransactTest {
             () ->
                 assertThatThrownBy(() -> transactInVain(kv, other, runs))
                     .isInstanceOf(WriteConflictException.class)
-                    .hasMessageContaining("read key 6b"));
+                    .hasMessageContaining("read key \"k\""));
     assertThat(runs.get()).isGreaterThan(1);
     assertThat(kv.get(bytes("other"))).isNull();
   }

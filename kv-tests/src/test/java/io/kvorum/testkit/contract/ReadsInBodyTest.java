@@ -93,6 +93,7 @@ final class ReadsInBodyTest {
     reads.put(
         "reverseStream",
         tx -> map(kv).reverseStream(null, null).findFirst().orElseThrow().getValue() == 1);
+    reads.put("page", tx -> map(kv).keys().page(null, 200).items().size() == 151);
     reads.put("tx.exists", tx -> tx.exists(key));
     reads.put("tx.openStream", tx -> content(tx.openStream(key)) != null);
     reads.put("tx.reverseScan", tx -> Arrays.equals(tx.reverseScan(all, 1).get(0).key(), key));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.interpret.AssumedWrites;
@@ -54,6 +55,7 @@ final class CallTurns<S, V extends RunningTransaction> {
 
   private boolean takesPending = true;
   private boolean isTooSlow;
+  private byte @Nullable [] lastConflict;
 
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Queued(GroupWrites group, byte[] key, KeyWaitQueue.Place place) {}
@@ -77,6 +79,11 @@ final class CallTurns<S, V extends RunningTransaction> {
     for (Map.Entry<GroupWrites, OpenTransaction> part : backend.parts(run).entrySet()) {
       KeyWaitQueue turns = part.getKey().turns();
       if (!turns.isQuiet()) {
+        for (KeyRange scan : part.getValue().scans()) {
+          if (turns.isContended(keyOf(scan))) {
+            return keyOf(scan);
+          }
+        }
         for (Mutation write : part.getValue().request().mutations()) {
           if (turns.isContended(write.key())) {
             return write.key();
@@ -85,6 +92,29 @@ final class CallTurns<S, V extends RunningTransaction> {
       }
     }
     return null;
+  }
+
+  /**
+   * The key on which to wait for a turn after a conflict. If the conflict moves within a scan, as
+   * the head of a queue does, the calls meet on the start of that scan.
+   */
+  byte[] keyAfter(byte[] conflict, V run) {
+    boolean hasMoved = lastConflict != null && !Arrays.equals(lastConflict, conflict);
+    lastConflict = conflict;
+    for (Map.Entry<GroupWrites, OpenTransaction> part : backend.parts(run).entrySet()) {
+      for (KeyRange scan : part.getValue().scans()) {
+        if (scan.contains(conflict)
+            && (hasMoved || part.getKey().turns().isContended(keyOf(scan)))) {
+          return keyOf(scan);
+        }
+      }
+    }
+    return conflict;
+  }
+
+  private static byte[] keyOf(KeyRange scan) {
+    byte[] start = scan.start();
+    return start == null || start.length == 0 ? new byte[1] : start;
   }
 
   /** The key of the turn that the current run has waited for; null: none. */

@@ -1,13 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
+import io.kvorum.api.ConflictKind;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.WriteConflictException;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Priority;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /** Runs transactions in one group: each body reads one snapshot. */
 final class GroupBackend implements TransactionBackend<GroupBackend.Snapshot, OpenTransaction> {
@@ -75,13 +83,55 @@ final class GroupBackend implements TransactionBackend<GroupBackend.Snapshot, Op
 
   @Override
   public Committer<OpenTransaction> committer() {
-    return (open, request, deadline) -> {
-      GroupWrites.Submitted tooOld = writes.makeReady(open, deadline);
-      return tooOld != null
-          ? tooOld
-          : new TransactionPart(group, open, threads)
-              .commitAlone(request.apply(open), outcome -> {}, deadline);
-    };
+    return new OnePhaseCommitter();
+  }
+
+  private final class OnePhaseCommitter implements Committer<OpenTransaction> {
+
+    private final CallPriority priority =
+        new CallPriority(writes.scheduler(), Request.FULL_RESERVATION_LEVEL);
+    private volatile boolean wasRefused;
+
+    @Override
+    public GroupWrites.Submitted commit(
+        OpenTransaction run,
+        Function<OpenTransaction, TransactionRequest> request,
+        Deadline deadline) {
+      GroupWrites.Submitted tooOld = writes.makeReady(run, deadline);
+      if (tooOld != null) {
+        return tooOld;
+      }
+      TransactionRequest part = request.apply(run);
+      Priority rank = priority.of(List.of(group), part.startTs(), run.millisOpen());
+      // A first run needs no age, and a client may have to ask for the level.
+      boolean isRanked = wasRefused && writes.hasLevel(Request.FULL_RESERVATION_LEVEL);
+      return new TransactionPart(group, run, threads)
+          .commitAlone(
+              isRanked ? part.with(rank) : part, outcome -> ended(part, outcome), deadline);
+    }
+
+    private void ended(TransactionRequest part, Outcome outcome) {
+      if (outcome instanceof Outcome.Committed) {
+        priority.committedIn(group);
+      } else {
+        wasRefused = true;
+        priority.ended(List.of(part), outcome);
+      }
+      if (outcome instanceof Outcome.Locked locked && Priority.isReservation(locked.holder())) {
+        // Callers of a store of one group expect no other kind of conflict.
+        throw new WriteConflictException(ConflictKind.WRITE, locked.key());
+      }
+    }
+
+    @Override
+    public boolean reserves() {
+      return priority.reserves();
+    }
+
+    @Override
+    public void end() {
+      priority.release();
+    }
   }
 
   @Override

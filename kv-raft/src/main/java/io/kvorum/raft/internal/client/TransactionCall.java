@@ -252,7 +252,9 @@ final class TransactionCall<S, V extends RunningTransaction, T extends @Nullable
     long pause = committer.reserves() ? retries.shortPauseAfter(why) : retries.pauseAfter(why);
     commit = null;
     byte[] key =
-        why instanceof ConflictException conflict && !committer.reserves() ? conflict.key() : null;
+        why instanceof ConflictException conflict && !committer.reserves()
+            ? turns.keyAfter(conflict.key(), run.transaction())
+            : null;
     if (key != null) {
       if (turns.isOnPending() && why instanceof WriteConflictException) {
         // as a rule a caller before it has lost, and has paused

@@ -28,7 +28,7 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
   /**
    * Commits a transaction that has no other part.
    *
-   * @param ended is called with the outcome of the request
+   * @param ended is called with the outcome of the request; its exception fails the commit
    */
   public GroupWrites.Submitted commitAlone(
       TransactionRequest request, Consumer<Outcome> ended, Deadline deadline) {

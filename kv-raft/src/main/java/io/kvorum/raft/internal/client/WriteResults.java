@@ -10,6 +10,7 @@ import io.kvorum.api.OverloadedException;
 import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.KeyText;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import java.time.Duration;
@@ -30,7 +31,7 @@ public final class WriteResults {
     } else if (outcome instanceof Outcome.Updated updated) {
       return new Commit(updated.commitTs(), position);
     } else if (outcome instanceof Outcome.Invalid invalid) {
-      throw new InvalidArgumentException(invalid.why());
+      throw new InvalidArgumentException(KeyText.inRefusal(invalid.why()));
     } else if (outcome instanceof Outcome.Conflict conflict) {
       throw new WriteConflictException(conflict.kind(), conflict.key());
     } else if (outcome instanceof Outcome.Locked locked) {

@@ -11,6 +11,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.KeyText;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.TransactionRequest;
@@ -362,7 +363,11 @@ public final class OpenTransaction extends RunningTransaction {
     met.replace(key, null, before);
     Mutation after = before;
     for (Update update : updates) {
-      after = update.applyTo(after);
+      try {
+        after = update.applyTo(after);
+      } catch (InvalidArgumentException e) {
+        throw new InvalidArgumentException(KeyText.inRefusal(String.valueOf(e.getMessage())));
+      }
       if (after == null) {
         return false;
       }

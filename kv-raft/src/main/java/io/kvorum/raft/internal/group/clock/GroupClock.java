@@ -89,6 +89,11 @@ public final class GroupClock {
     return skippedMillis() + (log == null ? time : Math.max(time, log.slowedAt(now)));
   }
 
+  /** The time that a test has skipped. */
+  public SkippedTime skipped() {
+    return skipped;
+  }
+
   private long skippedMillis() {
     return TimeUnit.NANOSECONDS.toMillis(skipped.nanos());
   }

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.group.maintenance;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.clock.ClockQuestions;
@@ -15,7 +16,9 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * bounds for users' writes and the disk's reserve. They are small, few at a time, and give a full
  * disk space again.
  */
-public final class Maintenance implements AutoCloseable {
+public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
 
   private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
 
@@ -49,6 +52,7 @@ public final class Maintenance implements AutoCloseable {
   private final OutageGate log;
   private final LongSupplier applied;
   private final GroupClock clock;
+  private final LongPredicate isWatched;
   private final ClockQuestions clocks;
   private final MaintenancePlan due;
   private final NewestCommits newestCommits;
@@ -68,6 +72,7 @@ public final class Maintenance implements AutoCloseable {
    * @param log proposes a command on this replica
    * @param applied the index of the last entry that the store has applied; never blocks
    * @param retention how long old versions can be read
+   * @param isWatched whether the watches have read up to a timestamp; only a test clock asks
    * @param failed called when the store fails during maintenance; the maintenance has ended then
    */
   public Maintenance(
@@ -78,12 +83,14 @@ public final class Maintenance implements AutoCloseable {
       LongSupplier applied,
       GroupClock clock,
       Duration retention,
+      LongPredicate isWatched,
       Consumer<Throwable> failed,
       Scheduler scheduler) {
     this.server = server;
     this.log = log;
     this.applied = applied;
     this.clock = clock;
+    this.isWatched = isWatched;
     this.scheduler = scheduler;
     this.clocks = new ClockQuestions(clock, server::others, links, scheduler);
     this.due = new MaintenancePlan(store, retention.toMillis());
@@ -99,6 +106,32 @@ public final class Maintenance implements AutoCloseable {
     nextRaise = scheduler.nanos();
     clocks.turn();
     scheduler.every(POLL_PERIOD.toNanos(), this::poll);
+    clock.skipped().replicas().add(this);
+  }
+
+  @Override
+  public BooleanSupplier beforeSkip() {
+    if (worker.isStopping()) {
+      return () -> true;
+    }
+    long newest = due.store().lastCommitTs();
+    newestCommits.mark(retentionNanos(), newest);
+    return () -> isWatched.test(newest);
+  }
+
+  @Override
+  public CompletableFuture<?> afterSkip() {
+    Optional<Request> raise =
+        server.isReadyLeader()
+            ? due.raise(
+                clock.millis(), newestCommits.seen(retentionNanos(), due.store().lastCommitTs()))
+            : Optional.empty();
+    return raise.isPresent() ? propose(raise.get()) : CompletableFuture.completedFuture(raise);
+  }
+
+  /* The monotonic time by which the retention passes. */
+  private long retentionNanos() {
+    return scheduler.nanos() + clock.skipped().nanos();
   }
 
   /**
@@ -169,7 +202,7 @@ public final class Maintenance implements AutoCloseable {
    */
   private boolean propose(boolean leads) {
     long newest = due.store().lastCommitTs();
-    long newestBefore = newestCommits.seen(scheduler.nanos(), newest); // of followers, too
+    long newestBefore = newestCommits.seen(retentionNanos(), newest); // of followers, too
     if (!leads) {
       return false;
     }
@@ -216,6 +249,7 @@ public final class Maintenance implements AutoCloseable {
   /** Ends the maintenance, and waits for that; the store must still be open. */
   @Override
   public void close() {
+    clock.skipped().replicas().remove(this);
     worker.close();
   }
 }

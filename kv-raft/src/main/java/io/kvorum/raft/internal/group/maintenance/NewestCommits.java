@@ -7,7 +7,7 @@ import java.util.Deque;
 /**
  * Remembers which commit was the newest at each time, for as long as old versions are kept. A read
  * uses the commit that was the newest when the read began, however old that commit was, so the
- * watermark must not pass the commit sooner. One thread.
+ * watermark must not pass the commit sooner. Thread-safe.
  */
 final class NewestCommits {
 
@@ -26,11 +26,16 @@ final class NewestCommits {
     this.retentionNanos = retentionNanos;
   }
 
+  /** Records the newest commit, however recent the last sample is. */
+  synchronized void mark(long nanos, long commitTs) {
+    moments.addLast(new Moment(nanos, commitTs));
+  }
+
   /**
    * Records the newest commit, and returns the commit that was the newest one retention ago, or a
    * little earlier. For times before the first call, returns the commit of the first call.
    */
-  long seen(long nanos, long commitTs) {
+  synchronized long seen(long nanos, long commitTs) {
     Moment last = moments.peekLast();
     if (last == null
         || (commitTs > last.commitTs() && nanos - last.nanos() >= retentionNanos / MOMENTS)) {

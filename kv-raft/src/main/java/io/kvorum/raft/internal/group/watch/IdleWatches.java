@@ -68,6 +68,11 @@ public final class IdleWatches {
     return new Feed();
   }
 
+  /** Whether the shared walk has passed a timestamp, or no watch is idle. */
+  synchronized boolean hasReached(long ts) {
+    return !walks || position >= ts;
+  }
+
   /** A range that waits for a commit. Guarded by the lock of the walk, once it has joined. */
   private abstract static class Watch {
 

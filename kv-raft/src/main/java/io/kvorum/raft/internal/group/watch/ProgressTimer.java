@@ -34,6 +34,11 @@ final class ProgressTimer {
     reportedNanos = nanoTime.getAsLong();
   }
 
+  /** The timestamp of the last event, or else the start of the watch. */
+  long reportedTs() {
+    return reportedTs;
+  }
+
   /** How long it is, in nanoseconds, until this position is to be reported; 0: now. */
   long nanosUntilDue(long position) {
     if (every == null || position <= reportedTs) {

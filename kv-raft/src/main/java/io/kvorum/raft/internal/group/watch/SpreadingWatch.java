@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A subscriber of the first group whose watch goes on over all groups once that group has routes.
- * Its subscription reads through {@link #reader}.
+ * Its subscription reads through {@link #walks}.
  */
 public record SpreadingWatch(
     Flow.Subscriber<? super CommitEvent> subscriber, KeyRange range, Routes routes)
@@ -56,16 +56,15 @@ public record SpreadingWatch(
     subscriber.onComplete();
   }
 
-  /**
-   * Takes the place of the reader of the group alone.
-   *
-   * @param whenReached how its subscription waits for that reader
-   */
-  Reader reader(
-      CommitReader alone,
-      LongFunction<CompletableFuture<Long>> whenReached,
-      ProgressTimer progress) {
-    return new Reader(this, alone, whenReached, progress);
+  /** Takes the place of the walks over the group alone. The result does not keep the subscriber. */
+  LongFunction<Subscriptions.Walk> walks(
+      LongFunction<Subscriptions.Walk> alone, ProgressTimer progress) {
+    KeyRange keys = range;
+    Routes source = routes;
+    return afterTs -> {
+      Reader reader = new Reader(keys, source, alone.apply(afterTs), progress);
+      return new Subscriptions.Walk(reader, reader::whenReached);
+    };
   }
 
   /** Checks for the routes after each read, and drops the result of the read if routes exist. */
@@ -78,15 +77,12 @@ public record SpreadingWatch(
     private @Nullable MergedReader merged;
 
     private Reader(
-        SpreadingWatch watch,
-        CommitReader alone,
-        LongFunction<CompletableFuture<Long>> whenAloneReached,
-        ProgressTimer progress) {
-      this.range = watch.range();
+        KeyRange range, Routes routes, Subscriptions.Walk alone, ProgressTimer progress) {
+      this.range = range;
       this.progress = progress;
-      this.routes = watch.routes();
-      this.alone = alone;
-      this.whenAloneReached = whenAloneReached;
+      this.routes = routes;
+      this.alone = alone.reader();
+      this.whenAloneReached = alone.whenReached();
     }
 
     @Override

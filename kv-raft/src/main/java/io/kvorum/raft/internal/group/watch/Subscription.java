@@ -144,6 +144,11 @@ final class Subscription implements Flow.Subscription, Runnable {
     return wait != null && !wait.isDone();
   }
 
+  /** Whether the subscriber has requested more events. Any thread. */
+  boolean hasDemand() {
+    return demand.get() > 0;
+  }
+
   private void wake() {
     if (work.getAndIncrement() == 0) {
       queue();

@@ -54,29 +54,51 @@ public class Subscriptions {
       long afterTs,
       @Nullable Duration progressEvery) {
     return subscriber -> {
-      MergedReader reader = new MergedReader(groups.get(), range, afterTs);
       ProgressTimer progress = new ProgressTimer(progressEvery, afterTs, scheduler::nanos);
       subscribe(
           Objects.requireNonNull(subscriber, "subscriber"),
-          reader,
-          next -> reader.whenMore(progress.nanosUntilDue(next)),
+          afterTs,
+          ts -> {
+            MergedReader reader = new MergedReader(groups.get(), range, ts);
+            return new Walk(reader, next -> reader.whenMore(progress.nanosUntilDue(next)));
+          },
           progress);
     };
   }
 
+  /**
+   * A reader, and how to wait for it.
+   *
+   * @param whenReached completes once there may be something to deliver at or above a timestamp
+   */
+  record Walk(CommitReader reader, LongFunction<CompletableFuture<Long>> whenReached) {}
+
   void subscribe(
       Flow.Subscriber<? super CommitEvent> subscriber,
-      CommitReader reader,
-      LongFunction<CompletableFuture<Long>> whenReached,
+      long afterTs,
+      LongFunction<Walk> walkAfter,
       ProgressTimer progress) {
     if (subscriber instanceof SpreadingWatch watch) {
-      SpreadingWatch.Reader both = watch.reader(reader, whenReached, progress);
-      subscribe(watch.subscriber(), both, both::whenReached, progress);
-      return;
+      subscribe(watch.subscriber(), afterTs, watch.walks(walkAfter, progress), progress);
+    } else if (afterTs == 0) {
+      OldestReader reader = new OldestReader(walkAfter, progress);
+      start(subscriber, new Walk(reader, reader::whenReached), progress);
+    } else {
+      start(subscriber, walkAfter.apply(afterTs), progress);
     }
+  }
+
+  private void start(
+      Flow.Subscriber<? super CommitEvent> subscriber, Walk walk, ProgressTimer progress) {
     Subscription subscription =
         new Subscription(
-            subscriber, reader, progress, whenReached, threads, this::ended, scheduler);
+            subscriber,
+            walk.reader(),
+            progress,
+            walk.whenReached(),
+            threads,
+            this::ended,
+            scheduler);
     open.add(subscription);
     if (count.incrementAndGet() > MOST) {
       subscription.end(

@@ -50,10 +50,22 @@ public final class Watches extends Subscriptions {
       KeyRange range, long afterTs, @Nullable Duration progressEvery) {
     return subscriber -> {
       ProgressTimer progress = new ProgressTimer(progressEvery, afterTs, scheduler::nanos);
-      IdleWatches.Reader reader = idle.reader(range, afterTs, progress);
+
       subscribe(
-          Objects.requireNonNull(subscriber, "subscriber"), reader, reader::whenNeeded, progress);
+          Objects.requireNonNull(subscriber, "subscriber"),
+          afterTs,
+          ts -> {
+            IdleWatches.Reader reader = idle.reader(range, ts, progress);
+            return new Walk(reader, reader::whenNeeded);
+          },
+          progress);
     };
+  }
+
+  /** Whether all watches whose subscribers want events have read up to a timestamp. */
+  public boolean haveReached(long ts) {
+    return idle.hasReached(ts)
+        && open.stream().allMatch(one -> one.isIdle() || !one.hasDemand() || one.position() >= ts);
   }
 
   /** An empty feed for the idle watches of a client. */

@@ -298,6 +298,7 @@ public final class Replica {
             () -> state.applied().applied().index(),
             state.clock(),
             settings.retention(),
+            watches::haveReached,
             state.events()::broken,
             context.scheduler());
     Identities identities = handle.identities();
