@@ -531,7 +531,8 @@ public final class KvNode implements AutoCloseable {
      * <p>With {@link #seeds}, the cluster also forms by itself, once every seed runs on an empty
      * directory and no member of an earlier cluster is heard. A DNS name must lead to at least this
      * many nodes. {@link #start} waits until the cluster is founded, so start the nodes side by
-     * side. The seeds then wait until a write has the usual number of copies, for 30 s at most.
+     * side. The cluster takes no writes until they get the usual number of copies, and the start of
+     * a seed waits up to 30 s for that.
      */
     default Builder replicas(int count) {
       throw new UnsupportedOperationException("this builder places no replicas");

@@ -540,7 +540,8 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
         List.copyOf(members.values()),
         seeds.isEmpty() ? join : seeds,
         bootstrap(self, members.size()),
-        GroupProfile.first(options));
+        GroupProfile.first(options),
+        0);
   }
 
   private String addressOfThisHost() {

@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.GroupMember;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.simulation.Simulated;
 import java.io.IOException;
@@ -51,6 +53,55 @@ class FoundingTest {
         .map(i -> begin(node(i)).thenApply(FoundingTest::voters))
         .toList()
         .forEach(voters -> assertThat(voters.join()).isGreaterThanOrEqualTo(2));
+  }
+
+  @Test
+  void noSeedStartsWithASingleVoterAtAHeldLevel() {
+    Stream.of(0, 1, 2)
+        .map(i -> begin(node(i).holdFeatureLevel(2)).thenApply(FoundingTest::voters))
+        .toList()
+        .forEach(voters -> assertThat(voters.join()).isGreaterThanOrEqualTo(2));
+  }
+
+  @Test
+  void aFounderTakesNoWriteAloneAlsoAfterARestart() {
+    // Seeds that disagree on the number of replicas stay learners.
+    List<KvNode> seeds =
+        Stream.of(node(0), node(1).replicas(5), node(2).replicas(5))
+            .map(this::begin)
+            .toList()
+            .stream()
+            .map(CompletableFuture::join)
+            .toList();
+    assertThat(voters(seeds.get(0))).isOne();
+    seeds.forEach(seed -> assertTakesNoWrite(seed.kv()));
+    try (KvorumClient client = KvorumClient.builder().seeds(addresses.get(0)).start()) {
+      assertTakesNoWrite(client.kv());
+    }
+    closeAll();
+
+    KvNode founder = begin(node(0)).join();
+    assertTakesNoWrite(founder.kv());
+    assertThat(founder.ready().reason()).contains("until it has 2 voters");
+    assertThat(founder.live().isYes()).isTrue();
+    assertThat(founder.kv().get(KEY)).isNull();
+
+    CompletableFuture<Long> votersAtWrite =
+        founder.kv().putAsync(KEY, KEY).thenApply(done -> voters(founder));
+    ready(node(1), node(2));
+    assertThat(votersAtWrite.join()).isGreaterThanOrEqualTo(2);
+  }
+
+  @Test
+  void aClusterThatHasShrunkToItsFounderTakesWrites() {
+    List<KvNode> nodes = ready(node(0), node(1), node(2));
+    await().atMost(PATIENCE).until(() -> voters(nodes.get(0)) == 3);
+    nodes.get(2).close();
+    nodes.get(0).removeMember("kv-2", PATIENCE);
+    nodes.get(0).removeMember("kv-1", PATIENCE);
+    closeAll();
+
+    ready(node(0)).get(0).kv().put(KEY, KEY);
   }
 
   @Test
@@ -157,6 +208,12 @@ class FoundingTest {
         .hasMessageContaining(reason);
     starts.forEach(
         start -> assertThatThrownBy(start::join).hasCauseInstanceOf(UnavailableException.class));
+  }
+
+  private static void assertTakesNoWrite(ReplicatedKv kv) {
+    assertThatThrownBy(() -> kv.put(KEY, KEY))
+        .isInstanceOf(UnavailableException.class)
+        .hasMessageContaining("until it has 2 voters");
   }
 
   private static long voters(KvNode node) {

@@ -266,6 +266,13 @@ class AccessTest {
       assertThatThrownBy(() -> put(3, member, 1)).hasMessageContaining(REFUSED);
     }
 
+    KvNode strict = start(replica("n3", 3).tls(tls(3).allowJoin(host(1))).group(group));
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () -> assertThat(strict.ready().reason()).contains("n4", host(4), "allowJoin"));
+    strict.close();
+
     KvNode back = start(ruled.apply(3).group(group));
     await()
         .atMost(PATIENCE)

@@ -7,8 +7,6 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
-import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.node.bootstrap.Closer;
 import io.kvorum.raft.internal.node.bootstrap.DefaultId;
 import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
@@ -86,7 +84,9 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       if (plan.grows()) {
         DefaultId.checkAfterStart(settings);
       }
-      lifecycle.awaitVoters(settings.node().minVoters(plan.founders()));
+      if (plan.settings().founders() > 0) {
+        lifecycle.awaitVoters(settings.node());
+      }
     } catch (RuntimeException | Error e) {
       running.undo(e);
       throw e;
@@ -94,22 +94,13 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
     return lifecycle;
   }
 
-  /* The founder begins as the only voter, and would acknowledge the application's first writes alone. */
-  private void awaitVoters(int wanted) {
-    NodeSettings settings = node().context().settings();
-    if (wanted == 1 || settings.allowedLevel() < Request.PLACEMENT_LEVEL) {
-      return; // no further voter will come
-    }
+  /* Otherwise the application's first write would spend its timeout at the gate. */
+  private void awaitVoters(NodeSettings settings) {
     Deadline deadline = scheduler.deadline(settings.startup().timeout()).atMost(VOTERS_MILLIS);
     while (node().lifecycle().failure().isEmpty()) {
-      RaftGroup.Configuration logged = node().replicas().first().server().configuration();
-      if (logged.index() >= 0 && logged.voters().size() >= wanted) {
-        return;
-      } else if (deadline.hasPassed()) {
-        LOG.warn(
-            "{}: the new cluster still has fewer than {} voters, so writes have fewer copies; kv status tells why",
-            settings.self().id(),
-            wanted);
+      Optional<String> obstacle = node().replicas().first().founding().obstacle();
+      if (obstacle.isEmpty() || deadline.hasPassed()) {
+        obstacle.ifPresent(why -> LOG.warn("{}: {}", settings.self().id(), why));
         return;
       }
       scheduler.pause(POLL_NANOS, "while the cluster got its voters");

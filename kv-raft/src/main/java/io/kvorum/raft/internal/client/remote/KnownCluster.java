@@ -160,9 +160,8 @@ public final class KnownCluster {
         .thenApply(response -> response.orThrow(KnownCluster::failure).result());
   }
 
-  /* Nodes up to 0.4 do not mark a denial, so calls to them fail only at their deadline. */
   private static RuntimeException failure(PeerAnswer.Refused refused) {
-    return refused.status().getAccessDenied()
+    return refused.isAccessDenied()
         ? new CompletionException(new NeverSentException.AccessDenied(refused.why()))
         : refused.exception();
   }

@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.group.health;
 
 import io.kvorum.raft.internal.group.raft.RaftGroup;
-import io.kvorum.raft.internal.group.raft.UnreachableVoters;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -52,7 +51,7 @@ public final class CaughtUp {
   private final ReadTimestamps readTimestamps;
   private final BooleanSupplier isAdmitted;
   private final Blobs blobs;
-  private final Supplier<UnreachableVoters> absence;
+  private final Supplier<String> whyNoLeader;
   private final ReplicationLag delay;
   private final Ticker ticker;
   private final AtomicBoolean asking = new AtomicBoolean();
@@ -60,7 +59,7 @@ public final class CaughtUp {
 
   /**
    * @param isAdmitted whether the directory holds all that the replica has promised
-   * @param absence the replicas that cannot be reached, as far as that is known already
+   * @param whyNoLeader explains a missing leader; must not block
    */
   public CaughtUp(
       RaftGroup server,
@@ -68,14 +67,14 @@ public final class CaughtUp {
       ReadTimestamps readTimestamps,
       BooleanSupplier isAdmitted,
       Blobs blobs,
-      Supplier<UnreachableVoters> absence,
+      Supplier<String> whyNoLeader,
       Ticker ticker) {
     this.server = server;
     this.applied = applied;
     this.readTimestamps = readTimestamps;
     this.isAdmitted = isAdmitted;
     this.blobs = blobs;
-    this.absence = absence;
+    this.whyNoLeader = whyNoLeader;
     this.ticker = ticker;
     this.delay =
         new ReplicationLag(server::highestCommit, () -> applied.applied().index(), ticker::nanos);
@@ -105,7 +104,7 @@ public final class CaughtUp {
       goal.set(UNKNOWN);
     }
     if (!isLed) {
-      return Optional.of(absence.get().orElse("no leader is known"));
+      return Optional.of(whyNoLeader.get());
     } else if (server.isElected() && !server.isReadyLeader()) {
       return Optional.of("the replica was elected, and is not ready to lead yet");
     } else if (!isMember()) {

@@ -136,9 +136,13 @@ public final class Gates {
     return senders.values().stream().anyMatch(group -> group.identities.isMember(sender));
   }
 
-  /** Whether the sender is neither a known member of a group here, nor can be a new one. */
+  /** Whether a candidate is neither a known member nor can be a new one; a refusal is noted. */
   public boolean isOutsider(UUID group, String name, PeerIdentity sender) {
     Senders known = senders.get(group);
-    return known != null && known.identities.isUnknown(name) && !known.isNewMember(name, sender);
+    if (known == null || !known.identities.isUnknown(name) || known.isNewMember(name, sender)) {
+      return false;
+    }
+    known.identities.noteCandidate(name, sender);
+    return true;
   }
 }

@@ -5,8 +5,12 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.net.tls.RateLimitedLog;
 import io.kvorum.raft.internal.net.tls.Right;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,15 +25,21 @@ import org.slf4j.LoggerFactory;
 public final class Identities {
 
   private static final Logger LOG = LoggerFactory.getLogger(Identities.class);
+  private static final Duration REFUSAL_SHOWN = Duration.ofSeconds(30);
+
+  private record RefusedCandidate(String why, Deadline shown) {}
 
   private final KnownMembers members;
   private final Predicate<PeerIdentity> isNode;
   private final RateLimitedLog warnings = new RateLimitedLog(LOG);
+  private final Ticker ticker;
+  private volatile @Nullable RefusedCandidate candidate;
 
   /**
    * @param isNode whether a sender is a node of the cluster, which may join any further group
    */
-  public Identities(KnownMembers members, Predicate<PeerIdentity> isNode) {
+  public Identities(KnownMembers members, Predicate<PeerIdentity> isNode, Ticker ticker) {
+    this.ticker = ticker;
     this.members = members;
     this.isNode = isNode;
   }
@@ -37,6 +47,22 @@ public final class Identities {
   /** Whether the sender could have joined under this name without this replica's knowledge. */
   boolean mayHaveJoined(String name, PeerIdentity sender) {
     return isUnknown(name) && (sender.may(Right.JOIN) || isNode.test(sender));
+  }
+
+  /** Notes a request for a vote under an unknown name, if its certificate may not join. */
+  void noteCandidate(String name, PeerIdentity sender) {
+    if (!mayHaveJoined(name, sender)) {
+      String why =
+          name + " asks for votes with " + sender + ", which allowJoin of this node does not name";
+      candidate = new RefusedCandidate(why, ticker.deadline(REFUSAL_SHOWN));
+    }
+  }
+
+  /** The certificate that has recently kept a candidate from getting this replica's vote. */
+  public Optional<String> refusedCandidate() {
+    return Optional.ofNullable(candidate)
+        .filter(last -> !last.shown().hasPassed())
+        .map(RefusedCandidate::why);
   }
 
   /** Whether the sender may speak for this member; a refusal is logged. */

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.write;
 
 import io.kvorum.api.KvException;
 import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
@@ -38,6 +39,11 @@ public interface LeaderRoute extends Peers {
     return Optional.empty();
   }
 
+  /** Why this replica, as the leader, does not propose a command yet; empty if it does. */
+  default Optional<String> obstacleTo(CommandPart command) {
+    return Optional.empty();
+  }
+
   /** The other voters, if this node has a replica of the group. */
   default Set<String> others() {
     return Set.of();
@@ -45,7 +51,10 @@ public interface LeaderRoute extends Peers {
 
   /** The replica's own Raft server, the way into its log, and its connections to the others. */
   static LeaderRoute of(
-      RaftGroup server, Function<ProposalGate, CompletableFuture<Reply>> log, PeerLinks peers) {
+      RaftGroup server,
+      Function<ProposalGate, CompletableFuture<Reply>> log,
+      Function<CommandPart, Optional<String>> obstacles,
+      PeerLinks peers) {
     return new LeaderRoute() {
       @Override
       public String self() {
@@ -70,6 +79,11 @@ public interface LeaderRoute extends Peers {
       @Override
       public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
         return peers.ask(peer, request);
+      }
+
+      @Override
+      public Optional<String> obstacleTo(CommandPart command) {
+        return obstacles.apply(command);
       }
 
       @Override

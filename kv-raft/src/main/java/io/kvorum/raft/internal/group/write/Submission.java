@@ -135,10 +135,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     LeaderRoute route = submitter.route();
     Optional<String> leader = route.leader();
     if (route.isElected()) {
-      Attempt here = Attempt.here(this, command, begun);
-      if (becomes(here)) {
-        submitter.groups().add(here);
-      }
+      propose(command);
     } else if (kind.isForwarded()) {
       refuse(
           new NotLeaderHereException(
@@ -148,6 +145,20 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       tryLater("no leader is known");
     } else {
       forward(command, leader.get());
+    }
+  }
+
+  private void propose(CommandPart command) {
+    Optional<String> obstacle = submitter.route().obstacleTo(command);
+    if (obstacle.isEmpty()) {
+      Attempt here = Attempt.here(this, command, begun);
+      if (becomes(here)) {
+        submitter.groups().add(here);
+      }
+    } else if (kind.isForwarded()) {
+      refuse(new UnavailableException(obstacle.get(), null)); // its sender tries again
+    } else {
+      tryLater(obstacle.get());
     }
   }
 

@@ -73,6 +73,11 @@ public sealed interface PeerAnswer {
       return new Refused(Status.of(refusal, why).toBuilder().setAccessDenied(true).build());
     }
 
+    /** Whether the sender's certificate was refused. Nodes up to 0.4 say that only in words. */
+    public boolean isAccessDenied() {
+      return status.getAccessDenied() || why().contains("the access rule does not allow");
+    }
+
     /** What the asker may conclude. */
     public Refusal refusal() {
       return Status.refusal(status);

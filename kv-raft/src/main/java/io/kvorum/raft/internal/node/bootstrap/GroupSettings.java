@@ -21,6 +21,7 @@ import java.util.UUID;
  * @param cluster the name of the cluster; see {@link #clusterOf} for a further group
  * @param members every replica of the group that is known at the start, this one included
  * @param join the seeds, or addresses of a running group; empty if the members are named
+ * @param founders how many empty seeds have formed the cluster in this start; otherwise 0
  */
 public record GroupSettings(
     NodeSettings node,
@@ -29,7 +30,8 @@ public record GroupSettings(
     List<Member> members,
     List<String> join,
     Bootstrap bootstrap,
-    GroupProfile profile) {
+    GroupProfile profile,
+    int founders) {
 
   private static final long MAX_TAIL_ENTRIES = 10_000;
   private static final long TAIL_ROOM_BYTES = 256L * 1024 * 1024;
@@ -151,17 +153,25 @@ public record GroupSettings(
         List.copyOf(itsMembers),
         toJoin,
         Bootstrap.NAMED,
-        GroupProfile.further(name));
+        GroupProfile.further(name),
+        0);
   }
 
   /** The same with all members of the group that is joined. */
   GroupSettings withMembers(Collection<Member> all) {
-    return new GroupSettings(node, dataDir, cluster, List.copyOf(all), join, bootstrap, profile);
+    return new GroupSettings(
+        node, dataDir, cluster, List.copyOf(all), join, bootstrap, profile, founders);
+  }
+
+  /** The same for a cluster that so many empty seeds have just formed. */
+  GroupSettings foundedBy(int seeds) {
+    return new GroupSettings(node, dataDir, cluster, members, join, bootstrap, profile, seeds);
   }
 
   /** The same for a lone replica that joins the group at these addresses. */
   GroupSettings calledBy(List<String> group) {
-    return new GroupSettings(node, dataDir, cluster, members, group, Bootstrap.CALLED, profile);
+    return new GroupSettings(
+        node, dataDir, cluster, members, group, Bootstrap.CALLED, profile, founders);
   }
 
   /** The same under another id, before the members are known. */
@@ -176,6 +186,6 @@ public record GroupSettings(
 
   private GroupSettings withOnlyMember(Member self) {
     return new GroupSettings(
-        node.withSelf(self), dataDir, cluster, List.of(self), join, bootstrap, profile);
+        node.withSelf(self), dataDir, cluster, List.of(self), join, bootstrap, profile, founders);
   }
 }

@@ -137,7 +137,9 @@ public final class RaftPort {
         eligibility,
         gate,
         new Identities(
-            known, sender -> !id.equals(firstId) && first().identities().isMember(sender)));
+            known,
+            sender -> !id.equals(firstId) && first().identities().isMember(sender),
+            context.scheduler()));
   }
 
   private CompletableFuture<PeerAnswer> answer(

@@ -50,6 +50,7 @@ import org.jspecify.annotations.Nullable;
  * joinsBehind while it joins: when the directory was made, and the term and index that a leader
  *             had committed without it
  * beganWith   the starts of the others with which the group began, with spaces between them
+ * founders    how many empty seeds have formed the cluster, until it has enough voters
  * recovers    the cluster's name before a {@link io.kvorum.raft.Recovery} that has not ended yet
  * history     the id of the history that the log and the store belong to, once it was applied
  * calledBy    addresses of the group that a lone start has joined, with spaces between them
@@ -80,6 +81,7 @@ public final class ReplicaIdentity implements AdmissionState {
   private static final String EARLIER = "earlier";
   private static final int MAX_EARLIER = 32;
   private static final String BEGAN_WITH = "beganWith";
+  private static final String FOUNDERS = "founders";
   private static final String RECOVERS = "recovers";
   private static final String HISTORY = "history";
   private static final String CALLED_BY = "calledBy";
@@ -137,6 +139,9 @@ public final class ReplicaIdentity implements AdmissionState {
       properties.setProperty(CLUSTER, settings.cluster());
       properties.setProperty(REPLICA, replica);
       properties.setProperty(REMEMBERS, "false"); // there is nothing yet
+      if (settings.founders() > 1) {
+        properties.setProperty(FOUNDERS, String.valueOf(settings.founders()));
+      }
       if (settings.bootstrap() == Bootstrap.CALLED) {
         properties.setProperty(CALLED_BY, String.join(" ", settings.join()));
       }
@@ -321,6 +326,18 @@ public final class ReplicaIdentity implements AdmissionState {
     history = id;
   }
 
+  /** How many empty seeds have formed the cluster; 0 after {@link #endFounding}. */
+  public int founders() {
+    return Integer.parseInt(properties.getProperty(FOUNDERS, "0"));
+  }
+
+  /** Notes durably that the cluster waits for no further voter. */
+  public synchronized void endFounding() {
+    if (properties.remove(FOUNDERS) != null) {
+      store();
+    }
+  }
+
   /** Refuses all later starts, until a recovery. */
   public void fence(String caller) {
     properties.setProperty(FENCED_BY, caller);
@@ -374,7 +391,8 @@ public final class ReplicaIdentity implements AdmissionState {
     properties.setProperty(RECOVERS, recovers());
     properties.setProperty(CLUSTER, cluster);
     properties.setProperty(MEMBERS, replica());
-    List.of(BEGAN_WITH, JOINS_BEHIND, HISTORY, CALLED_BY, FENCED_BY).forEach(properties::remove);
+    List.of(BEGAN_WITH, FOUNDERS, JOINS_BEHIND, HISTORY, CALLED_BY, FENCED_BY)
+        .forEach(properties::remove);
     store();
   }
 
@@ -590,6 +608,7 @@ public final class ReplicaIdentity implements AdmissionState {
       ReplicaIdentity read = new ReplicaIdentity(file, properties, Set.of());
       long unused = read.votesAbove();
       Set<Incarnation> unusedToo = read.beganWith();
+      int unusedFounders = read.founders();
       var unusedStarts = read.earlierStarts();
       var unusedPosition = read.joinsBehind();
     } catch (IllegalArgumentException | CharacterCodingException e) {

@@ -17,9 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param settings name all members, as far as they are known
  * @param grows whether a directory that ran alone now has seeds; see {@link
  *     DefaultId#checkAfterStart}
- * @param founders how many empty seeds have just formed the cluster; otherwise 0
  */
-public record StartPlan(GroupSettings settings, boolean grows, int founders) {
+public record StartPlan(GroupSettings settings, boolean grows) {
 
   /**
    * Decides for the first group of a node. A node that does not know its group waits for it here.
@@ -42,7 +41,7 @@ public record StartPlan(GroupSettings settings, boolean grows, int founders) {
           .founding()
           .checkAlone(settings.dataDir(), settings.node().requestTimeout());
     }
-    return new StartPlan(settings, false, 0);
+    return new StartPlan(settings, false);
   }
 
   /**
@@ -58,19 +57,18 @@ public record StartPlan(GroupSettings settings, boolean grows, int founders) {
     }
     Map<String, String> stored = storedMembers(settings);
     if (knowsItsGroup(settings, identity.orElse(null), stored.keySet())) {
-      return new StartPlan(withMembers(settings, stored), grows, 0);
+      return new StartPlan(withMembers(settings, stored), grows);
     }
     if (settings.bootstrap() == Bootstrap.SEEDS && settings.node().replicas() > 0) {
       Formation formation = new Formation(settings, InetAddress::getAllByName);
       Map<String, String> found = formation.members();
-      return among(settings, found, formation.emptySeeds());
+      return among(settings.foundedBy(formation.emptySeeds()), found);
     }
-    return among(settings, Joining.ask(settings), 0);
+    return among(settings, Joining.ask(settings));
   }
 
-  private static StartPlan among(GroupSettings settings, Map<String, String> found, int founders) {
-    return new StartPlan(
-        withMembers(DefaultId.amongMembers(settings, found), found), false, founders);
+  private static StartPlan among(GroupSettings settings, Map<String, String> found) {
+    return new StartPlan(withMembers(DefaultId.amongMembers(settings, found), found), false);
   }
 
   private static Map<String, String> storedMembers(GroupSettings settings) {

@@ -99,6 +99,7 @@ public final class Replica {
 
   private final ReplicaState state;
   private final RaftGroup server;
+  private final FoundingGate founding;
   private final Submitter submitter;
   private final ReadIndexes reads;
   private final ReadTimestamps readTimestamps;
@@ -205,9 +206,12 @@ public final class Replica {
             state.clock()::millis,
             closed::propose,
             context.scheduler());
+    this.founding = opened.add(new FoundingGate(context, state, server));
     this.submitter =
         new Submitter(
-            settings.route().apply(LeaderRoute.of(server, log::propose, links)),
+            settings
+                .route()
+                .apply(LeaderRoute.of(server, log::propose, founding::obstacleTo, links)),
             scheduler,
             new ReserveGate(context.reserve(), new StoreUse(state.store())::bytesOf),
             context.writes(),
@@ -348,7 +352,7 @@ public final class Replica {
             readTimestamps,
             eligibility::isComplete,
             groupBlobs,
-            () -> UnreachableVoters.of(server.voters(), links.unreachable()),
+            this::whyNoLeader,
             context.scheduler());
     this.health =
         new Health(
@@ -359,7 +363,7 @@ public final class Replica {
             progress,
             lifecycle,
             owner::furtherGroups,
-            owner::unready);
+            () -> owner.unready().or(founding::obstacle));
     this.dispatcher = new Dispatcher(identities, handle.port().first().identities(), owner::mark);
     this.readCalls =
         new ReadCalls(
@@ -461,6 +465,7 @@ public final class Replica {
             owner::catalogChanged);
     logLeader(); // a group of one may have elected it already
     caughtUp.start(scheduler);
+    founding.start();
     lookup.start();
     eligibilityCheck.start();
     divergence.start();
@@ -475,6 +480,11 @@ public final class Replica {
     context.keeper().add(context.group().cluster(), groupBlobs);
     level.start();
     new FailureDetector(server, links, scheduler).start();
+  }
+
+  private String whyNoLeader() {
+    return UnreachableVoters.of(server.voters(), links.unreachable()).orElse("no leader is known")
+        + handle.identities().refusedCandidate().map(why -> "; " + why).orElse("");
   }
 
   private void logLeader() {
@@ -655,6 +665,10 @@ public final class Replica {
     return membership;
   }
 
+  public FoundingGate founding() {
+    return founding;
+  }
+
   public GroupLevel level() {
     return level;
   }
@@ -829,6 +843,7 @@ public final class Replica {
   /** Ends the threads that write by themselves. */
   private void endThreads() {
     context.keeper().remove(context.group().cluster());
+    founding.close();
     lookup.close();
     divergence.close();
     eligibilityCheck.close();

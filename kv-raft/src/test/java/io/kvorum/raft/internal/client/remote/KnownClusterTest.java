@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.Refusal;
+import io.kvorum.raft.internal.net.rpc.NeverSentException;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** What a client takes from the reports of nodes. */
@@ -39,6 +43,27 @@ final class KnownClusterTest {
 
     tell("clock", THERE.minusSeconds(60));
     assertThat(known.millis()).isEqualTo(THERE.toEpochMilli() - 60_000);
+  }
+
+  @Test
+  void theDenialOfEveryReleaseHasItsType() {
+    for (PeerAnswer denial :
+        List.of(
+            PeerAnswer.Refused.accessDenied(Refusal.UNAVAILABLE, "any words"),
+            new PeerAnswer.Refused(
+                Refusal.UNAVAILABLE,
+                "is no member, and the access rule does not allow this request"),
+            new PeerAnswer.Refused(
+                Refusal.UNAVAILABLE, "is no member, and the access rule does not allow it this"))) {
+      assertThatThrownBy(() -> check(denial))
+          .hasCauseInstanceOf(NeverSentException.AccessDenied.class);
+    }
+    assertThatThrownBy(() -> check(new PeerAnswer.Refused(Refusal.UNAVAILABLE, "it is starting")))
+        .hasCauseInstanceOf(UnavailableException.class);
+  }
+
+  private void check(PeerAnswer answer) {
+    known.check((node, request) -> CompletableFuture.completedFuture(answer), "n1").join();
   }
 
   @Test

@@ -78,12 +78,25 @@ class KnownMembersTest {
     PeerIdentity joiner = new PeerIdentity(new CertificateNames(List.of("c")), Set.of(Right.JOIN));
     PeerIdentity admin = new PeerIdentity(new CertificateNames(List.of("d")), Set.of(Right.ADMIN));
     PeerIdentity node = new PeerIdentity(new CertificateNames(List.of("e")), Set.of());
-    Identities identities = new Identities(known, node::equals);
+    Identities identities = new Identities(known, node::equals, clock.scheduler());
 
     assertThat(identities.denial(new PeerRequest.TermProbe("c"), joiner)).isEmpty();
     assertThat(identities.denial(new PeerRequest.TermProbe("e"), node)).isEmpty();
     assertThat(identities.denial(new PeerRequest.TermProbe("d"), admin)).isPresent();
     assertThat(identities.denial(new PeerRequest.TermProbe("b"), joiner)).isPresent();
+  }
+
+  @Test
+  void aRefusedCandidateIsNamedForAWhile() {
+    CertificateNames hosts = new CertificateNames(List.of("host-c"));
+    Identities identities = new Identities(known, sender -> false, clock.scheduler());
+    identities.noteCandidate("c", new PeerIdentity(hosts, Set.of(Right.JOIN)));
+    assertThat(identities.refusedCandidate()).isEmpty();
+
+    identities.noteCandidate("c", new PeerIdentity(hosts, Set.of()));
+    assertThat(identities.refusedCandidate().orElseThrow()).contains("host-c", "allowJoin");
+    clock.advance(Duration.ofMinutes(1));
+    assertThat(identities.refusedCandidate()).isEmpty();
   }
 
   private void tells(String teller, boolean leads, String... names) {

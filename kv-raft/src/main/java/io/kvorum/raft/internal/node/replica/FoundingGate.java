@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.replica;
+
+import io.kvorum.api.KvException;
+import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
+import io.kvorum.raft.internal.runtime.Worker;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Holds back the writes of a cluster that empty seeds have formed, until it has enough voters to
+ * give a write its usual number of copies. The founder begins as the only voter. The gate stays
+ * closed across restarts, and opens once for good, so a cluster may shrink later. Thread-safe.
+ */
+public final class FoundingGate implements AutoCloseable {
+
+  private static final long POLL_MILLIS = 50;
+
+  private final ReplicaIdentity identity;
+  private final ReplicaState state;
+  private final RaftGroup server;
+  private final int wanted;
+  private final Worker worker;
+  private volatile boolean isOpen;
+
+  FoundingGate(NodeContext context, ReplicaState state, RaftGroup server) {
+    this.identity = context.directory().identity();
+    this.state = state;
+    this.server = server;
+    this.wanted = context.settings().minVoters(identity.founders());
+    this.isOpen = wanted == 1;
+    this.worker = context.scheduler().worker("kvorum-" + context.id() + "-voters", this::watch);
+  }
+
+  void start() {
+    if (isOpen) {
+      identity.endFounding();
+    } else {
+      worker.start();
+    }
+  }
+
+  /** Why writes wait; empty if they do not. */
+  public Optional<String> obstacle() {
+    return isOpen
+        ? Optional.empty()
+        : Optional.of(
+            "the new cluster takes no writes until it has "
+                + wanted
+                + " voters; start all seeds, and see kv status");
+  }
+
+  /** Why a command must wait. Those that the cluster needs to get its voters pass. */
+  Optional<String> obstacleTo(CommandPart part) {
+    try {
+      return isOpen
+              || Commands.decode(part.command()).requests().stream().allMatch(FoundingGate::passes)
+          ? Optional.empty()
+          : obstacle();
+    } catch (KvException | IllegalArgumentException malformed) {
+      return Optional.empty(); // it is refused when it is proposed
+    }
+  }
+
+  private static boolean passes(Request request) {
+    return request instanceof Request.Once once
+        ? passes(once.request())
+        : request instanceof Request.Clock
+            || request instanceof Request.OpenSession
+            || request instanceof Request.KeepAlive
+            || request instanceof Request.CloseSession
+            || request instanceof Request.BeginHistory
+            || request instanceof Request.RaiseLevel
+            || request instanceof Request.Routes;
+  }
+
+  private void watch() {
+    try {
+      while (!worker.isStopping() && state.lifecycle().failure().isEmpty()) {
+        RaftGroup.Configuration members = server.configuration();
+        if (members.voters().size() >= wanted
+            && members.index() >= 0
+            && members.index() <= server.commitIndex()) {
+          identity.endFounding();
+          isOpen = true;
+          return;
+        }
+        worker.rest(POLL_MILLIS, TimeUnit.MILLISECONDS);
+      }
+    } catch (RuntimeException | Error e) {
+      state.events().broken(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    worker.stop();
+    worker.close();
+  }
+}
