@@ -108,12 +108,20 @@ public interface ReplicatedKv {
 
   /**
    * Writes mutations and applies updates as one commit. If the condition of an update does not
-   * hold, nothing is written. Updates are applied in their order, so a key may have several.
+   * hold, nothing is written. Updates are applied in their order, so a key may have several. For
+   * example, an {@code add} of -1 followed by a {@code compareAndDelete} of zero writes nothing
+   * unless the result is 0. To remove a counter at zero, make two calls.
    *
-   * <p>This is one log entry without a read before it. Under a guard, over several groups, and
-   * during a rolling upgrade, the call instead runs as a transaction, which has the same result but
-   * may meet conflicts. After an {@link OutcomeUnknownException}, {@link #outcomeOf} tells whether
-   * the write was applied, but not the numbers that resulted.
+   * <p>This is one log entry without a read before it. The call instead runs as a transaction, with
+   * the same result, in each of these cases: it is guarded; it spans groups; it compares more than
+   * 64 KiB; or {@code expireAfter} renews more than 64 KiB. Concurrent adds do not starve an {@code
+   * add}, {@code min}, {@code max} or {@code expireAfter} there either. Such a write reads its
+   * numbers after the commit, one key at a time, and throws {@link OutcomeUnknownException} if that
+   * fails. With more than 1,024 updates, or below feature level 3, it reads its keys first and may
+   * conflict.
+   *
+   * <p>After an {@link OutcomeUnknownException}, {@link #outcomeOf} tells whether the write was
+   * applied, but not the numbers that resulted.
    *
    * @param mutations may be empty; no mutation may have the key of an update
    * @param updates at least one
@@ -187,7 +195,9 @@ public interface ReplicatedKv {
    * of it. Such a read shows committed data, without the transaction's own writes. An asynchronous
    * read, a cursor or a stream counts if the body's thread began it, and as far as it has come when
    * the body ends. These are not checked: a read that names its {@link ReadOptions}, a read that
-   * another thread begins, a page whose token was made outside the run, a mirror and a watch.
+   * another thread begins, a page whose token was made outside the run, a mirror and a watch. If a
+   * run writes nothing and must be repeated, the checked reads use the snapshot of the next run; a
+   * scan across groups then needs all groups.
    *
    * <p>A body that writes nothing costs no log entry. A body that throws ends the transaction,
    * writes nothing, and the caller gets the same throwable: an exception, checked or not, or an

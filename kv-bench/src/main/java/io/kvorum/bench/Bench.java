@@ -31,7 +31,7 @@ import picocli.CommandLine.ParameterException;
 @Command(
     name = "kv bench",
     mixinStandardHelpOptions = true,
-    description = "Benchmarks of Kvorum on this machine.",
+    description = "Runs benchmarks on this machine.",
     subcommands = {
       ApplyCommand.class,
       BackupCommand.class,

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *
  * <p>The constructor and the methods before and after a test get the same group as the test. A
  * group that a {@code BeforeAll} method asks for is shared by the tests of its class. A test
- * without such a parameter starts no group.
+ * without such a parameter starts no group. The {@code ReplicatedKv} and {@code KvNode} parameters
+ * stay bound to the node that led first.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "backup",
     mixinStandardHelpOptions = true,
-    description = "Adds a backup of a running group to a folder on this host or in a bucket.",
+    description = "Backs up a running cluster to a local folder or a bucket.",
     footer = {
       "",
       "Only what the last backup in the folder does not have is copied. kv check reads a backup"

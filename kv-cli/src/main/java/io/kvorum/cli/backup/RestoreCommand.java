@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "restore",
     mixinStandardHelpOptions = true,
-    description = "Makes the data directory of the first replica of a new group from a backup.",
+    description = "Restores a backup into the data directory of a new cluster's first node.",
     footer = {
       "",
       "Start the replica alone, and let the others join it with empty directories. Nothing that"

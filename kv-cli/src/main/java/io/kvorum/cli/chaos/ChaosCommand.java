@@ -27,8 +27,7 @@ import picocli.CommandLine.Spec;
     name = "chaos",
     mixinStandardHelpOptions = true,
     description = {
-      "Harms a replicated store on this machine while clients work on it, and checks that it keeps"
-          + " its promises.",
+      "Injects faults into a test cluster on this machine, and checks its guarantees.",
       "Three to five replicas, each a process of its own, are killed, paused, cut off, slowed down,"
           + " moved, added, removed and replaced; they lose their directory, or find an older one,"
           + " or a full disk. Disks hang, connections go silent, bits flip, and the procedures of"

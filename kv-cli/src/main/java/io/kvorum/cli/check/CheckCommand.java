@@ -31,11 +31,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "check",
     mixinStandardHelpOptions = true,
-    description = {
-      "Verifies a store or a replica's data directory that nobody has open, a backup, or a folder"
-          + " of",
-      "backups."
-    },
+    description = "Verifies a stopped node, a closed store, a backup or a backup folder.",
     footer = {
       "",
       "Reads every record and compares every checksum; changes nothing.",

@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "delete",
     mixinStandardHelpOptions = true,
-    description = "Deletes keys, all in one commit. It does no harm if one does not exist.")
+    description = "Deletes keys in one commit, and ignores those that do not exist.")
 public final class DeleteCommand implements Callable<Integer> {
 
   @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();

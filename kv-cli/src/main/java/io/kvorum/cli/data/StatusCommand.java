@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "status",
     mixinStandardHelpOptions = true,
-    description = "Prints how a running replica does, and all nodes and groups of its cluster.",
+    description = "Prints the status of a running node and of its cluster.",
     footer = {"", "Exit code: 0 it answers, 1 it does not, or it has stopped after a failure."})
 public final class StatusCommand implements Callable<Integer> {
 

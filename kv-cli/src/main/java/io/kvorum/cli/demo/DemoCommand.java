@@ -25,9 +25,9 @@ import picocli.CommandLine.Spec;
     name = "demo",
     mixinStandardHelpOptions = true,
     description = {
-      "Loads about 150,000 entries into a replicated store on this machine. Meanwhile one more"
-          + " replica joins, the leader is killed, and the first replica is removed. At the end"
-          + " every replica must have everything that was acknowledged.",
+      "Runs a demo cluster on this machine that survives the loss of its leader.",
+      "It loads about 150,000 entries while a replica joins, the leader is killed, and the first"
+          + " replica is removed. At the end, every replica must have every acknowledged write.",
       "Exit code: 0 when nothing is lost and all replicas are equal, 1 when not, 2 for a bad"
           + " option or file."
     })

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "groups",
     mixinStandardHelpOptions = true,
-    description = "Shows or changes which group holds which keys of a store over several groups.",
+    description = "Shards the store, and shows or changes which group holds which keys.",
     footer = {"", "Reads and writes go on while keys move."})
 public final class GroupsCommand {
 
@@ -64,8 +64,7 @@ public final class GroupsCommand {
   @Command(
       name = "spread",
       mixinStandardHelpOptions = true,
-      description =
-          "Gives the first group routes, so that its keys can be moved to further groups.",
+      description = "Enables sharding, so that keys can move from the first group to others.",
       footer = {"", "This cannot be undone. From then on, back up with kv backup --sharded."})
   int spread(@Mixin MemberOptions nodes) {
     return with(nodes, AdminClient::spread);
@@ -75,7 +74,7 @@ public final class GroupsCommand {
   @Command(
       name = "create",
       mixinStandardHelpOptions = true,
-      description = "Creates a further group, in a cluster that places its replicas.")
+      description = "Creates a group on nodes that the cluster chooses.")
   int create(
       @Parameters(paramLabel = "GROUP", description = "its name") String group,
       @Mixin MemberOptions nodes) {
@@ -86,7 +85,7 @@ public final class GroupsCommand {
   @Command(
       name = "retire",
       mixinStandardHelpOptions = true,
-      description = "Ends a group that holds no keys any more; all nodes delete their replicas.",
+      description = "Deletes a group that no longer holds keys, on all nodes.",
       footer = {"", "The group need not have a majority. Its name cannot be used again."})
   int retire(
       @Parameters(paramLabel = "GROUP", description = "its name") String group,
@@ -98,8 +97,7 @@ public final class GroupsCommand {
   @Command(
       name = "restore",
       mixinStandardHelpOptions = true,
-      description =
-          "Brings a group that has lost its majority back from a backup, on the node of --at.",
+      description = "Restores a group that has lost its majority onto the node given by --at.",
       footer = {
         "",
         "Later writes to the group are lost. If a replica is left, kv recover --group usually loses less."
@@ -126,7 +124,7 @@ public final class GroupsCommand {
   @Command(
       name = "join",
       mixinStandardHelpOptions = true,
-      description = "Has the node of --at take part in a further group that other nodes have.")
+      description = "Adds the node given by --at to an existing group.")
   int join(
       @Parameters(paramLabel = "GROUP", description = "its name") String group,
       @Mixin MemberOptions nodes) {
@@ -198,7 +196,7 @@ public final class GroupsCommand {
   @Command(
       name = "balance",
       mixinStandardHelpOptions = true,
-      description = "Spreads the leaders over the nodes, and the keys over the groups.")
+      description = "Balances leaders across nodes, and keys across groups.")
   int balance(@Mixin MemberOptions nodes) {
     return with(nodes, AdminClient::balance);
   }

@@ -24,9 +24,8 @@ import picocli.CommandLine.Spec;
     name = "move-large",
     mixinStandardHelpOptions = true,
     description = {
-      "Moves the bytes of large values that version 0.1 has written out of the store of a running"
-          + " group, into files beside it. The values stay as they are, and can be read and"
-          + " written meanwhile."
+      "Migrates large values that release 0.1 wrote from the store to separate files.",
+      "The values do not change, and can be read and written during the migration."
     },
     footer = {"", "It goes on when this command is ended. Run it again to see how far it is."})
 public final class MoveLargeCommand implements Callable<Integer> {

@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "add",
     mixinStandardHelpOptions = true,
-    description = "Takes a replica into a running group, and waits until it votes.",
+    description = "Adds a replica to a running group, and waits until it votes.",
     footer = {
       "",
       "The replica must run already, started with the group's members. One that was started to join"

@@ -12,8 +12,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "drain",
     mixinStandardHelpOptions = true,
-    description =
-        "Moves all replicas away from nodes, and waits until they can be stopped for good.",
+    description = "Moves all replicas off the given nodes, so that they can be removed.",
     footer = {
       "",
       "The cluster must place its replicas itself. After a timeout the drain goes on: repeat the"

@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "init",
     mixinStandardHelpOptions = true,
-    description = "Founds a new group: prepares the data directory of its first replica.",
+    description = "Prepares the data directory of a new cluster's first node.",
     footer = {
       "",
       "Run it once, for one replica. Then start all replicas with the same seeds.",

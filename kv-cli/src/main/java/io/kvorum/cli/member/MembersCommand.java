@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "members",
     mixinStandardHelpOptions = true,
-    description = "Lists the members of a running group, and how each of them does.")
+    description = "Lists the members of a running group and their health.")
 public final class MembersCommand implements Runnable {
 
   @Mixin private MemberOptions nodes = new MemberOptions();

@@ -19,12 +19,15 @@ public final class PlacementCommand {
   @Command(
       name = "pause",
       mixinStandardHelpOptions = true,
-      description = "Begins no further repair or move; copies under way go on.")
+      description = "Pauses repairs and moves, except for copies in progress.")
   void pause(@Mixin MemberOptions nodes) {
     with(nodes, admin -> admin.setPaused(true));
   }
 
-  @Command(name = "resume", mixinStandardHelpOptions = true, description = "Ends a pause.")
+  @Command(
+      name = "resume",
+      mixinStandardHelpOptions = true,
+      description = "Resumes repairs and moves.")
   void resume(@Mixin MemberOptions nodes) {
     with(nodes, admin -> admin.setPaused(false));
   }

@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "raise-level",
     mixinStandardHelpOptions = true,
-    description = "Raises the feature level of the cluster, also above a hold.",
+    description = "Raises the feature level of the cluster, overriding any hold.",
     footer = {
       "",
       "All nodes must run, with a release that knows the level. Afterwards no node can go back to"

@@ -11,7 +11,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "remove",
     mixinStandardHelpOptions = true,
-    description = "Removes a replica from a running group, whether it runs or not.",
+    description = "Removes a running or stopped replica from its group.",
     footer = {"", "It stops, and cannot start again on its directory."})
 public final class RemoveCommand implements Runnable {
 

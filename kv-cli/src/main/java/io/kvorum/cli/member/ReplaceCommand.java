@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "replace",
     mixinStandardHelpOptions = true,
-    description = "Lets a new replica take the place of one that is lost.",
+    description = "Replaces a lost replica with a new one.",
     footer = {"", "The new one must run already. The old one is removed when the new one votes."})
 public final class ReplaceCommand implements Runnable {
 

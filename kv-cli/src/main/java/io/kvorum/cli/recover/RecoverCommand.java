@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
     name = "recover",
     mixinStandardHelpOptions = true,
     description = {
-      "Lets a group go on that has lost a majority of its replicas for good.",
+      "Recovers a group that has permanently lost its majority.",
       "The replica in DIR, which must not run, becomes the first member of a new cluster.",
       "With --group it becomes the only member of that further group, and the cluster stays."
     },

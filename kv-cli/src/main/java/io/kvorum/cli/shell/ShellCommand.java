@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "shell",
     mixinStandardHelpOptions = true,
-    description = "Takes commands line by line, with history and completion.",
+    description = "Starts an interactive shell with history and completion.",
     footer = {
       "",
       "Type get, scan, put, delete and so on without the options given here. Tab completes; help"

@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "export",
     mixinStandardHelpOptions = true,
-    description = "Writes entries to a file, all as they were at one moment.",
+    description = "Exports a consistent snapshot of entries to a file.",
     footer = {
       "",
       "JSON lines, CSV, or a workbook (.xlsx), whose cells a spreadsheet keeps as text. kv import"

@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "import",
     mixinStandardHelpOptions = true,
-    description = "Writes the entries of a file; keys that exist get the new value.",
+    description = "Imports entries from a file, overwriting existing keys.",
     footer = {
       "",
       "Reads JSON objects like {\"key\":\"k\",\"value\":\"v\"}, and CSV or a workbook (.xlsx)"
