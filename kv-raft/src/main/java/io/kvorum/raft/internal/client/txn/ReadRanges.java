@@ -97,14 +97,15 @@ final class ReadRanges {
   }
 
   private static @Nullable Range join(Range low, Range high, int mostKeys, Gaps gaps) {
-    byte[] end = low.keys().end();
-    if (ENDS.compare(end, high.keys().end()) >= 0) {
+    byte[] gapStart = low.keys().end();
+    if (ENDS.compare(gapStart, high.keys().end()) >= 0) {
       return low;
     }
     int count = low.count() + high.count();
     int room = Math.min(mostKeys, InterpreterLimits.RANGE_KEYS - count);
-    byte[] start = high.keys().start();
-    int between = STARTS.compare(end, start) >= 0 ? 0 : gaps.count(KeyRange.of(end, start), room);
+    byte[] gapEnd = high.keys().start();
+    int between =
+        STARTS.compare(gapStart, gapEnd) >= 0 ? 0 : gaps.count(KeyRange.of(gapStart, gapEnd), room);
     return between > room
         ? null
         : new Range(
