@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -170,6 +171,16 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
   public @Nullable V merge(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
     return map.merge(asKey(key), asValue(value), Objects.requireNonNull(function));
+  }
+
+  @Override
+  public void forEach(BiConsumer<? super K, ? super V> action) {
+    Objects.requireNonNull(action);
+    changeEach(
+        entry -> {
+          action.accept(entry.getKey(), entry.getValue());
+          return false;
+        });
   }
 
   @Override

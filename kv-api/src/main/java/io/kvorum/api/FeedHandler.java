@@ -53,7 +53,7 @@ public interface FeedHandler<K, V> {
 
   /**
    * Applies one commit, and stores the position. In a store over several groups, a transaction
-   * arrives as one commit for each group.
+   * arrives as one commit for each group, and a {@code clear} may arrive as removals.
    *
    * @param changes one for each key. While only other keys change, an empty list arrives every ten
    *     seconds, which keeps the position within the retention

@@ -98,7 +98,8 @@ public final class KvListing<T> {
 
   /**
    * Reads through a transaction. The listing sees the transaction's writes, and the commit checks
-   * the keys and gaps that were fetched. Consume a stream before the body returns.
+   * the keys and gaps that were fetched. A stream fetches all its items when it starts, so it does
+   * not show later writes; use {@link #page} for the first few items or for a long listing.
    *
    * @throws InvalidArgumentException if the transaction belongs to another store
    */
@@ -152,8 +153,9 @@ public final class KvListing<T> {
 
   /**
    * All items, read from one snapshot as the stream is consumed. The stream need not be closed, and
-   * its memory does not grow with the listing. It throws {@link ReadTimestampCompactedException} if
-   * it is consumed for longer than the store's retention; use pages for such work.
+   * its memory does not grow with the listing, except {@link #in} a transaction. It throws {@link
+   * ReadTimestampCompactedException} if it is consumed for longer than the store's retention; use
+   * pages for such work.
    */
   public Stream<T> stream() {
     return stored(keys.range()).map(toItem);

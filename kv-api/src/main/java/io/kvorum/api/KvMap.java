@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -144,7 +145,8 @@ public final class KvMap<K, V> {
   /** The value that a read with these options sees; null when there is none. */
   public @Nullable V get(K key, ReadOptions options) {
     byte[] stored = format.key(key);
-    return format.toValueOrNull(stored, kv.get(stored, options));
+    byte[] found = kv.get(stored, options);
+    return found == null ? null : LastRead.decode(format, stored, found);
   }
 
   /** The newest value, linearizable; {@code otherwise} when there is none. */
@@ -253,15 +255,13 @@ public final class KvMap<K, V> {
    * Writes a value if the key has the expected value; returns false otherwise.
    *
    * <p>A stored value in another format matches if the codec decodes it and then encodes it as it
-   * does {@code expected}. But if that makes an object shorter, apart from white space, the stored
-   * value has fields that the codec drops, and does not match. {@link #replaceIfVersion} is exact
-   * whatever the format.
-   *
-   * @throws CodecException if such fields fail the comparison twice in a row, so that a retry loop
-   *     would never end
+   * does {@code expected}. Fields that the codec skips are lost, as with {@code put}. A change in
+   * them fails the comparison only if {@code expected} is the object that this thread's last {@link
+   * #get} returned. {@link #replaceIfVersion} notices every change.
    */
   public boolean replace(K key, V expected, V value) {
-    return compare(replacing(key, expected, value), map -> map.replace(key, expected, value));
+    return compare(
+        replacing(key, expected, value), expected, map -> map.replace(key, expected, value));
   }
 
   /**
@@ -271,6 +271,7 @@ public final class KvMap<K, V> {
   public boolean replace(K key, V expected, V value, Duration timeToLive) {
     return compare(
         replacing(key, expected, value).withTimeToLive(timeToLive),
+        expected,
         map -> map.replace(key, expected, value, timeToLive));
   }
 
@@ -283,13 +284,14 @@ public final class KvMap<K, V> {
    * The log compares bytes. If the bytes differ but stand for the same value, a transaction
    * compares the values.
    */
-  private boolean compare(Update update, Function<TransactionMap<K, V>, Boolean> byValue) {
+  private boolean compare(
+      Update update, V expected, Function<TransactionMap<K, V>, Boolean> byValue) {
     Function<KvMap<K, V>, Boolean> inTheLog =
         call -> {
           UpdateResult result = call.kv.update(update);
-          return format.isExpected(update, result.found())
-              ? call.transact(byValue)
-              : result.isApplied();
+          return result.isApplied()
+              || (format.comparison().expecting(update.key(), expected).test(result.found())
+                  && call.transact(byValue));
         };
     return orByReading(inTheLog, byValue);
   }
@@ -322,6 +324,7 @@ public final class KvMap<K, V> {
     Preconditions.notNull(expected, "expected");
     return compare(
         Update.compareAndDelete(format.key(key), format.value(expected)),
+        expected,
         map -> map.remove(key, expected));
   }
 
@@ -350,7 +353,7 @@ public final class KvMap<K, V> {
     return kv.delete(key);
   }
 
-  /** Removes all entries, as one commit. */
+  /** Removes all entries, as one commit if they are in one group. */
   public Commit clear() {
     return kv.deletePrefix(format.prefix());
   }
@@ -417,8 +420,8 @@ public final class KvMap<K, V> {
    * #stream()} does.
    *
    * <p>Its methods compare values by their encodings, except for {@code equals} and {@code
-   * hashCode}. {@code replaceAll} and the bulk removals of values and entries process all readable
-   * entries, and then throw for the first unreadable one.
+   * hashCode}. {@code forEach}, {@code replaceAll} and the bulk removals of values and entries
+   * process all readable entries, and then throw for the first unreadable one.
    */
   public ConcurrentMap<K, V> asMap() {
     return new ConcurrentKvMap<>(this);
@@ -480,14 +483,17 @@ public final class KvMap<K, V> {
   /** See {@link #replace(Object, Object, Object)}. */
   public CompletableFuture<Boolean> replaceAsync(K key, V expected, V value) {
     Update update = replacing(key, expected, value);
+    Predicate<byte @Nullable []> isExpected = format.comparison().expecting(update.key(), expected);
     KvMap<K, V> call = withOneDeadline();
     return AsyncCall.extendWithCodec(
         call.kv.updateAsync(update),
         first ->
             first.thenCompose(
                 result ->
-                    format.isExpected(update, result.found())
-                        ? AsyncCall.answerOf(call.transactAsync(map -> map.replace(update)))
+                    isExpected.test(result.found())
+                        ? AsyncCall.answerOf(
+                            call.transactAsync(
+                                map -> map.replaceIf(update.key(), isExpected, update.value())))
                         : CompletableFuture.completedFuture(result.isApplied())));
   }
 

@@ -4,6 +4,7 @@ package io.kvorum.api;
 import io.kvorum.api.internal.RetryLoop;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Spliterator;
 import java.util.Spliterators;
@@ -77,7 +78,11 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
         changes.add(
             MapChange.write(format, KeyValue.large(put.key(), put.length()), put.expireAt()));
       } else if (change instanceof Change.Delete delete) {
-        changes.add(MapChange.removal(format, delete.key()));
+        MapChange<K, V> removal = MapChange.removal(format, delete.key());
+        // A clear over several groups also deletes the bare prefix, which few codecs can decode.
+        if (!Arrays.equals(delete.key(), format.prefix()) || removal.isReadable()) {
+          changes.add(removal);
+        }
       } else { // a deleted prefix does not name its keys, which may be millions
         reload(event.commitTs());
         return;

@@ -125,11 +125,6 @@ final class MapFormat<K, V> {
     return found.isEmpty() ? null : toEntry(found.get(0));
   }
 
-  /** Whether the stored bytes stand for the value that an update expects. */
-  boolean isExpected(Update update, byte @Nullable [] stored) {
-    return comparison.isExpected(update.key(), stored, update.expected());
-  }
-
   /** See {@link KvEntry#version}. */
   static String version(byte[] key, byte[] value) {
     return Base64.getUrlEncoder()

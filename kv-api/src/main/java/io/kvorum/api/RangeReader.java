@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Spliterator;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 
 /** The state that a {@link KvListing} reads: that of a store, or of a transaction. */
 sealed interface RangeReader {
@@ -13,7 +12,7 @@ sealed interface RangeReader {
   /** The first entries, in one call. */
   List<KeyValue> scan(KeyRange range, boolean reverse, int limit);
 
-  /** All entries of one snapshot, fetched in batches. */
+  /** All entries of one snapshot. */
   Spliterator<KeyValue> walk(KeyRange range, boolean reverse);
 
   /** The number of keys that pass the filter. */
@@ -78,20 +77,20 @@ sealed interface RangeReader {
 
     @Override
     public Spliterator<KeyValue> walk(KeyRange range, boolean reverse) {
-      return Stream.iterate(
-              scan(range, reverse, BATCH),
-              batch -> !batch.isEmpty(),
-              batch ->
-                  batch.size() < BATCH
-                      ? List.of()
-                      : scan(range.after(batch.get(BATCH - 1).key(), reverse), reverse, BATCH))
-          .flatMap(List::stream)
-          .spliterator();
+      // A later batch would show the writes that the body has made for an earlier one.
+      return scan(range, reverse, Integer.MAX_VALUE).spliterator();
     }
 
     @Override
     public long count(KeyRange range, Predicate<byte[]> filter) {
-      return StreamSupport.stream(walk(range, false), false)
+      return Stream.iterate(
+              scan(range, false, BATCH),
+              batch -> !batch.isEmpty(),
+              batch ->
+                  batch.size() < BATCH
+                      ? List.of()
+                      : scan(range.after(batch.get(BATCH - 1).key(), false), false, BATCH))
+          .flatMap(List::stream)
           .map(KeyValue::key)
           .filter(filter)
           .count();

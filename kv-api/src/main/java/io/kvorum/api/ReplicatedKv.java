@@ -266,8 +266,7 @@ public interface ReplicatedKv {
    */
   default Optional<Instant> expiryOf(byte[] key) {
     try (MvccCursor cursor = openCursor(KeyRange.only(key))) {
-      long expireAt = cursor.next() ? cursor.expireAt() : 0;
-      return expireAt == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(expireAt >>> 16));
+      return MapFormat.expiry(cursor.next() ? cursor.expireAt() : 0);
     }
   }
 

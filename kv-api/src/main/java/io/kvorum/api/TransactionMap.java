@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,13 +145,13 @@ public final class TransactionMap<K, V> {
     return isExpected;
   }
 
-  /** As {@link #replace(Object, Object, Object)}, with an encoded key and encoded values. */
-  boolean replace(Update compareAndSet) {
-    boolean isExpected = format.isExpected(compareAndSet, transaction.get(compareAndSet.key()));
-    if (isExpected) {
-      rewrite(compareAndSet.key(), compareAndSet.value());
+  /** Writes an encoded value if the stored bytes meet a condition, and keeps the expiry. */
+  boolean replaceIf(byte[] stored, Predicate<byte @Nullable []> condition, byte[] value) {
+    boolean holds = condition.test(transaction.get(stored));
+    if (holds) {
+      rewrite(stored, value);
     }
-    return isExpected;
+    return holds;
   }
 
   /**
@@ -186,34 +187,28 @@ public final class TransactionMap<K, V> {
   }
 
   private boolean hasValue(byte[] stored, V expected) {
-    return format.comparison().isExpected(stored, transaction.get(stored), format.value(expected));
+    return format.comparison().expecting(stored, expected).test(transaction.get(stored));
   }
 
   /** See {@link KvMap#replaceIfVersion}. */
   public boolean replaceIfVersion(K key, String version, V value) {
     byte[] stored = format.key(key);
-    byte[] encoded = format.value(value);
-    boolean isCurrent = hasVersion(stored, version);
-    if (isCurrent) {
-      rewrite(stored, encoded);
-    }
-    return isCurrent;
+    return replaceIf(stored, hasVersion(stored, version), format.value(value));
   }
 
   /** See {@link KvMap#removeIfVersion}. */
   public boolean removeIfVersion(K key, String version) {
     byte[] stored = format.key(key);
-    boolean isCurrent = hasVersion(stored, version);
+    boolean isCurrent = hasVersion(stored, version).test(transaction.get(stored));
     if (isCurrent) {
       guarded().delete(stored);
     }
     return isCurrent;
   }
 
-  private boolean hasVersion(byte[] stored, String version) {
+  private static Predicate<byte @Nullable []> hasVersion(byte[] stored, String version) {
     Preconditions.notNull(version, "version");
-    byte[] found = transaction.get(stored);
-    return found != null && MapFormat.version(stored, found).equals(version);
+    return found -> found != null && MapFormat.version(stored, found).equals(version);
   }
 
   boolean update(Update update) {
@@ -319,7 +314,11 @@ public final class TransactionMap<K, V> {
 
   /* A function may modify its argument, and the next run of the body needs the original. */
   private V copyOf(K key, V value) {
-    return format.toValue(format.key(key), format.value(value).clone());
+    try {
+      return format.toValue(format.key(key), format.value(value).clone());
+    } catch (RuntimeException e) {
+      return value; // an operand, such as a negative amount, need not be a value that can be stored
+    }
   }
 
   /* A put that keeps the expiry of a present value. */

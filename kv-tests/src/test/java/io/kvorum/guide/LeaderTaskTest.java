@@ -9,6 +9,7 @@ import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvMap;
+import io.kvorum.api.KvMirror;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
@@ -80,6 +81,29 @@ class LeaderTaskTest {
       await().atMost(PATIENCE).until(() -> terms.size() == 2);
       assertThatThrownBy(() -> group.kv().guardedBy(terms.get(0)).counter("n").increment())
           .isInstanceOf(LockLostException.class);
+      assertThat(task.failure()).isEmpty();
+    }
+  }
+
+  @Test
+  void aLossDuringACallOfTheStoreIsNoFailure() {
+    List<HeldLock> terms = new CopyOnWriteArrayList<>();
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> {});
+        Lease lease = Lease.open(group.kv(), LIFE);
+        KvMirror<String, String> mirror =
+            group.kv().map("m/", Codec.utf8(), Codec.utf8()).mirror(1, PATIENCE);
+        BackgroundTask task =
+            lease.runAsLeader(
+                "job",
+                "me",
+                DAY,
+                leadership -> {
+                  terms.add(leadership);
+                  mirror.await(Long.MAX_VALUE, DAY);
+                })) {
+      await().atMost(PATIENCE).until(() -> terms.size() == 1);
+      group.clock().advance(LIFE.multipliedBy(3));
+      await().atMost(PATIENCE).until(() -> terms.size() == 2);
       assertThat(task.failure()).isEmpty();
     }
   }

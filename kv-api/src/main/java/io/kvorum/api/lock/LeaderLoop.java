@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.lock;
 
-import io.kvorum.api.LockLostException;
+import io.kvorum.api.KvException;
 import io.kvorum.api.internal.RetryLoop;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -52,7 +52,7 @@ final class LeaderLoop implements RetryLoop.Attempt {
           TimeUnit.NANOSECONDS.sleep(pause.toNanos());
         }
       }
-    } catch (InterruptedException | LockLostException e) {
+    } catch (InterruptedException | KvException e) { // an interrupted call throws the latter
       if (leadership.isHeld()) { // a loss is not a failure of the task, and the lease reports it
         throw e;
       }

@@ -27,6 +27,7 @@ import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.LocalCluster;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -99,10 +100,12 @@ abstract class MapCases {
   private static @Nullable KvorumClient client;
   private static ReplicatedKv kv;
   private static KvMap<String, String> texts;
+  private static boolean isSpread;
 
   static void start(Path folder, boolean asClient, boolean spread) {
     cluster = LocalCluster.start(folder, 1, node -> node.retention(Duration.ofSeconds(20)));
     KvNode node = cluster.awaitLeader();
+    isSpread = spread;
     if (spread) {
       var unused = node.groups().add("right", cluster.group()).awaitLeader(PATIENCE);
       node.groups().route(Routes.all(KvGroups.FIRST));
@@ -239,6 +242,31 @@ abstract class MapCases {
   }
 
   @Test
+  void aStreamDoesNotMeetTheWritesThatItCauses() {
+    KvMap<Usage, String> map = usage(300, "ann", "bob");
+    for (int step : List.of(1000, -1000)) {
+      List<Usage> seen =
+          kv.transact(
+              tx -> {
+                List<Usage> moved = new ArrayList<>();
+                KvListing<Usage> keys = map.in(tx).keys();
+                (step > 0 ? keys : keys.reverse())
+                    .stream()
+                        .limit(601)
+                        .forEach(
+                            key -> {
+                              map.in(tx).remove(key);
+                              map.in(tx).put(new Usage(key.tenant(), key.number() + step), "");
+                              moved.add(key);
+                            });
+                return moved;
+              });
+      assertThat(seen.size()).isEqualTo(600);
+    }
+    assertLists(map.keys().under("bob"), usages("bob", 0, 300));
+  }
+
+  @Test
   void theCommitChecksEachKindOfRead() {
     for (var read :
         List.<Function<Transaction, Boolean>>of(
@@ -274,22 +302,61 @@ abstract class MapCases {
   // ---- comparisons ---------------------------------------------------------------------------
 
   @Test
-  void anOlderVersionErasesNoField() {
+  void aComputeThatChangesNothingErasesNoField() {
     KvMap<String, City> old = map(City.CODEC);
     City rome = new City("Rome");
     texts.put("a", "Rome;100");
-    assertThat(old.replace("a", rome, new City("Oslo"))).isFalse();
-    assertThatThrownBy(() -> old.replace("a", rome, new City("Oslo")))
-        .as("a retry loop ends")
-        .isInstanceOf(CodecException.class);
-    assertThat(map(City.CODEC).replaceAsync("a", rome, new City("Oslo")).join()).isFalse();
-    assertThat(map(City.CODEC).remove("a", rome)).isFalse();
     old.compute("a", (key, same) -> same);
     old.computeAsync("a", (key, same) -> rome).join();
     old.merge("a", rome, (found, given) -> found, Duration.ofDays(1));
     old.asMap().replaceAll((key, same) -> same);
     assertThat(texts.get("a")).isEqualTo("Rome;100");
     assertThat(texts.expiryOf("a")).isPresent();
+  }
+
+  @Test
+  void aChangeOfAnUnknownFieldOutdatesWhatWasRead() {
+    texts.put("a", "Rome;1");
+    City read = Objects.requireNonNull(map(City.CODEC).get("a"));
+    texts.put("a", "Rome;2");
+    KvMap<String, City> old = map(City.CODEC);
+    City oslo = new City("Oslo");
+    assertThat(old.replace("a", read, oslo)).isFalse();
+    assertThat(old.replaceAsync("a", read, oslo).join()).isFalse();
+    assertThat(old.remove("a", read)).isFalse();
+    assertThat(old.replace("a", Objects.requireNonNull(old.get("a")), oslo)).isTrue();
+  }
+
+  @Test
+  void aRowWithARemovedFieldMatchesWhatWasRead() {
+    texts.putAll(Map.of("a", "Rome;fax", "b", "Rome;fax", "c", "Rome;fax"));
+    KvMap<String, City> map = map(City.CODEC);
+    City read = Objects.requireNonNull(map.get("a"));
+    assertThat(map.replace("a", read, new City("Oslo"))).isTrue();
+    assertThat(map.replaceAsync("b", read, new City("Oslo")).join()).isTrue();
+    assertThat(map.remove("c", new City("Rome"))).isTrue();
+  }
+
+  @Test
+  void mergeTakesAnOperandThatCannotBeStored() {
+    Codec<Long> stock = TEXT.as(Long::valueOf, count -> "" + Objects.checkIndex(count, 100L));
+    texts.put("a", "5");
+    assertThat(map(stock).merge("a", -2L, Long::sum)).isEqualTo(3);
+  }
+
+  @Test
+  void aCodecMayDecodeInPlace() {
+    Codec<String> wiping =
+        Codec.of(
+            TEXT::encode,
+            bytes -> {
+              String text = TEXT.decode(bytes).strip();
+              Arrays.fill(bytes, (byte) 0);
+              return text;
+            });
+    texts.put("a", " secret");
+    map(wiping).compute("a", (key, same) -> same);
+    assertThat(texts.get("a")).isEqualTo(" secret");
   }
 
   @Test
@@ -401,6 +468,10 @@ abstract class MapCases {
     assertThat(map.asMap().keySet()).containsExactly("a", "b");
     assertThat(map.asMap().entrySet().stream().map(Map.Entry::getKey)).containsExactly("a", "b");
     assertThatThrownBy(map.stream().toList().get(0)::getValue).isInstanceOf(CodecException.class);
+    List<String> visited = new ArrayList<>();
+    assertThatThrownBy(() -> map.asMap().forEach((key, value) -> visited.add(key)))
+        .isInstanceOf(CodecException.class);
+    assertThat(visited).containsExactly("b");
     assertThatThrownBy(() -> map.asMap().values().removeIf(any -> true))
         .isInstanceOf(CodecException.class);
     assertThat(map.asMap().keySet().remove("a")).isTrue();
@@ -448,7 +519,8 @@ abstract class MapCases {
     volatile long position;
 
     BackgroundTask start() {
-      return map(TEXT.<Long>as(Long::valueOf, String::valueOf)).feed(this);
+      Codec<String> neverEmpty = TEXT.as(key -> key.charAt(0) + key.substring(1), key -> key);
+      return kv.map("m/", neverEmpty, TEXT.<Long>as(Long::valueOf, String::valueOf)).feed(this);
     }
 
     @Override
@@ -515,6 +587,27 @@ abstract class MapCases {
       kv.deletePrefix(TEXT.encode("m/c"));
       texts.put("c", "3");
       receiver.awaitCalls("reload [a=39]", "c=3");
+    }
+  }
+
+  @Test
+  void aFeedShowsLargeValuesNewExpiriesAndAClear() {
+    Receiver receiver = new Receiver();
+    kv.putStream(TEXT.encode("m/a"), new ByteArrayInputStream(new byte[1 << 20]));
+    texts.put("c", "1");
+    try (BackgroundTask unused = receiver.start()) {
+      receiver.awaitCalls("reload [a?, c=1]");
+      kv.transact(tx -> tx.copy(TEXT.encode("m/a"), TEXT.encode("m/a2")));
+      receiver.awaitCalls("a2?");
+      texts.expireAfter("c", Duration.ofDays(1));
+      receiver.awaitCalls("c=1 expires");
+      assertLists(texts.keys(), List.of("a", "a2", "c"));
+      texts.clear();
+      if (isSpread) {
+        receiver.awaitCalls("a removed", "a2 removed", "c removed");
+      } else {
+        receiver.awaitCalls("reload []");
+      }
     }
   }
 
