@@ -187,16 +187,12 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
   }
 
   private String quote() {
-    PageTable table = new PageTable("", standard, PagePart.STANDARD);
-    table.latencies(QUOTED_RATE, " in ms");
-    standard.cases().stream().filter(load -> !load.hasRate()).forEach(table::perSecond);
     return format(
-        "Three replicas on %d shared cores, with a round trip of %.0f ms and an fsync of %.0f ms."
-            + " In brackets is the ratio by which `nowal` is better; below 1 it loses.\n\n%s",
+        "Three replicas on %d shared cores, with a round trip of %.0f ms and an fsync of %.0f ms.\n\n%s",
         standard.machine().cores(),
         standard.delays().roundTripMillis(),
         standard.delays().fsyncMillis(),
-        table.text());
+        PageTable.summary(standard, QUOTED_RATE).text());
   }
 
   private static String method(CompareReport report) {

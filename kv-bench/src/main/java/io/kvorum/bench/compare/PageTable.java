@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
+import static java.util.stream.Collectors.joining;
+
 import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
@@ -29,6 +31,28 @@ final class PageTable {
   /** A figure of a system, if it has one. */
   private interface Figure extends Function<SystemResult, Optional<Double>> {}
 
+  /** A reason to distrust a figure. */
+  private enum Flaw {
+    BEHIND("+", "overloaded", "over 1 % of the calls of a round were never sent"),
+    FAILED("!", "with errors", "some calls failed"),
+    DISTURBED("?", "noisy run", "a round was disturbed"),
+    COLD("^", "not warmed up", "the system was not warm");
+
+    final String sign;
+    final String brief;
+    final String meaning;
+
+    Flaw(String sign, String brief, String meaning) {
+      this.sign = sign;
+      this.brief = brief;
+      this.meaning = meaning;
+    }
+
+    List<Flaw> when(boolean applies) {
+      return applies ? List.of(this) : List.of();
+    }
+  }
+
   private final CompareReport report;
   private final List<PeerSystem> systems;
   private final List<String> lines = new ArrayList<>();
@@ -39,9 +63,14 @@ final class PageTable {
   }
 
   private PageTable(String corner, CompareReport report, List<PeerSystem> systems) {
+    this(corner, report, systems, systems.stream().map(String::valueOf).toList());
+  }
+
+  private PageTable(
+      String corner, CompareReport report, List<PeerSystem> systems, List<String> titles) {
     this.report = report;
     this.systems = systems;
-    line(corner, systems.stream().map(String::valueOf).toList());
+    line(corner, titles);
     lines.add("|---".repeat(systems.size() + 1) + "|");
   }
 
@@ -61,7 +90,9 @@ final class PageTable {
     PageTable table = new PageTable("warm-up and disturbances", report, all(report, part));
     table.texts(
         "warm-up, s",
-        s -> Optional.ofNullable(s.warmUp()).map(w -> format("%.0f", w.seconds()) + table.cold(s)));
+        s ->
+            Optional.ofNullable(s.warmUp())
+                .map(w -> format("%.0f", w.seconds()) + table.marks(cold(s))));
     table.row(
         "compile time of a replica, s",
         false,
@@ -87,10 +118,46 @@ final class PageTable {
         .map(percent -> format("%.0f", percent));
   }
 
-  void perSecond(LoadCase load) {
-    row(load + ", a second", load, true, rate(load));
-    firstMinute(load);
-    variants(load, true, rate(load));
+  /** The table of the README, with units and words instead of ratios and signs. */
+  static PageTable summary(CompareReport report, LoadCase paced) {
+    PageTable table =
+        new PageTable(
+            "workload",
+            report,
+            List.of(PeerSystem.KVORUM, PeerSystem.KVORUM_NOWAL, PeerSystem.RHEAKV, PeerSystem.ETCD),
+            List.of("Kvorum, `sync` mode (default)", "Kvorum, `nowal` mode", "RheaKV", "etcd"));
+    String pace = format(" latency at %,d %ss/s", paced.perSecond(), paced.workload());
+    table.plainRow("median" + pace, "ms", latency(paced, Latency::p50), s -> flaws(s, paced));
+    table.plainRow("p99" + pace, "ms", latency(paced, Latency::p99), s -> flaws(s, paced));
+    for (LoadCase load : report.cases()) {
+      if (!load.hasRate()) {
+        String name = format("%d concurrent %ss", load.inFlight(), load.workload());
+        table.plainRow(name, "ops/s", rate(load), s -> flaws(s, load));
+        report
+            .firstName(load)
+            .ifPresent(
+                first ->
+                    table.plainRow(
+                        "the same, " + first + " after startup",
+                        "ops/s",
+                        firstRate(load),
+                        s -> firstFlaws(s, load)));
+      }
+    }
+    return table;
+  }
+
+  private void plainRow(
+      String name, String unit, Figure figure, Function<SystemResult, List<Flaw>> flaws) {
+    texts(
+        name,
+        system -> {
+          String notes =
+              flaws.apply(system).stream().map(flaw -> " (" + flaw.brief + ")").collect(joining());
+          return figure
+              .apply(system)
+              .map(value -> CompareTable.figure(Optional.of(value)) + " " + unit + notes);
+        });
   }
 
   /** With the spread of its rounds. */
@@ -107,15 +174,19 @@ final class PageTable {
     return system -> system.of(load).map(CaseResult::perSecond);
   }
 
-  void latencies(LoadCase load) {
-    latencies(load, "");
+  private static Figure firstRate(LoadCase load) {
+    return system -> system.first(load).map(RoundResult::perSecond);
   }
 
-  void latencies(LoadCase load, String unit) {
-    Figure median = s -> s.of(load).map(r -> millis(r, Latency::p50));
-    row(load + ", median" + unit, load, false, median);
+  private static Figure latency(LoadCase load, ToDoubleFunction<Latency> percentile) {
+    return system -> system.of(load).map(result -> millis(result, percentile));
+  }
+
+  void latencies(LoadCase load) {
+    Figure median = latency(load, Latency::p50);
+    row(load + ", median", load, false, median);
     variants(load, false, median);
-    row(load + ", 99 %" + unit, load, false, s -> s.of(load).map(r -> millis(r, Latency::p99)));
+    row(load + ", 99 %", load, false, latency(load, Latency::p99));
   }
 
   void cost(LoadCase load, Cost cost) {
@@ -132,8 +203,8 @@ final class PageTable {
                   row(
                       "- in the " + name + " after a start",
                       true,
-                      s -> s.first(load).map(RoundResult::perSecond),
-                      s -> failed(s.first(load).filter(r -> r.errors() > 0).isPresent())));
+                      firstRate(load),
+                      s -> marks(firstFlaws(s, load))));
     }
   }
 
@@ -141,14 +212,14 @@ final class PageTable {
     for (PeerSystem variant : VARIANTS) {
       if (report.of(variant).flatMap(figure).isPresent()) {
         List<String> cells = new ArrayList<>(Collections.nCopies(systems.size(), ""));
-        cells.set(0, cell(variant, moreIsBetter, figure, s -> marks(s, load)));
+        cells.set(0, cell(variant, moreIsBetter, figure, s -> marks(flaws(s, load))));
         line(variant.hasClient() ? "- from a client" : "- with TLS", cells);
       }
     }
   }
 
   private void row(String name, LoadCase load, boolean moreIsBetter, Figure figure) {
-    row(name, moreIsBetter, figure, system -> marks(system, load));
+    row(name, moreIsBetter, figure, system -> marks(flaws(system, load)));
   }
 
   private void row(
@@ -174,37 +245,32 @@ final class PageTable {
     return cell + report.of(system).map(marks).orElse("");
   }
 
-  private String marks(SystemResult system, LoadCase load) {
+  private static List<Flaw> flaws(SystemResult system, LoadCase load) {
     // A sender that wakes late leaves a few calls unsent, however fast the system is.
     Predicate<CaseResult> behind =
         r -> r.rounds().stream().anyMatch(one -> one.unsent() > one.operations() / 100);
-    return mark(
-            system.of(load).filter(behind).isPresent(),
-            "+",
-            "over 1 % of the calls of a round were never sent")
-        + failed(system.of(load).filter(r -> r.errors() > 0).isPresent())
-        + mark(
-            system.disturbances(load).stream().anyMatch(Disturbance::disturbed),
-            "?",
-            "a round was disturbed")
-        + cold(system);
+    return Stream.of(
+            Flaw.BEHIND.when(system.of(load).filter(behind).isPresent()),
+            Flaw.FAILED.when(system.of(load).filter(r -> r.errors() > 0).isPresent()),
+            Flaw.DISTURBED.when(
+                system.disturbances(load).stream().anyMatch(Disturbance::disturbed)),
+            cold(system))
+        .flatMap(List::stream)
+        .toList();
   }
 
-  private String failed(boolean applies) {
-    return mark(applies, "!", "some calls failed");
+  private static List<Flaw> firstFlaws(SystemResult system, LoadCase load) {
+    return Flaw.FAILED.when(system.first(load).filter(r -> r.errors() > 0).isPresent());
   }
 
-  private String cold(SystemResult system) {
+  private static List<Flaw> cold(SystemResult system) {
     WarmUp warmUp = system.warmUp();
-    return mark(warmUp == null || !warmUp.warm(), "^", "the system was not warm");
+    return Flaw.COLD.when(warmUp == null || !warmUp.warm());
   }
 
-  private String mark(boolean applies, String sign, String meaning) {
-    if (!applies) {
-      return "";
-    }
-    legend.add("`" + sign + "`: " + meaning + ".");
-    return " " + sign;
+  private String marks(List<Flaw> flaws) {
+    flaws.forEach(flaw -> legend.add("`" + flaw.sign + "`: " + flaw.meaning + "."));
+    return flaws.stream().map(flaw -> " " + flaw.sign).collect(joining());
   }
 
   private void texts(String name, Function<SystemResult, Optional<String>> text) {

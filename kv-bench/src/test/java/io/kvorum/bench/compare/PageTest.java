@@ -88,15 +88,13 @@ final class PageTest {
   void theFirstMinuteTlsAndAClientAreRows() throws IOException {
     Page.read(results).write(ROOT, tree);
 
-    for (String file : List.of("README.md", "docs/benchmarks.md")) {
-      assertThat(Files.readAllLines(tree.resolve(file)))
-          .containsSubsequence(
-              "| - with TLS | 5.0 (1.25) |  |  |  |",
-              "| - from a client | 10.0 (2.50) |  |  |  |",
-              "| - in the first minute after a start | 1,000 | 500 (2.00) | 2,000 (0.50) | 250 (4.00) |",
-              "| - with TLS | 6,400 (1.25) |  |  |  |",
-              "| - from a client | 3,200 (2.50) |  |  |  |");
-    }
+    assertThat(Files.readAllLines(tree.resolve("docs/benchmarks.md")))
+        .containsSubsequence(
+            "| - with TLS | 5.0 (1.25) |  |  |  |",
+            "| - from a client | 10.0 (2.50) |  |  |  |",
+            "| - in the first minute after a start | 1,000 | 500 (2.00) | 2,000 (0.50) | 250 (4.00) |",
+            "| - with TLS | 6,400 (1.25) |  |  |  |",
+            "| - from a client | 3,200 (2.50) |  |  |  |");
   }
 
   @Test
@@ -129,9 +127,26 @@ final class PageTest {
     assertThat(tree.resolve("README.md"))
         .content()
         .contains(
-            "| put, 1000 a second, median in ms | 4.0 | 8.0 (2.00) | 2.0 (0.50) | 16.0 (4.00) |",
-            "| put, 192 in flight, a second | 8,000 | 4,000 (2.00) | 16,000 (0.50) | 2,000 (4.00) |",
+            """
+            | workload | Kvorum, `sync` mode (default) | Kvorum, `nowal` mode | RheaKV | etcd |
+            |---|---|---|---|---|
+            | median latency at 1,000 puts/s | 8.0 ms | 4.0 ms | 2.0 ms | 16.0 ms |
+            | p99 latency at 1,000 puts/s | 20.0 ms | 10.0 ms | 5.0 ms | 40.0 ms |
+            | 192 concurrent puts | 4,000 ops/s | 8,000 ops/s | 16,000 ops/s | 2,000 ops/s |
+            | the same, first minute after startup | 500 ops/s | 1,000 ops/s | 2,000 ops/s | 250 ops/s |
+            | 192 concurrent gets | 4,000 ops/s | 8,000 ops/s | 16,000 ops/s | 2,000 ops/s |
+
+            <!-- end -->
+            """,
             "28,000 single entries a second in `sync` and 48,000 in `nosync`: **about 2 times");
+  }
+
+  @Test
+  void theSummaryNamesFlawsInWords() {
+    CompareReport report = report(PagePart.STANDARD, PagePart.STANDARD.systems());
+
+    assertThat(PageTable.summary(report, LoadCase.atRate(Workload.PUT, 4_000)).text())
+        .contains("| 2.0 ms | 16.0 ms (overloaded) (with errors) |");
   }
 
   @Test
