@@ -77,11 +77,23 @@ final class Load {
     add(new Rows(this), oneOf(0, 2, 8));
     add(tallies, oneOf(0, 4, 12));
     add(new Registers(this, "z/"), oneOf(0, 4));
+    add(new Tables(this), oneOf(0, 0, 6));
+    add(new Queues(this), oneOf(0, 0, 6));
   }
 
   /** The keys at which ranges may begin, rising. A range must begin at no other key. */
   static List<byte[]> splitKeys() {
-    return Stream.of("e/", "kvorum.", "list/2", "list/4", "row/1", "row/2", "tally/1", "z/")
+    return Stream.of(
+            "e/",
+            "kvorum.",
+            "list/2",
+            "list/4",
+            "row/1",
+            "row/2",
+            "tally/1",
+            "tbl/row/",
+            "work/live/",
+            "z/")
         .map(Latin::bytes)
         .toList();
   }
