@@ -126,6 +126,7 @@ final class StuckNodeTest {
                         })
                 ::join)
         .hasCause(error);
+    assertThat(node.groups().first().isExcused()).succeedsWithin(BOUND);
     assertThat(node.groups().first().selfTest()).succeedsWithin(BOUND);
     assertThat(node.groups().first().context().scheduler().hasFailed()).isFalse();
   }
@@ -206,6 +207,7 @@ final class StuckNodeTest {
     CompletableFuture<?> held = hanging.kv().deleteAsync(KEY);
     try {
       await().atMost(BOUND).until(() -> !hanging.ready().isYes());
+      assertThat(hanging.groups().first().isExcused()).isCompletedWithValue(true);
       routeOf(losing).next(Integer.MAX_VALUE, FaultyRoute.Fault.UNDER_WAY);
       var unused = losing.kv().deleteAsync(KEY);
       await()

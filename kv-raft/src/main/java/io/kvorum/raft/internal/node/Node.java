@@ -199,6 +199,14 @@ public final class Node<E extends NodeExtension> {
   private final class Watched implements Watchdog.Subject {
 
     @Override
+    public CompletableFuture<Boolean> isExcused() {
+      return started().stream()
+          .map(Replica::isExcused)
+          .reduce((one, other) -> one.thenCombine(other, Boolean::logicalOr))
+          .orElseThrow();
+    }
+
+    @Override
     public CompletableFuture<?> selfTest() {
       return CompletableFuture.allOf(
           started().stream().map(Replica::selfTest).toArray(CompletableFuture<?>[]::new));

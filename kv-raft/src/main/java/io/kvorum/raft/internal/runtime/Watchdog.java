@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  *   <li>An error that has interrupted the node's own work stops the node, because that work is half
  *       done. It arrives through {@link Scheduler#fail}.
  *   <li>Futures, Ratis, gRPC and Netty also swallow errors. So after the heap has run out, on any
- *       thread of the process, the node must pass a self-test, or it stops.
+ *       thread of the process, the node must pass a self-test, or it stops. Some collectors give
+ *       the same sign without an error, so the test waits while the node has an excuse.
  * </ol>
  *
  * <p>The watchdog has its own thread, because the timer may be the victim, and a new thread may not
@@ -36,6 +37,9 @@ public final class Watchdog implements AutoCloseable {
   /** The node that is watched. */
   public interface Subject {
 
+    /** Whether a slow disk or a missing majority would keep a sound node from serving now. */
+    CompletableFuture<Boolean> isExcused();
+
     /** Completes normally once the node has shown that it serves. */
     CompletableFuture<?> selfTest();
 
@@ -47,7 +51,7 @@ public final class Watchdog implements AutoCloseable {
   private final Scheduler scheduler;
   private final BooleanSupplier heapRanOut;
   private final AtomicLong survived = new AtomicLong(); // the last shortage with a passed test
-  private final AtomicBoolean hasPassed = new AtomicBoolean(); // since the rounds were reset
+  private final AtomicBoolean resetsRounds = new AtomicBoolean();
 
   // Written under the monitor.
   private volatile @Nullable Throwable failure;
@@ -122,7 +126,7 @@ public final class Watchdog implements AutoCloseable {
   }
 
   private void test(Subject subject) {
-    if (hasPassed.getAndSet(false)) {
+    if (resetsRounds.getAndSet(false)) {
       rounds = 0;
     }
     if (rounds >= TEST_ROUNDS) {
@@ -130,16 +134,30 @@ public final class Watchdog implements AutoCloseable {
     } else if (rounds++ % ROUNDS_PER_ATTEMPT == 0) {
       long shortage = shortages;
       // Not on this thread: the test may wait for a lock that an error has left locked.
-      scheduler.later(
-          0,
-          () -> {
-            var unused = subject.selfTest().thenRun(() -> passed(shortage));
-          });
+      scheduler.later(0, () -> attempt(subject, shortage));
     }
   }
 
+  private void attempt(Subject subject, long shortage) {
+    var unused =
+        subject
+            .isExcused()
+            .thenAccept(
+                isExcused -> {
+                  if (isExcused) {
+                    resetsRounds.set(true);
+                  } else { // not on the network's thread
+                    scheduler.later(
+                        0,
+                        () -> {
+                          var unusedToo = subject.selfTest().thenRun(() -> passed(shortage));
+                        });
+                  }
+                });
+  }
+
   private void passed(long shortage) {
-    hasPassed.set(true);
+    resetsRounds.set(true);
     survived.accumulateAndGet(shortage, Math::max);
   }
 
@@ -160,7 +178,7 @@ public final class Watchdog implements AutoCloseable {
       text.append(cause.getMessage());
     }
     if (isUntested() && !(cause instanceof OutOfMemoryError)) {
-      text.append(", after the heap of this JVM ran out (OutOfMemoryError)");
+      text.append(", after the heap of this JVM ran short (look for an OutOfMemoryError)");
     }
     return text.append("; restart the process, and keep its data directory").toString();
   }

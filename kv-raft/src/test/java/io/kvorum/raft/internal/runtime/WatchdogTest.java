@@ -24,6 +24,12 @@ final class WatchdogTest implements Watchdog.Subject {
   private final List<CompletableFuture<Void>> tests = new ArrayList<>();
   private final List<StoreFailedException> stops = new CopyOnWriteArrayList<>();
   private final AtomicInteger failingStops = new AtomicInteger();
+  private boolean isExcused;
+
+  @Override
+  public CompletableFuture<Boolean> isExcused() {
+    return CompletableFuture.completedFuture(isExcused);
+  }
 
   @Override
   public CompletableFuture<?> selfTest() {
@@ -44,6 +50,17 @@ final class WatchdogTest implements Watchdog.Subject {
       byHand.round(this);
       clock.advance(Duration.ofSeconds(1));
     }
+  }
+
+  @Test
+  void theTestWaitsForAMajorityAndForTheDisk() {
+    isExcused = true;
+    ranOut.set(true);
+    rounds(100);
+    assertThat(stops).isEmpty();
+    isExcused = false;
+    rounds(Watchdog.TEST_ROUNDS + 2);
+    assertThat(stops).isNotEmpty();
   }
 
   @Test

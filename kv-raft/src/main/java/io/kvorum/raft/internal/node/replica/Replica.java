@@ -620,6 +620,11 @@ public final class Replica {
     return probe.selfTest();
   }
 
+  /** Whether a slow disk or a missing majority would fail that test now. */
+  public CompletableFuture<Boolean> isExcused() {
+    return probe.isExcused();
+  }
+
   /**
    * Whether the replica copies the data of a group that has run without it, or did when it stopped.
    * Only the other members can answer for the group then.

@@ -20,10 +20,10 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /** Observes and tries the work of a replica, for its {@link ProgressCheck} and its self-test. */
 final class ReplicaProbe implements ProgressCheck.Group {
@@ -55,6 +55,13 @@ final class ReplicaProbe implements ProgressCheck.Group {
             .thenCompose(reply -> reads.find(deadline(), true, true))
             .thenCompose(index -> replica.readTimestamps().catchUp(deadline()))
         : CompletableFuture.completedFuture(null);
+  }
+
+  /** Whether the replica lacks a majority that answers in time and waits for no disk. */
+  CompletableFuture<Boolean> isExcused() {
+    return serves()
+        ? quickVoters(status -> true).thenApply(quick -> !server.voters().isMajority(quick))
+        : CompletableFuture.completedFuture(false);
   }
 
   private boolean serves() {
@@ -101,24 +108,32 @@ final class ReplicaProbe implements ProgressCheck.Group {
 
   @Override
   public CompletableFuture<Boolean> hasSoundMajority() {
+    return quickVoters(status -> status.behind().isEmpty())
+        .thenApply(
+            sound ->
+                server.voters().isMajority(sound)
+                    && server.leader().filter(sound::contains).isPresent());
+  }
+
+  /* This replica, and the other voters that answer so and wait for no disk; none if its own waits. */
+  private CompletableFuture<Set<String>> quickVoters(Predicate<PeerAnswer.NodeStatus> wanted) {
     if (waitsForDisk(replica.health().nodeStatus())) {
-      return CompletableFuture.completedFuture(false);
+      return CompletableFuture.completedFuture(Set.of());
     }
     return replica
         .leadership()
         .nodeStatuses(server.others(), server.electionMinMillis())
-        .thenApply(this::areSound);
-  }
-
-  private boolean areSound(Map<String, PeerAnswer.NodeStatus> others) {
-    Set<String> sound = new TreeSet<>(Set.of(server.self()));
-    others.forEach(
-        (id, status) -> {
-          if (!waitsForDisk(status) && status.behind().isEmpty()) {
-            sound.add(id);
-          }
-        });
-    return server.voters().isMajority(sound) && server.leader().filter(sound::contains).isPresent();
+        .thenApply(
+            others -> {
+              Set<String> quick = new TreeSet<>(Set.of(server.self()));
+              others.forEach(
+                  (id, status) -> {
+                    if (!waitsForDisk(status) && wanted.test(status)) {
+                      quick.add(id);
+                    }
+                  });
+              return quick;
+            });
   }
 
   private boolean waitsForDisk(PeerAnswer.NodeStatus status) {
