@@ -118,7 +118,6 @@
     <kvorum.excludedTags>slow | nightly</kvorum.excludedTags>
     <kvorum.tests>**/*Test.java,**/*Properties.java</kvorum.tests>
     <kvorum.testOrder>alphabetical</kvorum.testOrder>
-    <surefire.printSummary>false</surefire.printSummary>
 
     <jazzer.hooks>false</jazzer.hooks>
     <pitest.version>1.30.2</pitest.version>                <!-- mutation tests, profile pit -->

@@ -39,7 +39,7 @@ finish() {
 # Runs Maven through all modules, also after a test has failed. Running no test is a failure.
 maven_tests() {
   local log="$out/maven.log"
-  mvn -B -ntp --fail-at-end -Dmaven.test.failure.ignore -Dsurefire.printSummary \
+  mvn -B -ntp --fail-at-end -Dmaven.test.failure.ignore \
     -Dkvorum.prerequisites=required -Dkvorum.released="$PWD/target/released" \
     "$@" "${options[@]}" 2>&1 | tee "$log" | tee -a "$out/tests.log" |
     sed -nuE '/Tests run:|Total time|SUCCESS \[|SKIPPED$/{p;d}; /\[INFO\]/!p'
