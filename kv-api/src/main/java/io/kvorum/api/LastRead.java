@@ -4,6 +4,8 @@ package io.kvorum.api;
 import java.lang.constant.Constable;
 import java.lang.ref.WeakReference;
 import java.util.Arrays;
+import java.util.Map;
+import java.util.Map.Entry;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -13,15 +15,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class LastRead {
 
-  private static final ThreadLocal<@Nullable LastRead> OF_THREAD = new ThreadLocal<>();
+  /* Object, key and checksum. A class of ours would keep the application's class loader alive. */
+  private static final ThreadLocal<@Nullable Entry<WeakReference<Object>, Entry<byte[], Long>>>
+      OF_THREAD = new ThreadLocal<>();
 
-  private final byte[] key;
-  private final WeakReference<Object> value;
   private final long checksum;
 
-  private LastRead(byte[] key, Object value, long checksum) {
-    this.key = key;
-    this.value = new WeakReference<>(value);
+  private LastRead(long checksum) {
     this.checksum = checksum;
   }
 
@@ -30,15 +30,19 @@ final class LastRead {
     long checksum = checksum(stored); // first, because a codec may decode in place
     V value = format.toValue(key, stored);
     if (!(value instanceof Constable)) { // numbers, strings and enums are shared between reads
-      OF_THREAD.set(new LastRead(key, value, checksum));
+      OF_THREAD.set(Map.entry(new WeakReference<>(value), Map.entry(key, checksum)));
     }
     return value;
   }
 
   /** This thread's last read if it returned this very object for this key; otherwise null. */
   static @Nullable LastRead of(byte[] key, Object value) {
-    LastRead last = OF_THREAD.get();
-    return last != null && last.value.refersTo(value) && Arrays.equals(last.key, key) ? last : null;
+    var last = OF_THREAD.get();
+    return last != null
+            && last.getKey().refersTo(value)
+            && Arrays.equals(last.getValue().getKey(), key)
+        ? new LastRead(last.getValue().getValue())
+        : null;
   }
 
   boolean saw(byte[] stored) {

@@ -107,6 +107,7 @@ final class PlainModel {
   private final TreeMap<Long, List<RecordedCommit.Change>> changed = new TreeMap<>();
   private long last;
   private long watermark;
+  private int level = 1;
   private long routesVersion;
   private @Nullable PlainHoldings holdings;
 
@@ -249,7 +250,11 @@ final class PlainModel {
       }
       watermark = Math.max(watermark, raise.minRetainedTs());
       return committed(now);
-    } else if (request instanceof Request.RaiseLevel) {
+    } else if (request instanceof Request.RaiseLevel raise) {
+      if (raise.level() > Request.HISTORY_LEVEL && level < Request.HISTORY_LEVEL) {
+        return new Outcome.Invalid("");
+      }
+      level = Math.max(level, raise.level());
       return committed(now);
     } else if (request instanceof Request.Upload upload) {
       List<byte[]> chunks = upload.chunks();
