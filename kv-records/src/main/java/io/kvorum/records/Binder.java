@@ -169,7 +169,20 @@ final class Binder {
     Shape shape = record.fields.computeIfAbsent(stored, any -> new Shape());
     shape.aliases.addAll(names);
     shape.aliases.remove(stored);
+    boolean hasUntypedDefault = shape.type == null && shape.hasDefault;
     Binding binding = bind(component.getGenericType(), shape, path);
+    if (hasUntypedDefault) {
+      try {
+        Object unused = binding.decode(shape.defaultValue);
+      } catch (RuntimeException e) {
+        throw refusal(
+            path,
+            "was removed with the default "
+                + shape.defaultValue
+                + ", which is not of type "
+                + shape.type);
+      }
+    }
     boolean isOptional = binding instanceof Binding.OfOptional;
     if (added.containsKey(path)) {
       setDefault(shape, binding, added.get(path), path);

@@ -9,6 +9,7 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,24 +22,31 @@ public final class Job<J> {
 
   private final QueueStore queue;
   private final QueueStore.Claimed claimed;
+  private final BooleanSupplier isAbandoned;
   private final J payload;
   private volatile boolean isCompleted;
   private volatile boolean hasReturned;
   private volatile @Nullable Throwable failedCompletion;
 
-  private Job(QueueStore queue, QueueStore.Claimed claimed, J payload) {
+  private Job(
+      QueueStore queue, QueueStore.Claimed claimed, BooleanSupplier isAbandoned, J payload) {
     this.queue = queue;
     this.claimed = claimed;
+    this.isAbandoned = isAbandoned;
     this.payload = payload;
   }
 
   /** See {@link Workers.Runner}. */
   static <J> boolean run(
-      QueueStore queue, QueueStore.Claimed claimed, Codec<J> codec, WorkQueue.Handler<J> handler)
+      QueueStore queue,
+      QueueStore.Claimed claimed,
+      BooleanSupplier isAbandoned,
+      Codec<J> codec,
+      WorkQueue.Handler<J> handler)
       throws Exception {
     Job<J> job;
     try {
-      job = new Job<>(queue, claimed, codec.decode(claimed.payload()));
+      job = new Job<>(queue, claimed, isAbandoned, codec.decode(claimed.payload()));
     } catch (RuntimeException e) {
       throw new CodecException("value", queue.payloadKey(claimed.ticket()), e);
     }
@@ -90,7 +98,7 @@ public final class Job<J> {
     try {
       queue.kv.transact(
           tx -> {
-            if (queue.settle(tx, List.of(done)) == 0) {
+            if (isAbandoned.getAsBoolean() || queue.settle(tx, List.of(done)) == 0) {
               throw new LockLostException("job " + id(), queue.claimKey(claimed.claim()));
             }
             body.accept(tx);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvMap;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -271,17 +273,54 @@ final class QueueStore {
     if (letter == null) {
       return false;
     }
-    deadLetters.in(tx).remove(id);
-    count(tx, DEAD, -1);
     Ticket ticket = new Ticket(id, nowMillis(), false, 0, ticketOf(letter).orderingKey());
+    List<byte[]> keys = new ArrayList<>(List.of(key(DEAD + id), counterKey(DEAD)));
     if (runsAgain) {
-      tx.put(payloadKey(ticket), payloadOf(letter));
-      tx.put(laneKey(ticket), ticket.bytes());
-      count(tx, JOB, 1);
-    } else {
-      admitSuccessors(tx, List.of(ticket));
+      keys.addAll(List.of(payloadKey(ticket), laneKey(ticket)));
+    } else if (ticket.orderingKey() != null) {
+      byte[] successor = tx.get(key(NEXT + id));
+      keys.add(key(NEXT + id));
+      keys.add(
+          successor == null ? key(TAIL + ticket.orderingKey()) : laneKey(Ticket.parse(successor)));
     }
+    deadLetters.in(tx).put(id, letter); // a guard takes its room here
+    allOrNothing(
+        tx,
+        keys,
+        () -> {
+          deadLetters.in(tx).remove(id);
+          count(tx, DEAD, -1);
+          if (runsAgain) {
+            tx.put(payloadKey(ticket), payloadOf(letter));
+            tx.put(laneKey(ticket), ticket.bytes());
+            count(tx, JOB, 1);
+          } else {
+            admitSuccessors(tx, List.of(ticket));
+          }
+        });
     return true;
+  }
+
+  /* Restores the keys if the writes reach the size limit. Rewriting them first reserves the room. */
+  private static void allOrNothing(Transaction tx, List<byte[]> keys, Runnable writes) {
+    Values before = new Values(tx.getAll(keys));
+    Consumer<byte[]> restore =
+        key -> {
+          byte[] value = before.get(key);
+          if (value == null) {
+            tx.delete(key);
+          } else {
+            tx.put(key, value);
+          }
+        };
+    keys.forEach(restore);
+    try {
+      writes.run();
+    } catch (InvalidArgumentException e) {
+      keys.forEach(tx::delete);
+      keys.forEach(restore);
+      throw e;
+    }
   }
 
   /* A concurrent enqueue writes the link that is read here, and reads the tail that is deleted. */
@@ -329,8 +368,12 @@ final class QueueStore {
 
   private void count(Transaction tx, String counter, int delta) {
     if (delta != 0) {
-      tx.update(Update.add(key(COUNT + counter + STRIPE.get()), delta));
+      tx.update(Update.add(counterKey(counter), delta));
     }
+  }
+
+  private byte[] counterKey(String counter) {
+    return key(COUNT + counter + STRIPE.get());
   }
 
   byte[] claimKey(Claim claim) {

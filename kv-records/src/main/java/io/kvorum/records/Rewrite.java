@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Completes a row that this version has encoded with the fields that only other versions know. */
@@ -24,6 +25,8 @@ final class Rewrite {
    * A record without a successor was deleted, and one without a predecessor is new. If a write has
    * both for one class, it may instead have edited or moved the record. Nothing tells which, so the
    * write is refused if the old record has an unknown field with a value other than its default.
+   * Likewise, a record whose known fields leave one place and appear in another may have moved. The
+   * write is refused if the unknown fields of the two places differ.
    *
    * Unknown fields without a stored value are written with their defaults: a running version that
    * needs such a field may have opened the table before the field had a default.
@@ -31,6 +34,13 @@ final class Rewrite {
 
   private final Map<Class<?>, String> droppedFields = new LinkedHashMap<>();
   private final Set<Class<?>> created = new HashSet<>();
+
+  private final Map<Known, Set<Map<String, Object>>> departures = new HashMap<>();
+  private final List<Arrival> arrivals = new ArrayList<>();
+
+  private record Known(Class<?> type, @Nullable Object tree) {}
+
+  private record Arrival(Known known, String path, Map<String, Object> unknown) {}
 
   private Rewrite() {}
 
@@ -49,6 +59,7 @@ final class Rewrite {
     Rewrite rewrite = new Rewrite();
     Object merged = rewrite.merge(binding, shape, encoded, stored);
     rewrite.droppedFields.keySet().retainAll(rewrite.created);
+    rewrite.arrivals.forEach(rewrite::checkMove);
     if (!rewrite.droppedFields.isEmpty()) {
       throw new SchemaException(
           table,
@@ -57,6 +68,19 @@ final class Rewrite {
               + ", which this version does not know, by changing or moving the record that has it");
     }
     return merged;
+  }
+
+  private void checkMove(Arrival arrival) {
+    for (Map<String, Object> left : departures.getOrDefault(arrival.known(), Set.of())) {
+      Stream.concat(left.entrySet().stream(), arrival.unknown().entrySet().stream())
+          .filter(
+              field ->
+                  !left.entrySet().contains(field) || !arrival.unknown().entrySet().contains(field))
+          .forEach(
+              field ->
+                  droppedFields.putIfAbsent(
+                      arrival.known().type(), arrival.path() + field.getKey()));
+    }
   }
 
   private @Nullable Object merge(
@@ -89,15 +113,28 @@ final class Rewrite {
       Object before = old == null ? null : object(old).getOrDefault(name, own.defaultValue);
       merged.put(name, merge(field.binding(), own, object(now).get(name), before));
     }
+    Map<String, Object> unknown = new LinkedHashMap<>();
     for (Map.Entry<String, Object> field : object(old).entrySet()) {
       String name = field.getKey();
       if (!merged.containsKey(name)) {
         merged.put(name, field.getValue());
         Shape own = shape.fields.get(name);
         boolean isDefault = own != null && Objects.equals(own.defaultValue, field.getValue());
-        if (now == null && !isDefault && !record.removed().contains(name)) {
-          droppedFields.putIfAbsent(type, record.path() + name);
+        if (!isDefault && !record.removed().contains(name)) {
+          unknown.put(name, field.getValue());
         }
+      }
+    }
+    if (now == null) {
+      unknown.keySet().forEach(name -> droppedFields.putIfAbsent(type, record.path() + name));
+    }
+    if (!record.path().isEmpty()) { // a row cannot move
+      Object known = asKnown(record, old);
+      if (old != null && !Objects.equals(known, now)) {
+        departures.computeIfAbsent(new Known(type, known), any -> new HashSet<>()).add(unknown);
+      }
+      if (now != null && !now.equals(known)) {
+        arrivals.add(new Arrival(new Known(type, now), record.path(), unknown));
       }
     }
     shape.fields.forEach(

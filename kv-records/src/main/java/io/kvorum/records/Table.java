@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
  * write keeps the stored fields that its version does not know. They stay at their place: in the
  * same field, under the same map key, or in the unchanged list element. They are deleted with their
  * record, and do not follow a copy of it. A write that edits a list element with such a field, or
- * moves its record to an empty place, is refused with a {@link SchemaException}.
+ * moves its record, is refused with a {@link SchemaException}. A record that is both edited and
+ * moved onto another counts as an edit of that other record.
  *
  * <p>A row that this version cannot read, such as one with an unknown enum constant, causes a
  * {@link CodecException}. In a listing, only that row's {@link KvEntry#getValue} throws.

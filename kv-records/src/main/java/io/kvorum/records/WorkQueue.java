@@ -130,7 +130,8 @@ public final class WorkQueue<J extends Record> {
   public Workers work(int threads, Handler<J> handler) {
     Arguments.between(threads, 1, MAX_THREADS, "threads");
     Arguments.notNull(handler, "handler");
-    return Workers.start(store, threads, job -> Job.run(store, job, codec, handler));
+    return Workers.start(
+        store, threads, (job, isAbandoned) -> Job.run(store, job, isAbandoned, codec, handler));
   }
 
   /** The jobs that have used up their attempts, by id. They stay until retried or discarded. */

@@ -20,6 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +53,7 @@ public final class Workers implements AutoCloseable {
 
   /** Runs a job. Returns whether it has committed its own completion. */
   interface Runner {
-    boolean run(Claimed job) throws Exception;
+    boolean run(Claimed job, BooleanSupplier isAbandoned) throws Exception;
   }
 
   /** A claimed job, with the times at which its round began and ended. */
@@ -193,7 +194,9 @@ public final class Workers implements AutoCloseable {
 
   private @Nullable Settlement run(Claimed job) {
     try {
-      return runner.run(job) ? null : new Settlement(job.claim(), Outcome.DONE, "");
+      return runner.run(job, () -> locked(() -> !running.containsKey(job.claim())))
+          ? null
+          : new Settlement(job.claim(), Outcome.DONE, "");
     } catch (Throwable e) { // an Error, too, must neither end the thread nor keep the job
       Ticket ticket = job.ticket();
       LOG.log(
@@ -243,7 +246,7 @@ public final class Workers implements AutoCloseable {
       while (!locked(this::hasStopped)) {
         try {
           step();
-        } catch (RuntimeException | OutOfMemoryError e) {
+        } catch (RuntimeException | Error e) {
           backOff(e);
         }
       }
@@ -341,7 +344,7 @@ public final class Workers implements AutoCloseable {
                 queue.settle(tx, round.settlements());
                 return jobs;
               });
-    } catch (RuntimeException | OutOfMemoryError e) {
+    } catch (RuntimeException | Error e) {
       locked(() -> round.claims().values().forEach(claim -> ended.add(Settlement.release(claim))));
       backlog.putBack(round.claims().keySet());
       throw e;

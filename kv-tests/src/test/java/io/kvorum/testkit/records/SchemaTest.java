@@ -6,6 +6,7 @@ import static io.kvorum.testkit.records.Instances.bytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
@@ -17,9 +18,11 @@ import io.kvorum.api.KvPage;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
 import io.kvorum.testkit.KvorumTest;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -43,6 +46,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -633,5 +638,151 @@ class SchemaTest {
     kv.deletePrefix(bytes("t/"));
     table(Cart1.class).open(kv);
     assertThatThrownBy(() -> table.put(new User1("a", ""))).isInstanceOf(SchemaException.class);
+  }
+
+  @Test
+  void aRecordThatMovesOntoAnotherDoesNotTakeItsUnknownFields() {
+    record Stop(String city) {}
+    record Trip(String id, Stop from, Stop to) {}
+    record Stop2(String city, String zip) {}
+    record Trip2(String id, Stop2 from, Stop2 to) {}
+    var older = table(Trip.class).open(kv);
+    var newer = table(Trip2.class).added("from.zip", "").added("to.zip", "").open(kv);
+    Trip swapped = new Trip("a", new Stop("Rome"), new Stop("Oslo"));
+    for (String zip : List.of("0150", "")) {
+      Trip2 trip = new Trip2("a", new Stop2("Oslo", zip), new Stop2("Rome", "00100"));
+      newer.put(trip);
+      for (Trip moved : List.of(swapped, new Trip("a", null, new Stop("Oslo")))) {
+        assertThatThrownBy(() -> older.put(moved))
+            .isInstanceOf(SchemaException.class)
+            .hasMessageContaining(".zip");
+        assertThat(newer.get("a")).isEqualTo(trip);
+      }
+    }
+    newer.put(new Trip2("a", new Stop2("Oslo", "1"), new Stop2("Rome", "1")));
+    older.put(swapped);
+    assertThat(newer.get("a").from()).isEqualTo(new Stop2("Rome", "1"));
+  }
+
+  @Test
+  void aTypeThatDoesNotFitTheDefaultOfARemovedFieldIsRefused() {
+    record Without(String id) {}
+    record With(String id, int points) {}
+    table(Without.class).removed("points", null).open(kv).put(new Without("a"));
+    refused(table(With.class), "points");
+  }
+
+  @Test
+  void aUniqueIndexIgnoresTheScaleOfADecimal() {
+    record Priced(String id, BigDecimal price) {}
+    var prices = table(Priced.class).uniqueIndex("price", "price").open(kv);
+    prices.put(new Priced("a", new BigDecimal("10.0")));
+    assertThat(prices.getBy("price", 10).id()).isEqualTo("a");
+    assertThatThrownBy(() -> prices.put(new Priced("b", new BigDecimal("10.00"))))
+        .isInstanceOf(DuplicateKeyException.class);
+  }
+
+  @Test
+  void anEntryGetsTheLastExpiryThatATransactionGivesItsRow() {
+    record Seat(String id, int number) {}
+    var seats = table(Seat.class).index("number", "number").open(kv);
+    atomically(
+        kv,
+        tx -> {
+          seats.in(tx).put(new Seat("a", 1), Duration.ofHours(1));
+          seats.in(tx).put(new Seat("a", 1));
+          seats.in(tx).put(new Seat("b", 2), Duration.ofHours(1));
+          seats.in(tx).update("b", old -> new Seat("b", 3));
+        });
+    var entries = kv.map("t/index/", Codec.bytes(), Codec.utf8());
+    assertThat(entries.entries().page(null, 9).items())
+        .extracting(entry -> entries.expiryOf(entry.getKey()))
+        .containsExactly(Optional.empty(), Optional.of(seats.expiryOf("b").orElseThrow()));
+  }
+
+  @Test
+  void workersOutlastAnErrorOutsideTheHandler() throws Exception {
+    record Note(String text) {}
+    WorkQueue.builder("q", Note.class).open(kv).enqueue(new Note("a"));
+    AtomicBoolean fails = new AtomicBoolean(true);
+    var queue =
+        WorkQueue.builder("q", Note.class)
+            .clock(
+                () -> {
+                  if (fails.getAndSet(false)) {
+                    throw new StackOverflowError();
+                  }
+                  return Instant.now();
+                })
+            .open(kv);
+    CompletableFuture<Note> ran = new CompletableFuture<>();
+    Workers workers = queue.work(1, job -> ran.complete(job.payload()));
+    try (workers) {
+      assertThat(ran.get(60, TimeUnit.SECONDS)).isEqualTo(new Note("a"));
+    }
+  }
+
+  @Test
+  void aCallAtTheLimitOfATransactionLosesNoDeadLetter() throws Exception {
+    Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    var queue =
+        WorkQueue.builder("q", User1.class)
+            .orderedBy(User1::id)
+            .maxAttempts(1)
+            .clock(() -> now)
+            .open(kv);
+    String id = queue.enqueue(new User1("a", "Rome"), Duration.ofSeconds(-1));
+    queue.enqueue(new User1("a", "Oslo"));
+    Workers workers =
+        queue.work(
+            1,
+            job -> {
+              throw new IllegalStateException();
+            });
+    try (workers) {
+      Instances.await(() -> queue.statistics().deadLetters() == 1);
+    }
+    assertThat(queue.deadLetters().page(null, 1).items().get(0).failedAt()).isEqualTo(now);
+    KeyRange jobs = KeyRange.prefix(bytes("q/"));
+    List<KeyValue> before = kv.scan(jobs, 100);
+
+    for (boolean retries : List.of(true, false)) {
+      for (int room : List.of(4, retries ? 8 : 7)) { // the second is one key short
+        Consumer<Transaction> body =
+            tx -> {
+              IntStream.range(room, 65_536).forEach(i -> tx.delete(Codec.int32().encode(i)));
+              Runnable call =
+                  retries ? () -> queue.in(tx).retry(id) : () -> queue.in(tx).discard(id);
+              assertThatThrownBy(call::run).isInstanceOf(InvalidArgumentException.class);
+              assertThat(tx.scan(KeyRange.prefix(bytes("q/dead/")), 9)).hasSize(1);
+              assertThat(tx.scan(jobs, 100)).isEqualTo(before);
+              throw new IllegalStateException("checked");
+            };
+        assertThatThrownBy(() -> atomically(kv, body)).hasMessage("checked");
+      }
+    }
+  }
+
+  @Test
+  void anAttemptIsFencedAsSoonAsItIsInterrupted() throws Exception {
+    CompletableFuture<Throwable> completion = new CompletableFuture<>();
+    var queue =
+        WorkQueue.builder("q", User1.class).timeout(Duration.ofMillis(1)).maxAttempts(1).open(kv);
+    queue.enqueue(new User1("a", "Rome"));
+    AtomicBoolean hasBodyRun = new AtomicBoolean();
+    Workers workers =
+        queue.work(
+            1,
+            job -> {
+              try {
+                completion.get();
+              } catch (InterruptedException timedOut) {
+                completion.complete(catchThrowable(() -> job.complete(tx -> hasBodyRun.set(true))));
+              }
+            });
+    try (workers) {
+      assertThat(completion.get(60, TimeUnit.SECONDS)).isInstanceOf(LockLostException.class);
+    }
+    assertThat(hasBodyRun).isFalse();
   }
 }
