@@ -8,6 +8,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.cluster.services.ReplicaAdmin;
@@ -109,6 +110,11 @@ public final class KvGroup {
   /** As {@link KvNode#backupAge}, for this group. */
   public Optional<Duration> backupAge() {
     return ReplicaAdmin.of(hosted).backups().age();
+  }
+
+  /** As {@link KvNode#backupStatus}, for the {@link #keepBackups} of this group alone. */
+  public Optional<BackupStatus> backupStatus() {
+    return ReplicaAdmin.of(hosted).backups().status();
   }
 
   /** As {@link KvNode#lostLeases}, for this group. */

@@ -12,6 +12,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.backup.BackupArchiver;
@@ -339,13 +340,21 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * The age of the newest state that the backups of this replica restore, counting those since its
-   * start. It does not grow in a quiet group while this replica is ready and keeps every commit.
-   * Until the first backup is written, it counts from the call of {@link #keepBackups}. Empty if
-   * this replica has neither taken nor kept any. Never blocks.
+   * The age of the newest state that the backups of this replica restore. It does not grow in a
+   * quiet group while this replica is ready and keeps every commit. Until the first backup is
+   * written, it counts from the first call of {@link #keepBackups}. A restart does not reset it.
+   * Empty if this replica has neither taken nor kept any since its start. Never blocks.
    */
   public Optional<Duration> backupAge() {
     return first().backupAge();
+  }
+
+  /**
+   * How this node's continuous backups do: those of {@link #keepClusterBackups}, {@link
+   * #keepBackups} and {@link KvGroups#keepBackups}. Empty while none runs. Never blocks.
+   */
+  public Optional<BackupStatus> backupStatus() {
+    return lifecycle.node().extension().backupStatus();
   }
 
   /**

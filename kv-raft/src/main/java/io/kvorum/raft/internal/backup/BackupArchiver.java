@@ -6,6 +6,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreLockedException;
+import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
@@ -54,6 +55,7 @@ public final class BackupArchiver extends ClusterBackup {
       boolean isOfAll,
       BooleanSupplier hasBegun,
       Supplier<Optional<KvException>> problem,
+      Supplier<BackupStatus> status,
       Runnable close) {}
 
   private final String node;
@@ -132,6 +134,13 @@ public final class BackupArchiver extends ClusterBackup {
     return Optional.ofNullable(problem)
         .or(() -> Optional.ofNullable(archiver).flatMap(running -> running.problem().get()))
         .or(() -> Optional.ofNullable(pruningProblem));
+  }
+
+  /** See {@link io.kvorum.raft.KvNode#backupStatus}. */
+  public BackupStatus status() {
+    Optional<BackupStatus> kept = Optional.ofNullable(archiver).map(own -> own.status().get());
+    return new BackupStatus(
+        kept.isPresent(), problem(), kept.flatMap(BackupStatus::fullBackupAge), every);
   }
 
   private void run() {
@@ -228,12 +237,18 @@ public final class BackupArchiver extends ClusterBackup {
         source.applied());
     if (isOfAll) {
       GroupsArchiver all = GroupsArchiver.ofKeeper(node, groups.get(), folder, every, scheduler);
-      archiver = new Archiver(true, () -> all.reached().isPresent(), all::problem, all::close);
+      archiver =
+          new Archiver(
+              true, () -> all.reached().isPresent(), all::problem, all::status, all::close);
     } else {
       LogArchiver one = first.keepUntilSpread(folder, every);
       archiver =
           new Archiver(
-              false, () -> !one.reached().equals(LogPosition.NONE), one::problem, one::close);
+              false,
+              () -> !one.reached().equals(LogPosition.NONE),
+              one::problem,
+              one::status,
+              one::close);
     }
     LOG.info(
         "{}: keeps the backups of {} in {}", node, isOfAll ? "all groups" : "the store", folder);

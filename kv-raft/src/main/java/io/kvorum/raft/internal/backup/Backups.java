@@ -9,6 +9,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
@@ -17,10 +18,13 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Takes the backups of a running replica. Thread-safe. */
@@ -32,10 +36,16 @@ public final class Backups implements Archivable, AutoCloseable {
   private final BackupSource source;
   private final Scheduler scheduler;
   private final Set<LogArchiver> open = ConcurrentHashMap.newKeySet();
+  private final Set<LogArchiver> alone = ConcurrentHashMap.newKeySet(); // begun by the user
+  private final RestorableNote note;
   private volatile @Nullable Instant restorable; // written under this
   private volatile @Nullable Instant firstKept; // likewise
 
-  public Backups(String replica, BackupSource source, Scheduler scheduler) {
+  /**
+   * @param directory of the replica
+   */
+  public Backups(String replica, BackupSource source, Path directory, Scheduler scheduler) {
+    this.note = new RestorableNote(directory, scheduler);
     this.replica = replica;
     this.source = source;
     this.scheduler = scheduler;
@@ -84,7 +94,10 @@ public final class Backups implements Archivable, AutoCloseable {
    */
   public LogArchiver keep(Path folder, Duration every) {
     source.checkAlone();
-    return keep(folder, every, source::checkAlone, this::restores);
+    LogArchiver kept = keep(folder, every, source::checkAlone, this::restores);
+    alone.removeIf(LogArchiver::isClosed);
+    alone.add(kept);
+    return kept;
   }
 
   /** As {@link #keep(Path, Duration)}, for a keeper, which goes on with all groups by itself. */
@@ -134,17 +147,48 @@ public final class Backups implements Archivable, AutoCloseable {
         .map(age -> age.isNegative() ? Duration.ZERO : age);
   }
 
+  /** Whether {@link #age} stems from the folder, and not from a start or an earlier run. */
+  public boolean knowsAge() {
+    return restorable != null;
+  }
+
+  /** Of the archivers that {@link #keep(Path, Duration)} has begun; empty if none runs. */
+  public Optional<BackupStatus> status() {
+    return together(alone.stream().filter(kept -> !kept.isClosed()).map(LogArchiver::status));
+  }
+
+  /** Several archivers as one, with the first problem and the oldest full backup. */
+  public static Optional<BackupStatus> together(Stream<BackupStatus> archivers) {
+    List<BackupStatus> all = archivers.toList();
+    return all.stream()
+        .max(Comparator.comparing(each -> each.fullBackupAge().orElse(Duration.ZERO)))
+        .map(
+            oldest ->
+                new BackupStatus(
+                    all.stream().anyMatch(BackupStatus::isKeeper),
+                    all.stream().flatMap(each -> each.problem().stream()).findFirst(),
+                    oldest.fullBackupAge(),
+                    oldest.fullBackupInterval()));
+  }
+
   @Override
   public synchronized void expect() {
     if (firstKept == null) {
-      firstKept = scheduler.now();
+      Instant since = note.read().orElseGet(scheduler::now);
+      firstKept = since;
+      note.write(since);
     }
   }
 
   @Override
   public synchronized void restores(Instant time) {
     Instant before = restorable;
-    restorable = before == null || time.isAfter(before) ? time : before;
+    if (before == null || time.isAfter(before)) {
+      restorable = time;
+      if (firstKept != null) {
+        note.update(time);
+      }
+    }
   }
 
   /**

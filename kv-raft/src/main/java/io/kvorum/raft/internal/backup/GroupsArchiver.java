@@ -7,6 +7,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -28,6 +29,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -165,6 +167,14 @@ public final class GroupsArchiver extends GroupsBackup {
     return Optional.ofNullable(problem)
         .or(progress::stall)
         .or(() -> kept.values().stream().flatMap(group -> group.problem().stream()).findFirst());
+  }
+
+  /** See {@link io.kvorum.raft.KvNode#backupStatus}. */
+  public BackupStatus status() {
+    Stream<BackupStatus> own =
+        Stream.of(new BackupStatus(true, problem(), Optional.empty(), every));
+    return Backups.together(Stream.concat(own, kept.values().stream().map(LogArchiver::status)))
+        .orElseThrow();
   }
 
   private void run() {

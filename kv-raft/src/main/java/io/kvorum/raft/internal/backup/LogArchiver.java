@@ -12,6 +12,7 @@ import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -114,6 +115,10 @@ public final class LogArchiver extends ContinuousBackup {
         .or(progress::stall)
         .or(regular::problem)
         .or(regular.progress()::stall);
+  }
+
+  BackupStatus status() {
+    return new BackupStatus(true, problem(), regular.age(), regular.interval());
   }
 
   /** Whether the commits from this timestamp up to {@link #reached} are archived without a gap. */

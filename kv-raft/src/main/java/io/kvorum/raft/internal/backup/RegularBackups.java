@@ -36,6 +36,7 @@ final class RegularBackups {
   private final Scheduler scheduler;
 
   private volatile long lastNanos;
+  private volatile boolean hasBackup;
   private volatile long failedNanos;
   private volatile boolean isBrokenOff;
   private volatile @Nullable KvException problem;
@@ -62,7 +63,19 @@ final class RegularBackups {
   /** Records the age of the newest backup in the folder. */
   void found(long ageNanos) {
     lastNanos = scheduler.nanos() - ageNanos;
+    hasBackup = true;
     problem = null;
+  }
+
+  /** The age of the newest backup in the folder; empty until it is known. */
+  Optional<Duration> age() {
+    return hasBackup
+        ? Optional.of(Duration.ofNanos(scheduler.nanos() - lastNanos))
+        : Optional.empty();
+  }
+
+  Duration interval() {
+    return Duration.ofNanos(everyNanos);
   }
 
   /** Whether the next backup is due; it may be in progress. */

@@ -8,6 +8,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnknownGroupException;
+import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.BackupArchiver;
@@ -48,6 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +66,7 @@ public final class NodeServices implements NodeExtension {
   private final PlacementControl control;
   private final ReplicaAdmin firstAdmin;
   private final GroupRestore restore;
-  private final Set<GroupsBackup> keptBackups = ConcurrentHashMap.newKeySet();
+  private final Set<GroupsArchiver> keptBackups = ConcurrentHashMap.newKeySet();
   private final Set<BackupArchiver> keepers = ConcurrentHashMap.newKeySet();
 
   /**
@@ -218,7 +220,7 @@ public final class NodeServices implements NodeExtension {
     ArgumentChecks.notNull(folder, "folder");
     Backups.checkInterval(every);
     first.state().lifecycle().check();
-    GroupsBackup kept =
+    GroupsArchiver kept =
         GroupsArchiver.keep(
             context.id(), kept(), folder, every, keptBackups::remove, context.scheduler());
     keptBackups.add(kept);
@@ -243,6 +245,16 @@ public final class NodeServices implements NodeExtension {
     keepers.add(keeper);
     keeper.start();
     return keeper;
+  }
+
+  /** See {@link io.kvorum.raft.KvNode#backupStatus}. */
+  public Optional<BackupStatus> backupStatus() {
+    return Backups.together(
+        Stream.of(
+                keepers.stream().filter(keeper -> !keeper.isClosed()).map(BackupArchiver::status),
+                keptBackups.stream().map(GroupsArchiver::status),
+                firstAdmin.backups().status().stream())
+            .flatMap(Function.identity()));
   }
 
   /**

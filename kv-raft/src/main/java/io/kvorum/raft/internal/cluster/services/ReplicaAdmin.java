@@ -41,7 +41,8 @@ public final class ReplicaAdmin implements Replica.Attachment {
             isSpread,
             context.scheduler());
     this.kv = kv;
-    this.backups = new Backups(context.id(), source, context.scheduler());
+    this.backups =
+        new Backups(context.id(), source, context.directory().root(), context.scheduler());
     this.calls =
         new OperatorCalls(
             kv,

@@ -142,7 +142,7 @@ public final class LegacyClient {
       case SCAN -> group == null ? scanOfFirst(call.getScan()) : at(call.getScan(), this::scan);
       case NEXT -> next(call.getNext(), ResultProto.newBuilder());
       case CLOSE -> ask(begin(Calls.DONE).number(call.getClose()), (in, out) -> {});
-      case KEEP -> tooOld();
+      case KEEP, DIAGNOSIS, FINDINGS, SIZES -> tooOld();
       case RECORD -> record(call.getRecord());
       case RECORDS -> records(call.getRecords());
       case TIME ->
