@@ -5,9 +5,9 @@ import java.util.Optional;
 
 /**
  * Work that runs on a daemon thread of its own until it is closed: a {@link KvMap#feed} or a {@link
- * io.kvorum.api.lock.Lease#runAsLeader leader's task}. Each failure is logged to the {@link
- * System.Logger} with this type's name, and the work is retried with a backoff that doubles from
- * 100 ms to 10 s. Thread-safe.
+ * io.kvorum.api.lock.Lease#runAsLeader leader's task}. Each failure is logged to the SLF4J logger
+ * with this type's name, and the work is retried with a backoff that doubles from 100 ms to 10 s.
+ * Thread-safe.
  *
  * <p>Example: {@link FeedHandler}.
  */

@@ -11,6 +11,7 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /*
  * Implementation notes. The copy is loaded at one timestamp and then follows a watch that begins
@@ -87,7 +88,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
      * @param why the {@link CodecException} or {@link LargeValueException} that a read throws
      */
     default void unreadable(K key, KvException why) {
-      System.getLogger(KvMirror.class.getName()).log(System.Logger.Level.WARNING, why.toString());
+      LoggerFactory.getLogger(KvMirror.class).warn(why.toString());
     }
   }
 

@@ -5,7 +5,6 @@ import io.kvorum.records.QueueStore.Claim;
 import io.kvorum.records.QueueStore.Claimed;
 import io.kvorum.records.QueueStore.Outcome;
 import io.kvorum.records.QueueStore.Settlement;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -23,6 +22,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The threads that run the jobs of a queue in this process, see {@link WorkQueue#work}. They
@@ -41,7 +42,7 @@ public final class Workers implements AutoCloseable {
    * claims; both do nothing to a claim that does not exist.
    */
 
-  private static final System.Logger LOG = System.getLogger(Workers.class.getName());
+  private static final Logger LOG = LoggerFactory.getLogger(Workers.class);
   private static final Duration DEFAULT_GRACE = Duration.ofSeconds(30);
   private static final Duration LAST_ROUNDS = Duration.ofMinutes(1);
   private static final long MAX_UNSTARTED_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -199,14 +200,11 @@ public final class Workers implements AutoCloseable {
           : new Settlement(job.claim(), Outcome.DONE, "");
     } catch (Throwable e) { // an Error, too, must neither end the thread nor keep the job
       Ticket ticket = job.ticket();
-      LOG.log(
-          Level.WARNING,
-          "queue "
-              + queue.name
-              + ": job "
-              + ticket.id()
-              + " threw in attempt "
-              + (ticket.failures() + 1),
+      LOG.warn(
+          "queue {}: job {} threw in attempt {}",
+          queue.name,
+          ticket.id(),
+          ticket.failures() + 1,
           e);
       return new Settlement(job.claim(), Outcome.FAILED, e.toString());
     }
@@ -374,10 +372,11 @@ public final class Workers implements AutoCloseable {
 
   private void backOff(Throwable why) {
     failure = why;
-    LOG.log(
-        failuresInARow++ == 0 ? Level.WARNING : Level.DEBUG,
-        "queue " + queue.name + ": the workers cannot use the store, and will try again",
-        why);
+    if (failuresInARow++ == 0) {
+      LOG.warn("queue {}: the workers cannot use the store, and will try again", queue.name, why);
+    } else {
+      LOG.debug("queue {}: the workers still cannot use the store", queue.name, why);
+    }
     long pause = TimeUnit.MILLISECONDS.toNanos(15L << Math.min(failuresInARow, 6));
     long end = System.nanoTime() + Math.min(pause, leaseNanos / 6);
     locked(

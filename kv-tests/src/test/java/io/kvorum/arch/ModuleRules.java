@@ -84,7 +84,12 @@ final class ModuleRules {
           .resideInAPackage("io.kvorum.api..")
           .should()
           .onlyDependOnClassesThat()
-          .resideInAnyPackage("io.kvorum.api..", "java..", "org.jspecify.annotations..");
+          .resideInAnyPackage(
+              "io.kvorum.api..", "java..", "org.jspecify.annotations..", "org.slf4j");
+
+  @ArchTest
+  static final ArchRule ALL_LOGS_GO_THROUGH_SLF4J =
+      noClasses().should().dependOnClassesThat().belongToAnyOf(System.Logger.class);
 
   @ArchTest
   static final ArchRule ONLY_THE_STORE_KNOWS_ROCKSDB =

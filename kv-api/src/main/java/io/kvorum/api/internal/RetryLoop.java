@@ -5,11 +5,13 @@ import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.ReplicatedKv;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Runs an attempt again and again on one thread, with a backoff after each failure. */
 public final class RetryLoop implements BackgroundTask {
 
-  private static final System.Logger LOG = System.getLogger(BackgroundTask.class.getName());
+  private static final Logger LOG = LoggerFactory.getLogger(BackgroundTask.class);
   private static final long FIRST_BACKOFF_MILLIS = 100;
   private static final long MAX_BACKOFF_MILLIS = 10_000;
   private static final long CLOSE_MILLIS = 10_000;
@@ -63,10 +65,7 @@ public final class RetryLoop implements BackgroundTask {
           failure = e;
           pauseMillis = backoffMillis;
           backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
-          LOG.log(
-              System.Logger.Level.WARNING,
-              thread.getName() + " failed; retrying in " + pauseMillis + " ms",
-              e);
+          LOG.warn("{} failed; retrying in {} ms", thread.getName(), pauseMillis, e);
         }
       }
       boolean unused = Thread.interrupted(); // it was meant for the attempt that has ended
@@ -100,7 +99,7 @@ public final class RetryLoop implements BackgroundTask {
       wasInterrupted = true;
     }
     if (thread.isAlive()) {
-      LOG.log(System.Logger.Level.WARNING, thread.getName() + " was closed, but is still running");
+      LOG.warn("{} was closed, but is still running", thread.getName());
     }
     if (wasInterrupted) {
       Thread.currentThread().interrupt();

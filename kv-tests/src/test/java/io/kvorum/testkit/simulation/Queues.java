@@ -18,8 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -37,13 +35,6 @@ final class Queues implements Workload {
 
   private static final List<String> KINDS = List.of("a", "a", "b", UNORDERED, PLAIN);
   private static final int MAX_SHIFTS = 3;
-
-  /** Every failed attempt would print its stack. The field keeps the logger and its level alive. */
-  private static final Logger LOG = Logger.getLogger(Workers.class.getName());
-
-  static {
-    LOG.setLevel(Level.OFF);
-  }
 
   /** The jobs of a kind are numbered in the order of their commits. */
   private record Task(String kind, long number) {}
