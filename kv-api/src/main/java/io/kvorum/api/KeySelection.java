@@ -5,6 +5,7 @@ import io.kvorum.api.internal.ListingIndex;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The keys that a {@link KvListing} covers. Immutable. */
@@ -72,11 +73,24 @@ final class KeySelection {
   }
 
   KeySelection from(@Nullable Object[] components) {
-    return within(KeyRange.from(bound(components)));
+    return within(KeyRange.from(rangeBound(components)));
   }
 
   KeySelection to(@Nullable Object[] components) {
-    return within(KeyRange.of(null, bound(components)));
+    return within(KeyRange.of(null, rangeBound(components)));
+  }
+
+  private byte[] rangeBound(@Nullable Object[] components) {
+    checkGiven(components);
+    for (Object component : components) {
+      Object value = component instanceof Optional<?> optional ? optional.orElse(null) : component;
+      if (value instanceof Enum<?> constant) {
+        throw new InvalidArgumentException(
+            constant.name()
+                + " cannot bound a range, because enum constants sort by name; select one with under, or store a number for the rank");
+      }
+    }
+    return bound(components);
   }
 
   private KeySelection within(KeyRange range) {

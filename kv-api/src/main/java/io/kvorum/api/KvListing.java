@@ -74,7 +74,8 @@ public final class KvListing<T> {
    *
    * @param components one whole key, or the components of a record key that follow those given to
    *     {@link #under}. A null component stands for the lowest value of its type
-   * @throws InvalidArgumentException if the components do not fit the key
+   * @throws InvalidArgumentException if the components do not fit the key, or if one is an enum
+   *     constant: those sort by name, not in the order of their declaration
    */
   public KvListing<T> from(@Nullable Object... components) {
     return new KvListing<>(kv, keys.from(components), reverse, reader, toItem);

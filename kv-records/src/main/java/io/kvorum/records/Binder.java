@@ -81,6 +81,7 @@ final class Binder {
     Scalar<?> scalar = scalar(type);
     if (scalar != null) {
       declare(shape, scalar.name(), path);
+      declareConstants(shape, scalar, path);
       return new Binding.OfScalar(scalar);
     } else if (type instanceof Class<?> plain && plain.isRecord()) {
       return bindRecord(plain, shape, path);
@@ -98,6 +99,7 @@ final class Binder {
         return new Binding.OfCollection(bindElement(first, shape, path), raw == Set.class);
       } else if (raw == Map.class && key != null) {
         declare(shape, "Map<" + key.name() + ">", path);
+        declareConstants(shape, key, path);
         return new Binding.OfMap(
             key, bindElement(generic.getActualTypeArguments()[1], shape, path));
       }
@@ -178,7 +180,7 @@ final class Binder {
         throw refusal(
             path,
             "was removed with the default "
-                + shape.defaultValue
+                + quoted(shape.defaultValue)
                 + ", which is not of type "
                 + shape.type);
       }
@@ -253,7 +255,9 @@ final class Binder {
     } else if (!Objects.equals(binding.encode(binding.decode(shape.defaultValue)), node)) {
       throw refusal(
           path,
-          "has the default " + shape.defaultValue + "; another default would change stored rows");
+          "has the default "
+              + quoted(shape.defaultValue)
+              + "; another default would change stored rows");
     }
   }
 
@@ -268,6 +272,24 @@ final class Binder {
               + "; add a field with a new name");
     }
     shape.type = type;
+  }
+
+  /* A version with fewer constants may be an older one. A version with other constants is not. */
+  private void declareConstants(Shape shape, Scalar<?> scalar, String path) {
+    if (!scalar.type().isEnum()) {
+      return;
+    }
+    List<String> own = Arrays.stream(scalar.type().getEnumConstants()).map(scalar::print).toList();
+    List<String> missing = shape.constants.stream().filter(each -> !own.contains(each)).toList();
+    if (shape.constants.addAll(own) && !missing.isEmpty()) {
+      throw refusal(
+          path,
+          "may hold "
+              + String.join(", ", missing)
+              + ", which "
+              + scalar.type().getSimpleName()
+              + " lacks; keep the old constants when you add new ones");
+    }
   }
 
   private SchemaException refusal(String path, String problem) {
@@ -291,6 +313,10 @@ final class Binder {
 
   private static @Nullable Scalar<?> scalar(Type type) {
     return type instanceof Class<?> plain ? Scalar.of(plain) : null;
+  }
+
+  private static String quoted(@Nullable Object node) {
+    return node instanceof String ? "\"" + node + "\"" : String.valueOf(node);
   }
 
   private static String parent(String path) {

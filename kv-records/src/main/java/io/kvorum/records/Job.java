@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
-import io.kvorum.api.Codec;
-import io.kvorum.api.CodecException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.OutcomeUnknownException;
@@ -41,15 +39,10 @@ public final class Job<J> {
       QueueStore queue,
       QueueStore.Claimed claimed,
       BooleanSupplier isAbandoned,
-      Codec<J> codec,
+      PayloadReader<J> payloads,
       WorkQueue.Handler<J> handler)
       throws Exception {
-    Job<J> job;
-    try {
-      job = new Job<>(queue, claimed, isAbandoned, codec.decode(claimed.payload()));
-    } catch (RuntimeException e) {
-      throw new CodecException("value", queue.payloadKey(claimed.ticket()), e);
-    }
+    Job<J> job = new Job<>(queue, claimed, isAbandoned, payloads.read(claimed));
     try {
       handler.handle(job);
     } finally {

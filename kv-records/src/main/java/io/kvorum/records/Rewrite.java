@@ -4,6 +4,7 @@ package io.kvorum.records;
 import static java.util.Objects.requireNonNull;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -68,6 +69,13 @@ final class Rewrite {
               + ", which this version does not know, by changing or moving the record that has it");
     }
     return merged;
+  }
+
+  /** The fields of a stored tree that this version cannot see, unless they have their defaults. */
+  static Collection<String> unknownFields(Binding binding, Shape shape, Object stored) {
+    Rewrite deletion = new Rewrite();
+    deletion.merge(binding, shape, null, stored);
+    return deletion.droppedFields.values();
   }
 
   private void checkMove(Arrival arrival) {

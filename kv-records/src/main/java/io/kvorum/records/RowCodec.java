@@ -17,7 +17,11 @@ record RowCodec<R>(String name, Class<R> type, Binding.OfRecord binding) impleme
 
   @Override
   public R decode(byte[] bytes) {
-    return requireNonNull(type.cast(binding.decode(Json.parse(bytes))));
+    return decode(Json.parse(bytes));
+  }
+
+  R decode(Map<String, Object> tree) {
+    return requireNonNull(type.cast(binding.decode(tree)));
   }
 
   /** The tree of a row that replaces a stored row, see {@link Rewrite}. */

@@ -73,7 +73,7 @@ final class Schema {
     } else {
       throw new SchemaException(name, "other keys begin with " + name + "/; choose another name");
     }
-    schema.fix("kind", kind);
+    schema.fix("kind", kind, "choose another name");
     return schema;
   }
 
@@ -108,11 +108,30 @@ final class Schema {
   }
 
   /** Sets a property that must never change. */
-  void fix(String property, String value) {
+  void fix(String property, String value, String advice) {
     Object present = json.putIfAbsent(property, value);
     if (present != null && !present.equals(value)) {
       throw new SchemaException(
-          name, "the " + property + " is " + present + " and cannot become " + value);
+          name,
+          "the " + property + " is " + present + " and cannot become " + value + "; " + advice);
+    }
+  }
+
+  /**
+   * Refuses a new default with which one version would give all its rows the same entry in a unique
+   * index. A default can never be corrected, so this must come before the write.
+   */
+  void checkDefaultsOfUnique(String index, List<List<String>> paths) {
+    if (stored != null
+        && paths.stream().allMatch(row::defaultsToValue)
+        && !paths.stream().allMatch(parse(name, stored).row::defaultsToValue)) {
+      throw new SchemaException(
+          name,
+          "the default of field "
+              + String.join(".", paths.get(0))
+              + " would give many rows the same value in the unique index \""
+              + index
+              + "\"; use null as the default, or drop the index");
     }
   }
 

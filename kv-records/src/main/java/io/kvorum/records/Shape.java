@@ -27,6 +27,9 @@ final class Shape {
   /** For a field, the other names that it has had in Java. */
   final Set<String> aliases = new LinkedHashSet<>();
 
+  /** For an enum, or a map with enum keys, the constants of all versions. */
+  final Set<String> constants = new LinkedHashSet<>();
+
   @Nullable Shape element;
   boolean hasDefault;
   @Nullable Object defaultValue;
@@ -39,6 +42,7 @@ final class Shape {
     shape.hasDefault = json.containsKey("default");
     shape.defaultValue = json.get("default");
     shape.aliases.addAll(Json.strings(json.getOrDefault("aliases", List.of())));
+    shape.constants.addAll(Json.strings(json.getOrDefault("constants", List.of())));
     Json.object(json.getOrDefault("fields", Map.of()))
         .forEach((name, field) -> shape.fields.put(name, fromJson(field)));
     return shape;
@@ -55,6 +59,9 @@ final class Shape {
     }
     if (!aliases.isEmpty()) {
       json.put("aliases", List.copyOf(aliases));
+    }
+    if (!constants.isEmpty()) {
+      json.put("constants", List.copyOf(constants));
     }
     if (!fields.isEmpty()) {
       Map<String, Object> all = new LinkedHashMap<>();
@@ -73,6 +80,22 @@ final class Shape {
     return fields.keySet().stream()
         .filter(stored -> stored.equals(name) || field(stored).aliases.contains(name))
         .findFirst();
+  }
+
+  /**
+   * Whether a default, of this field or of a record around it, gives it a value other than null.
+   */
+  boolean defaultsToValue(List<String> path) {
+    Shape field = fields.get(path.get(0));
+    if (field == null) {
+      return false;
+    }
+    List<String> rest = path.subList(1, path.size());
+    Object value = field.defaultValue;
+    for (String name : rest) {
+      value = value == null ? null : Json.object(value).get(name);
+    }
+    return value != null || (!rest.isEmpty() && field.defaultsToValue(rest));
   }
 
   /** The value of a field in a stored record of this shape, or the field's default. */

@@ -350,7 +350,7 @@ public final class Table<K, R extends Record> {
      * declaration.
      *
      * @param defaultValue the field's value in the rows that those versions create. It is stored,
-     *     and can never change
+     *     and can never change. It must be null if a unique index has only this field
      */
     public Builder<K, R> added(String field, @Nullable Object defaultValue) {
       binder.added(field, defaultValue);
@@ -410,10 +410,16 @@ public final class Table<K, R extends Record> {
       Schema schema = Schema.readOrCreate(tx, name, "table");
       Binding.OfRecord row = binder.bind(schema.row);
       PrimaryKey<K> key = PrimaryKey.of(row.field(keyField), keyType);
-      schema.fix("key", key.signature());
+      schema.fix("key", key.signature(), "copy the rows to a new table");
       Map<String, DeclaredIndex> declared = new LinkedHashMap<>();
       indexes.forEach((index, definition) -> declared.put(index, definition.apply(row)));
       declared.values().forEach(index -> index.checkAgainst(schema));
+      declared.values().stream()
+          .filter(DeclaredIndex::isUnique)
+          .forEach(index -> schema.checkDefaultsOfUnique(index.name(), index.paths()));
+      schema.indexes.values().stream()
+          .filter(Index::isUnique)
+          .forEach(index -> schema.checkDefaultsOfUnique(index.name(), index.paths()));
       Schema written = schema.reread(schema.writeIfChanged(tx));
       return new Table<>(
           new RowStore<>(kv, written, key, new RowCodec<>(name, type, row)), declared, null);

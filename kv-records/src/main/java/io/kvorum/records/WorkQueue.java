@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A job's handler runs <b>at least once</b>. The writes that it passes to {@link Job#complete}
  * commit <b>exactly once</b>. A job whose handler throws is retried with a backoff, and finally
- * becomes a {@link DeadLetter}. A payload that cannot be decoded fails in the same way, so a newer
- * version of the application gets its chance. Jobs start roughly in the order in which they became
- * due; {@link Builder#orderedBy} gives a strict order.
+ * becomes a {@link DeadLetter}. So does a payload that cannot be decoded, or in which a field that
+ * this version does not know differs from its default. A newer version of the application thus gets
+ * its chance. Jobs start roughly in the order in which they became due; {@link Builder#orderedBy}
+ * gives a strict order.
  *
  * <p>A payload is a record of up to 64 KiB as JSON, with the field types of a {@link Table}.
  *
@@ -45,17 +46,20 @@ public final class WorkQueue<J extends Record> {
   }
 
   private final QueueStore store;
-  private final Codec<J> codec;
+  private final RowCodec<J> codec;
+  private final Schema schema;
   private final Function<? super J, @Nullable String> orderingKey;
   private final @Nullable Transaction transaction;
 
   private WorkQueue(
       QueueStore store,
-      Codec<J> codec,
+      RowCodec<J> codec,
+      Schema schema,
       Function<? super J, @Nullable String> orderingKey,
       @Nullable Transaction transaction) {
     this.store = store;
     this.codec = codec;
+    this.schema = schema;
     this.orderingKey = orderingKey;
     this.transaction = transaction;
   }
@@ -83,7 +87,7 @@ public final class WorkQueue<J extends Record> {
    */
   public WorkQueue<J> in(Transaction transaction) {
     TransactionMap<String, byte[]> unused = store.payloads.in(transaction);
-    return new WorkQueue<>(store, codec, orderingKey, transaction);
+    return new WorkQueue<>(store, codec, schema, orderingKey, transaction);
   }
 
   /** Adds a job, and returns its {@link Job#id}. */
@@ -130,8 +134,9 @@ public final class WorkQueue<J extends Record> {
   public Workers work(int threads, Handler<J> handler) {
     Arguments.between(threads, 1, MAX_THREADS, "threads");
     Arguments.notNull(handler, "handler");
+    PayloadReader<J> payloads = new PayloadReader<>(store, codec, schema);
     return Workers.start(
-        store, threads, (job, isAbandoned) -> Job.run(store, job, isAbandoned, codec, handler));
+        store, threads, (job, isAbandoned) -> Job.run(store, job, isAbandoned, payloads, handler));
   }
 
   /** The jobs that have used up their attempts, by id. They stay until retried or discarded. */
@@ -256,8 +261,8 @@ public final class WorkQueue<J extends Record> {
   }
 
   /**
-   * The definition of a queue. Not thread-safe. Only the fields of the payload are stored; each
-   * process uses its own settings.
+   * The definition of a queue. Not thread-safe. Only the fields of the payload are stored, and
+   * whether it is ordered; each process uses its own settings.
    */
   public static final class Builder<J extends Record> {
 
@@ -267,6 +272,7 @@ public final class WorkQueue<J extends Record> {
     private final Class<J> type;
     private final Binder binder;
     private Function<? super J, @Nullable String> orderingKey = payload -> null;
+    private boolean isOrdered;
     private int maxAttempts = 20;
     private Duration firstBackoff = Duration.ofSeconds(1);
     private Duration maxBackoff = Duration.ofMinutes(10);
@@ -285,10 +291,14 @@ public final class WorkQueue<J extends Record> {
      * them. A job that is delayed, waits for a retry or is a dead letter holds up the later jobs of
      * its key, and no others. Transactions that enqueue with the same key take turns.
      *
+     * <p>A queue is ordered or unordered for good: {@link #open} refuses a definition that differs
+     * in this from the first one.
+     *
      * @param key called when a job is enqueued; returns up to 1,024 bytes, or null for no order
      */
     public Builder<J> orderedBy(Function<? super J, @Nullable String> key) {
       orderingKey = Arguments.notNull(key, "key");
+      isOrdered = true;
       return this;
     }
 
@@ -368,26 +378,28 @@ public final class WorkQueue<J extends Record> {
      * Opens the queue, and creates it if necessary. Any number of processes may do so at once.
      *
      * @param wait as in {@link Table.Builder#open(ReplicatedKv, Duration)}
-     * @throws SchemaException if the record does not fit the stored schema
+     * @throws SchemaException if the record or the order does not fit the stored schema
      * @throws InvalidArgumentException if a field has an unsupported type, or does not exist
      */
     public WorkQueue<J> open(ReplicatedKv kv, Duration wait) {
-      Binding.OfRecord binding =
-          Arguments.notNull(kv, "kv").withTimeout(wait).transact(this::register);
+      return Arguments.notNull(kv, "kv").withTimeout(wait).transact(tx -> register(kv, tx));
+    }
+
+    private WorkQueue<J> register(ReplicatedKv kv, Transaction tx) {
+      Schema schema = Schema.readOrCreate(tx, name, "queue");
+      Binding.OfRecord binding = binder.bind(schema.row);
+      schema.fix(
+          "order",
+          isOrdered ? "by key" : "none",
+          "call orderedBy in all definitions of a queue or in none");
       QueueSettings settings =
           new QueueSettings(maxAttempts, firstBackoff, maxBackoff, lease, timeout, clock);
       return new WorkQueue<>(
           new QueueStore(kv, name, settings),
           new RowCodec<>(name, type, binding),
+          schema.reread(schema.writeIfChanged(tx)),
           orderingKey,
           null);
-    }
-
-    private Binding.OfRecord register(Transaction tx) {
-      Schema schema = Schema.readOrCreate(tx, name, "queue");
-      Binding.OfRecord binding = binder.bind(schema.row);
-      schema.writeIfChanged(tx);
-      return binding;
     }
   }
 }

@@ -10,9 +10,10 @@
  *
  * <pre>{@code
  * schema             {"format": 1, "id": UUID, "kind": "table" | "queue", "row": shape,
- *                     "key": field, "indexes": {NAME: index}, "lastIndex": ID, "dropped": [ID]}
+ *                     "key": field, "indexes": {NAME: index}, "lastIndex": ID, "dropped": [ID],
+ *                     "order": "by key" | "none"}
  *   shape := {"type": NAME, "of": shape, "fields": {NAME: shape}, "aliases": [NAME],
- *             "default": JSON}
+ *             "constants": [NAME], "default": JSON}
  *   index := {"id": ID, "fields": [[NAME]], "unique": BOOLEAN, "ready": BOOLEAN}
  *
  * A table:

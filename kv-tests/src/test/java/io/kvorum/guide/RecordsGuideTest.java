@@ -39,6 +39,11 @@ class RecordsGuideTest {
     kv.deletePrefix(new byte[0]);
   }
 
+  private void publish(String id, Object event) {
+    assertThat(id).isNotEmpty();
+    send(event);
+  }
+
   private void send(Object message) {
     sent.add(message);
   }
@@ -132,7 +137,7 @@ class RecordsGuideTest {
     record Charge(String order, long cents) {}
     WorkQueue<Charge> charges = WorkQueue.builder("charges", Charge.class).open(kv);
 
-    kv.transact(tx -> charges.in(tx).enqueue(new Charge("o1", 450))); // beside other writes
+    kv.transact(tx -> charges.in(tx).enqueue(new Charge("o1", 450))); // with other writes
     charges.enqueue(new Charge("o2", 900), Duration.ofDays(14)); // for later
 
     Workers workers =
@@ -157,7 +162,7 @@ class RecordsGuideTest {
     record Event(String order, String status) {}
     WorkQueue<Event> outbox =
         WorkQueue.builder("outbox", Event.class).orderedBy(Event::order).open(kv);
-    Workers publishers = outbox.work(4, job -> send(job.payload()));
+    Workers publishers = outbox.work(4, job -> publish(job.id(), job.payload()));
     // guide ends
     try (publishers) {
       List<Event> events = List.of(new Event("o1", "placed"), new Event("o1", "paid"));

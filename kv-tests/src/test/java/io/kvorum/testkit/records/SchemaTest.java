@@ -47,12 +47,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -236,7 +238,7 @@ class SchemaTest {
             q/live/ready/0000000000ff<1> <1> 255 now 0 k
             q/next/<1> <2> 256 later 0 k
             q/schema {"format":1,"id":?,"row":{"type":"record","fields":{"sku":{"type":"String"},\
-            "count":{"type":"int"}}},"kind":"queue","indexes":{},"dropped":[]}
+            "count":{"type":"int"}}},"kind":"queue","order":"by key","indexes":{},"dropped":[]}
             q/tail/k <2>
             t/index/1/%01a%00%01 0000000000000000042
             t/index/2/%01%80%00%ff%00%ff%00%ff%00%ff%00%ff%00%ff%07%00%010000000000000000042 \
@@ -413,6 +415,104 @@ class SchemaTest {
 
     assertThat(v1.getAll(List.of("old", "new")).values())
         .containsExactly(old, new Order("new", 7, Set.of(), Size.SMALL));
+  }
+
+  @Test
+  void aDefaultThatWouldCollideInAUniqueIndexIsRefusedAndCanBeCorrected() {
+    record Coded(String id, String city, String code) {}
+    record Nested(String id, String city, Line1 line) {}
+    record Bare(String id, String code) {}
+    Table<String, User1> old = table(User1.class).uniqueIndex("city", "city").open(kv);
+
+    refused(table(Coded.class).added("code", "").uniqueIndex("u", "code"), "default of field code");
+    refused(
+        table(Nested.class).added("line", new Line1("", 0)).uniqueIndex("u", "line.sku"),
+        "default of field line.sku");
+    refused(table(Bare.class).added("code", null).removed("city", "?"), "default of field city");
+
+    table(Coded.class).added("code", null).uniqueIndex("u", "code").open(kv);
+    table(User2.class)
+        .added("credit", BigDecimal.ONE)
+        .uniqueIndex("both", "credit", "city")
+        .open(kv);
+    old.insert(new User1("a", "Oslo"));
+    old.insert(new User1("b", "Rome"));
+    assertThat(old.entries().count()).isEqualTo(2);
+  }
+
+  @Test
+  void aUniqueIndexMayFollowOnceTheDefaultsHaveBeenReplaced() {
+    table(User1.class).open(kv).insert(new User1("a", "Oslo"));
+    Table.Builder<String, User2> newer = table(User2.class).added("credit", BigDecimal.ZERO);
+    newer.open(kv).put(new User2("a", "Oslo", BigDecimal.TEN));
+
+    assertThat(newer.uniqueIndex("u", "credit").open(kv).getBy("u", 10)).isNotNull();
+  }
+
+  @Test
+  void anEnumMayGainConstantsAndBeRolledBackButNotExchangeThem() {
+    enum More {
+      SMALL,
+      MEDIUM,
+      LARGE
+    }
+    enum Renamed {
+      SMALL,
+      BIG
+    }
+    record First(String id, Size size, Map<Size, Integer> stock) {}
+    record Extended(String id, More size, Map<More, Integer> stock) {}
+    record OtherValue(String id, Renamed size, Map<Size, Integer> stock) {}
+    record OtherKey(String id, Size size, Map<Renamed, Integer> stock) {}
+    table(First.class).open(kv).insert(new First("a", Size.LARGE, Map.of()));
+
+    refused(table(OtherValue.class), "field size may hold LARGE");
+    refused(table(OtherKey.class), "field stock may hold LARGE");
+    assertThat(table(Extended.class).open(kv).get("a"))
+        .isEqualTo(new Extended("a", More.LARGE, Map.of()));
+    Table<String, First> rolledBack = table(First.class).index("size", "size").open(kv);
+    assertThat(rolledBack.entriesBy("size").under(Size.LARGE).count()).isOne();
+    assertThatThrownBy(() -> rolledBack.entriesBy("size").from(Size.SMALL))
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessageContaining("sort by name");
+  }
+
+  @Test
+  void allDefinitionsOfAQueueAreOrderedOrNone() {
+    WorkQueue.builder("q", User1.class).orderedBy(User1::id).open(kv);
+    WorkQueue.builder("r", User1.class).open(kv);
+
+    assertThatThrownBy(() -> WorkQueue.builder("q", User1.class).open(kv))
+        .isInstanceOf(SchemaException.class)
+        .hasMessageContaining("orderedBy");
+    assertThatThrownBy(() -> WorkQueue.builder("r", User1.class).orderedBy(User1::id).open(kv))
+        .isInstanceOf(SchemaException.class);
+  }
+
+  @Test
+  void anOlderWorkerRunsNoJobWithoutItsNewField() throws Exception {
+    record Shipment1(List<Line1> lines) {}
+    record Shipment2(List<Line2> lines) {}
+    WorkQueue<Shipment1> old = WorkQueue.builder("q", Shipment1.class).maxAttempts(1).open(kv);
+    WorkQueue<Shipment2> newer =
+        WorkQueue.builder("q", Shipment2.class).added("lines.note", "").open(kv);
+    Shipment2 fragile = new Shipment2(List.of(new Line2("vase", 1, "fragile")));
+    String id = newer.enqueue(fragile);
+    newer.enqueue(new Shipment2(List.of(new Line2("rug", 1, ""))));
+    List<Record> ran = new CopyOnWriteArrayList<>();
+
+    try (Workers unused = old.work(1, job -> ran.add(job.payload()))) {
+      Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> old.statistics().depth() == 0);
+    }
+    assertThat(old.deadLetters().stream())
+        .singleElement()
+        .matches(letter -> letter.error().contains("field lines.note"));
+    assertThat(old.retry(id)).isTrue();
+    try (Workers unused = newer.work(1, job -> ran.add(job.payload()))) {
+      Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> old.statistics().depth() == 0);
+    }
+
+    assertThat(ran).containsExactly(new Shipment1(List.of(new Line1("rug", 1))), fragile);
   }
 
   @Test

@@ -461,10 +461,11 @@ class WorkQueueTest {
     start(Setup.NODES);
     record Newer(String key, long count, boolean urgent) {}
     WorkQueue.builder("q", Newer.class)
+        .orderedBy(Newer::key)
         .renamed("number", "count")
         .added("urgent", false)
         .open(all.kv(1))
-        .enqueue(new Newer(null, 6, true));
+        .enqueue(new Newer(null, 6, false));
     Counter counter = all.kv(0).counter("n");
     work(
         queue,
