@@ -2,6 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.FetchingCursor;
+import io.kvorum.api.internal.Ranges;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -61,7 +62,7 @@ final class EntryPages implements Spliterator<KeyValue> {
         bytes += entry.key().length + (entry.isLarge() ? 0 : entry.valueLength());
         if ((entries.size() >= wanted || bytes >= PAGE_BYTES)
             && !FetchingCursor.hasFetchedMore(cursor)) {
-          rest = range.after(entry.key(), reverse);
+          rest = Ranges.after(range, entry.key(), reverse);
           break;
         }
       }

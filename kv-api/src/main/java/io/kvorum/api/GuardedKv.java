@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.CallSteps;
+import io.kvorum.api.internal.StoreLifeCycle;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.Collection;
@@ -20,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A store whose writes are transactions that check a guard first. */
-record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
+record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLifeCycle {
 
   private static final String NO_STREAM =
       "a stream cannot be guarded; write it under a new key, then put the name of that key";
@@ -75,6 +76,11 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
   @Override
   public <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
     return kv.map(prefix, keys, values).guardedBy(guard);
+  }
+
+  @Override
+  public boolean isClosedForGood() {
+    return StoreLifeCycle.hasEnded(kv);
   }
 
   @Override

@@ -2,12 +2,14 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.Ranges;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -50,12 +52,18 @@ final class IndexWalk extends Spliterators.AbstractSpliterator<IndexWalk.Hit> {
           fetched.add(new Hit(found.get(i).key(), entry));
         }
       }
-      rest = found.size() < batch ? null : rest.after(found.get(batch - 1).key(), reverse);
+      rest = found.size() < batch ? null : Ranges.after(rest, found.get(batch - 1).key(), reverse);
     }
     if (fetched.isEmpty()) {
       return false;
     }
     action.accept(fetched.remove());
     return true;
+  }
+
+  /* A parallel stream would go on reading in other threads, which no transaction checks. */
+  @Override
+  public @Nullable Spliterator<Hit> trySplit() {
+    return null;
   }
 }

@@ -92,13 +92,6 @@ public record KeyRange(byte @Nullable [] start, byte @Nullable [] end) {
             : end);
   }
 
-  /** The keys that a scan of this range has yet to visit once it has passed {@code key}. */
-  KeyRange after(byte[] key, boolean reverse) {
-    return reverse
-        ? new KeyRange(start, key)
-        : new KeyRange(Arrays.copyOf(key, key.length + 1), end);
-  }
-
   /**
    * The first key after all keys that begin with the prefix; null when there is none (FF FF ...).
    */

@@ -55,13 +55,14 @@ final class KeySelection {
     }
     Codec<?> keys = format.keys();
     List<Boolean> allNulls = new ArrayList<>(nulls);
+    if (index != null || keys instanceof RecordCodec) {
+      Arrays.stream(components).forEach(component -> allNulls.add(component == null));
+    }
     byte[] longer;
     if (index != null) {
       longer = bound(components);
-      Arrays.stream(components).forEach(component -> allNulls.add(component == null));
     } else if (keys instanceof RecordCodec<?> records) {
       longer = MapFormat.concat(prefix, records.encodeComponents(nulls.size(), components, false));
-      Arrays.stream(components).forEach(component -> allNulls.add(component == null));
     } else if (keys.equals(Codec.utf8()) || keys.equals(Codec.bytes())) {
       longer = wholeKey(format, components);
     } else {

@@ -558,8 +558,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
             entries.isFull()
                 ? FULL_PAUSE_MILLIS
                 : failure == null ? PAUSE_MILLIS : FAILED_PAUSE_MILLIS;
-        if (GuardedKv.unguarded(map.kv()) instanceof StoreLifeCycle store
-            && store.isClosedForGood()) {
+        if (StoreLifeCycle.hasEnded(map.kv())) {
           threads.leave(KvMirror.this); // until it is moved
         } else {
           threads.after(pause, KvMirror.this::follow);

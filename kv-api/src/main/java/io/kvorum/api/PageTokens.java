@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.Ranges;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
@@ -51,7 +52,7 @@ record PageTokens(KeyRange range, boolean reverse) {
       throw new InvalidArgumentException(
           "the page token is damaged or belongs to another listing; start again without a token");
     }
-    return range.after(lastKey, reverse);
+    return Ranges.after(range, lastKey, reverse);
   }
 
   private static byte @Nullable [] keyOf(String token) {

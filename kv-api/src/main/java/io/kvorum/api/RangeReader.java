@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.Ranges;
 import java.util.List;
 import java.util.Spliterator;
 import java.util.function.Predicate;
@@ -89,7 +90,7 @@ sealed interface RangeReader {
               batch ->
                   batch.size() < BATCH
                       ? List.of()
-                      : scan(range.after(batch.get(BATCH - 1).key(), false), false, BATCH))
+                      : scan(Ranges.after(range, batch.get(BATCH - 1).key(), false), false, BATCH))
           .flatMap(List::stream)
           .map(KeyValue::key)
           .filter(filter)

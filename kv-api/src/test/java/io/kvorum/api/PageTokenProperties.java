@@ -4,6 +4,7 @@ package io.kvorum.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.internal.Ranges;
 import java.util.Arrays;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -54,7 +55,8 @@ class PageTokenProperties {
   void theLongestKeyFits(@ForAll boolean reverse) {
     PageTokens tokens = new PageTokens(RANGE, reverse);
     byte[] longest = Arrays.copyOf(PREFIX, MvccStore.MAX_KEY_BYTES);
-    assertThat(tokens.remaining(tokens.after(longest))).isEqualTo(RANGE.after(longest, reverse));
+    assertThat(tokens.remaining(tokens.after(longest)))
+        .isEqualTo(Ranges.after(RANGE, longest, reverse));
     assertRefused(tokens, tokens.after(Arrays.copyOf(longest, longest.length + 3)));
   }
 

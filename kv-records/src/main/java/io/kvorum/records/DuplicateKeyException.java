@@ -17,13 +17,13 @@ public final class DuplicateKeyException extends KvException {
   private final String table;
   private final @Nullable String index;
 
-  DuplicateKeyException(String table, Object key) {
+  DuplicateKeyException(String table, String key) {
     super("table \"" + table + "\" already has a row with the key " + key);
     this.table = table;
     this.index = null;
   }
 
-  DuplicateKeyException(String table, String index, Object key, Object otherKey) {
+  DuplicateKeyException(String table, String index, String key, String otherKey) {
     super(
         String.format(
             Locale.ROOT,

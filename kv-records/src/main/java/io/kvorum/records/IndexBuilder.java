@@ -9,6 +9,9 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
+import io.kvorum.api.KvListing;
+import io.kvorum.api.KvPage;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
@@ -34,6 +37,9 @@ final class IndexBuilder {
 
   private static final int STEP_ROWS = 500;
   private static final int STEP_BYTES = 1 << 20;
+
+  /** The longest keys still fit one write. */
+  private static final int DELETED_AT_ONCE = 250;
 
   /** Enough to shrink a step to one row, and to outlast an election. */
   private static final int MAX_FAILURES_IN_A_ROW = 6;
@@ -178,8 +184,24 @@ final class IndexBuilder {
   /** Deletes the entries of dropped indexes, also those that a crashed process has left. */
   void deleteDropped() {
     for (String id : table.schema(kv.get(table.schemaKey)).dropped) {
-      kv.deletePrefix(Index.prefix(table.name, id));
+      deleteEntries(Index.prefix(table.name, id));
       kv.transact(tx -> table.changeSchema(tx, schema -> schema.dropped.remove(id)));
+    }
+  }
+
+  private void deleteEntries(byte[] prefix) {
+    try {
+      kv.deletePrefix(prefix);
+    } catch (UnsupportedOperationException onGuardedStore) {
+      KvListing<KeyValue> entries = kv.entries(KeyRange.prefix(prefix));
+      String token = null;
+      do {
+        KvPage<KeyValue> page = entries.page(token, DELETED_AT_ONCE);
+        if (!page.items().isEmpty()) {
+          kv.write(page.items().stream().map(entry -> Mutation.delete(entry.key())).toList());
+        }
+        token = page.next();
+      } while (token != null);
     }
   }
 }

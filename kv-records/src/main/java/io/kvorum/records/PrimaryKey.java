@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.KeyText;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -49,6 +52,12 @@ record PrimaryKey<K>(Binding.Field field, Codec<K> codec) {
 
   byte[] encode(K key) {
     return codec.encode(Arguments.notNull(key, "key"));
+  }
+
+  /** An encoded key for a message: short, and without control characters. */
+  String show(byte[] primaryKey) {
+    K key = codec.decode(primaryKey);
+    return key instanceof Number ? key.toString() : KeyText.of(key.toString().getBytes(UTF_8));
   }
 
   /** Changes if the bytes of a key would. */

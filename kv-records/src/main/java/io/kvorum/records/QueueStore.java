@@ -111,6 +111,13 @@ final class QueueStore {
     deadLetters = kv.map(name + "/" + DEAD, Codec.utf8(), Codec.of(Json::bytes, Json::parse));
   }
 
+  /** Whether producers or workers have written under this name. */
+  static boolean isInUse(Transaction tx, String name) {
+    return Stream.of(COUNT + JOB, WORKER)
+        .map(path -> KeyRange.prefix((name + "/" + path).getBytes(UTF_8)))
+        .anyMatch(keys -> !tx.scan(keys, 1).isEmpty());
+  }
+
   String newId() {
     byte[] random = Codec.uuid().encode(UUID.randomUUID());
     return HexFormat.of()
@@ -158,15 +165,18 @@ final class QueueStore {
   /**
    * Writes or deletes the record of a process. The read makes sure that an earlier round, whose
    * outcome is unknown, cannot commit after this one.
+   *
+   * @return whether the record existed
    */
-  void heartbeat(Transaction tx, String worker, long round, boolean isLeaving) {
+  boolean heartbeat(Transaction tx, String worker, long round, boolean isLeaving) {
     byte[] key = key(WORKER + worker);
-    byte[] unused = tx.get(key);
+    boolean existed = tx.exists(key);
     if (isLeaving) {
       tx.delete(key);
     } else {
       tx.put(key, (settings.lease().toMillis() + " " + round).getBytes(UTF_8));
     }
+    return existed;
   }
 
   static long leaseMillisOf(byte[] heartbeat) {
@@ -240,11 +250,14 @@ final class QueueStore {
   }
 
   private void fail(Transaction tx, Ticket ticket, String error, long maxFailures) {
-    if (ticket.failures() < maxFailures) {
+    if (ticket.failures() < maxFailures || !bury(tx, ticket, error)) {
       long due = nowMillis() + settings.backoffMillis(ticket.failures());
       tx.put(key(LATER + Ticket.position(due, ticket.id())), ticket.bytes());
-      return;
     }
+  }
+
+  /** Makes a job a dead letter. Returns false if the store does not take so long a value. */
+  private boolean bury(Transaction tx, Ticket ticket, String error) {
     byte[] shortError =
         error.substring(0, Math.min(error.length(), MAX_ERROR_CHARS)).getBytes(UTF_8);
     Map<String, Object> letter = new LinkedHashMap<>();
@@ -252,10 +265,15 @@ final class QueueStore {
     letter.put("failedAt", Instant.ofEpochMilli(nowMillis()).toString());
     letter.put("error", new String(shortError, UTF_8)); // without unpaired surrogates
     letter.put("payload", Base64.getEncoder().encodeToString(orEmpty(tx.get(payloadKey(ticket)))));
-    deadLetters.in(tx).put(ticket.id(), letter);
+    try {
+      deadLetters.in(tx).put(ticket.id(), letter);
+    } catch (InvalidArgumentException tooLong) {
+      return false; // a failed round would be repeated for ever, and hold up all jobs
+    }
     tx.delete(payloadKey(ticket));
     count(tx, JOB, -1);
     count(tx, DEAD, 1);
+    return true;
   }
 
   static <J> WorkQueue.DeadLetter<J> toDeadLetter(Map<String, Object> letter, Codec<J> codec) {

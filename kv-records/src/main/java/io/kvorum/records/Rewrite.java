@@ -66,7 +66,8 @@ final class Rewrite {
           table,
           "the write would lose field "
               + String.join(", ", rewrite.droppedFields.values())
-              + ", which this version does not know, by changing or moving the record that has it");
+              + ", which this version does not know, by changing or moving the record that has it;"
+              + " if no version needs the field any more, declare it as removed");
     }
     return merged;
   }

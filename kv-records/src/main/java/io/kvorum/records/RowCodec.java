@@ -12,7 +12,7 @@ record RowCodec<R>(String name, Class<R> type, Binding.OfRecord binding) impleme
 
   @Override
   public byte[] encode(R row) {
-    return Json.bytes(rewrite(row, binding.shape(), null));
+    return Json.bytes(rewrite(binding.encode(row), binding.shape(), null));
   }
 
   @Override
@@ -24,8 +24,9 @@ record RowCodec<R>(String name, Class<R> type, Binding.OfRecord binding) impleme
     return requireNonNull(type.cast(binding.decode(tree)));
   }
 
-  /** The tree of a row that replaces a stored row, see {@link Rewrite}. */
-  Map<String, Object> rewrite(R row, Shape current, @Nullable Map<String, Object> stored) {
-    return Json.object(Rewrite.of(name, binding, current, binding.encode(row), stored));
+  /** The tree to store for an encoded row that replaces a stored row, see {@link Rewrite}. */
+  Map<String, Object> rewrite(
+      @Nullable Object encoded, Shape current, @Nullable Map<String, Object> stored) {
+    return Json.object(Rewrite.of(name, binding, current, encoded, stored));
   }
 }

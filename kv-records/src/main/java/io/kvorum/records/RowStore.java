@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,8 +105,7 @@ final class RowStore<K, R> {
     if (owner != null
         && !Arrays.equals(owner, primaryKey)
         && confirms(schema, index, entry.key(), owner, tx.get(rowKey(owner)))) {
-      throw new DuplicateKeyException(
-          name, index.name(), keys.codec().decode(primaryKey), keys.codec().decode(owner));
+      throw new DuplicateKeyException(name, index.name(), keys.show(primaryKey), keys.show(owner));
     }
   }
 
@@ -186,7 +186,8 @@ final class RowStore<K, R> {
 
     void write(R row, Expiry expiry) {
       Map<String, Object> old = stored == null ? null : parse(stored);
-      Map<String, Object> tree = codec.rewrite(row, schema.row, old);
+      Object known = codec.binding().encode(row);
+      Map<String, Object> tree = fromStored(() -> codec.rewrite(known, schema.row, old));
       if (!expiry.isKept() || !tree.equals(old)) {
         write(old, tree, Json.bytes(tree), expiry);
       }
@@ -207,7 +208,8 @@ final class RowStore<K, R> {
       List<Index.Entry> renewed = new ArrayList<>();
       List<Index.Entry> outdated = new ArrayList<>();
       for (Index index : schema.indexes.values()) {
-        Index.Entry before = old == null ? null : index.entryOf(schema.row, old, primaryKey);
+        Index.Entry before =
+            old == null ? null : fromStored(() -> index.entryOf(schema.row, old, primaryKey));
         Index.Entry after = index.entryOf(schema.row, tree, primaryKey);
         boolean isSame = after.isSame(before);
         if (!isSame || isExpiryChanged) {
@@ -273,9 +275,14 @@ final class RowStore<K, R> {
     }
 
     private Map<String, Object> parse(byte[] value) {
+      return fromStored(() -> Json.parse(value));
+    }
+
+    /** Runs a step that fails if a write from outside the table has damaged the row. */
+    private <T> T fromStored(Supplier<T> step) {
       try {
-        return Json.parse(value);
-      } catch (IllegalArgumentException e) {
+        return step.get();
+      } catch (IllegalArgumentException | DateTimeException e) {
         throw new CodecException("value", key, e);
       }
     }

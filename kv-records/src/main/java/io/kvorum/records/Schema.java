@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,12 +60,15 @@ final class Schema {
     return KeyRange.prefix((name + "/").getBytes(UTF_8));
   }
 
-  static Schema readOrCreate(Transaction tx, String name, String kind) {
+  /**
+   * @param ownsKeys whether the keys that exist without a schema may be taken over
+   */
+  static Schema readOrCreate(Transaction tx, String name, String kind, BooleanSupplier ownsKeys) {
     byte[] stored = tx.get(key(name));
     Schema schema;
     if (stored != null) {
       schema = parse(name, stored);
-    } else if (tx.scan(allKeys(name), 1).isEmpty()) {
+    } else if (tx.scan(allKeys(name), 1).isEmpty() || ownsKeys.getAsBoolean()) {
       Map<String, Object> json = new LinkedHashMap<>();
       json.put("format", FORMAT);
       json.put("id", UUID.randomUUID().toString());
@@ -98,7 +102,8 @@ final class Schema {
   Schema reread(byte @Nullable [] bytes) {
     Schema current = bytes == null ? null : parse(name, bytes);
     if (current == null || !current.id.equals(id)) {
-      throw new SchemaException(name, "the schema does not exist; was the table deleted?");
+      throw new SchemaException(
+          name, "the schema does not exist; if the table was deleted, open it again");
     }
     return current;
   }

@@ -200,7 +200,8 @@ public final class Table<K, R extends Record> {
           }
           R changed = change.apply(old);
           if (!Arrays.equals(store.keys.ofRow(changed), primaryKey)) {
-            throw new InvalidArgumentException("an update must not change the key " + key);
+            throw new InvalidArgumentException(
+                "an update must not change the key " + store.keys.show(primaryKey));
           }
           store.read(tx, primaryKey).write(changed, RowStore.Expiry.KEPT);
           return changed;
@@ -261,7 +262,7 @@ public final class Table<K, R extends Record> {
         tx -> {
           RowStore<K, R>.Row stored = store.read(tx, primaryKey);
           if (stored.exists() && !mayReplace) {
-            throw new DuplicateKeyException(store.name, store.keys.codec().decode(primaryKey));
+            throw new DuplicateKeyException(store.name, store.keys.show(primaryKey));
           }
           stored.write(row, expiry);
           return null;
@@ -407,7 +408,7 @@ public final class Table<K, R extends Record> {
     }
 
     private Table<K, R> register(ReplicatedKv kv, Transaction tx) {
-      Schema schema = Schema.readOrCreate(tx, name, "table");
+      Schema schema = Schema.readOrCreate(tx, name, "table", () -> false);
       Binding.OfRecord row = binder.bind(schema.row);
       PrimaryKey<K> key = PrimaryKey.of(row.field(keyField), keyType);
       schema.fix("key", key.signature(), "copy the rows to a new table");

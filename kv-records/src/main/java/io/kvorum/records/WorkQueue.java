@@ -305,7 +305,8 @@ public final class WorkQueue<J extends Record> {
     /**
      * How often a job is tried before it becomes a dead letter; 20 by default. The loss of a worker
      * counts as an attempt, so that a job cannot crash processes for ever. If the last attempt is
-     * lost, the job gets one more.
+     * lost, the job gets one more. A dead letter takes up to 100 KiB; a job is retried further if
+     * its letter exceeds the store's limit for values.
      */
     public Builder<J> maxAttempts(int attempts) {
       maxAttempts = Arguments.between(attempts, 1, Integer.MAX_VALUE, "attempts");
@@ -325,7 +326,8 @@ public final class WorkQueue<J extends Record> {
 
     /**
      * How long a process may be silent before other workers take its jobs, from 1 second to 1 hour;
-     * 15 seconds by default. A live process renews its lease, however long its jobs run.
+     * 15 seconds by default. A live process renews its lease, however long its jobs run. One that
+     * finds its jobs taken interrupts their handlers.
      */
     public Builder<J> lease(Duration lease) {
       this.lease = Arguments.between(lease, Duration.ofSeconds(1), Duration.ofHours(1), "lease");
@@ -386,7 +388,8 @@ public final class WorkQueue<J extends Record> {
     }
 
     private WorkQueue<J> register(ReplicatedKv kv, Transaction tx) {
-      Schema schema = Schema.readOrCreate(tx, name, "queue");
+      // An enqueue does not read the schema, so it goes on after all keys were deleted.
+      Schema schema = Schema.readOrCreate(tx, name, "queue", () -> QueueStore.isInUse(tx, name));
       Binding.OfRecord binding = binder.bind(schema.row);
       schema.fix(
           "order",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
+import io.kvorum.api.internal.StoreLifeCycle;
 import io.kvorum.records.QueueStore.Claim;
 import io.kvorum.records.QueueStore.Claimed;
 import io.kvorum.records.QueueStore.Outcome;
@@ -27,8 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The threads that run the jobs of a queue in this process, see {@link WorkQueue#work}. They
- * outlast outages of the store, and keep the JVM alive until they are closed. Close them before the
- * node or client. Thread-safe.
+ * outlast outages of the store, and keep the JVM alive until they or their store are closed. Close
+ * them before the node or client, or the running jobs cannot complete and run again. Thread-safe.
  */
 public final class Workers implements AutoCloseable {
 
@@ -64,6 +65,11 @@ public final class Workers implements AutoCloseable {
 
   private record Round(
       List<Settlement> settlements, Map<String, Claim> claims, boolean isLeaving) {}
+
+  /**
+   * @param hadRecord false if the process was idle, or others have taken its jobs
+   */
+  private record Committed(boolean hadRecord, List<Claimed> claimed) {}
 
   // Immutable after construction.
   private final QueueStore queue;
@@ -148,16 +154,7 @@ public final class Workers implements AutoCloseable {
    */
   public void close(Duration grace) {
     Arguments.between(grace, Duration.ZERO, Duration.ofDays(1), "grace");
-    locked(
-        () -> {
-          long deadline = System.nanoTime() + grace.toNanos();
-          if (!isStopping || deadline - stopDeadline < 0) {
-            stopDeadline = deadline;
-          }
-          isStopping = true;
-          jobArrived.signalAll();
-          wakeDispatcher();
-        });
+    locked(() -> beginStop(grace));
     if (!threads.contains(Thread.currentThread())) {
       try {
         dispatcher.join(grace.plus(LAST_ROUNDS).toMillis());
@@ -165,6 +162,16 @@ public final class Workers implements AutoCloseable {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  private void beginStop(Duration grace) {
+    long deadline = System.nanoTime() + grace.toNanos();
+    if (!isStopping || deadline - stopDeadline < 0) {
+      stopDeadline = deadline;
+    }
+    isStopping = true;
+    jobArrived.signalAll();
+    wakeDispatcher();
   }
 
   // The threads of the handlers
@@ -278,10 +285,13 @@ public final class Workers implements AutoCloseable {
   }
 
   private @Nullable Round planRound() {
+    if (!isStopping && StoreLifeCycle.hasEnded(queue.kv)) {
+      beginStop(DEFAULT_GRACE);
+    }
     hasChanged = false;
     long now = System.nanoTime();
     releaseUnstarted(now);
-    abandonOverdue(now);
+    abandon(now, isStopping && now - stopDeadline >= 0);
     List<Settlement> settlements = ended.stream().limit(QueueStore.BATCH).toList();
     Map<String, Claim> claims = new LinkedHashMap<>();
     roundNumber++;
@@ -310,15 +320,15 @@ public final class Workers implements AutoCloseable {
     return (int) Math.max(0, Math.min(QueueStore.BATCH, wanted));
   }
 
-  private void abandonOverdue(long now) {
+  /** Interrupts and fences the attempts that have timed out, or all of them. */
+  private void abandon(long now, boolean all) {
     Duration timeout = queue.settings.timeout();
-    boolean isGraceOver = isStopping && now - stopDeadline >= 0;
     Iterator<Map.Entry<Claim, Running>> oldestFirst = running.entrySet().iterator();
     while (oldestFirst.hasNext()) {
       Map.Entry<Claim, Running> job = oldestFirst.next();
       if (now - job.getValue().startedAt() >= timeout.toNanos()) {
         ended.add(new Settlement(job.getKey(), Outcome.FAILED, "it ran longer than " + timeout));
-      } else if (isGraceOver) {
+      } else if (all) {
         ended.add(Settlement.release(job.getKey()));
       } else {
         return;
@@ -331,16 +341,16 @@ public final class Workers implements AutoCloseable {
   private void commit(Round round) {
     long sentAt = System.nanoTime();
     mayHaveRecord = true;
-    List<Claimed> claimed;
+    Committed committed;
     try {
-      claimed =
+      committed =
           queue.kv.transact(
               tx -> {
-                queue.heartbeat(tx, id, roundNumber, round.isLeaving());
+                boolean hadRecord = queue.heartbeat(tx, id, roundNumber, round.isLeaving());
                 // First, or a job that this round puts back could be taken for a wanted one.
                 List<Claimed> jobs = queue.claim(tx, round.claims());
                 queue.settle(tx, round.settlements());
-                return jobs;
+                return new Committed(hadRecord, jobs);
               });
     } catch (RuntimeException | Error e) {
       locked(() -> round.claims().values().forEach(claim -> ended.add(Settlement.release(claim))));
@@ -356,7 +366,10 @@ public final class Workers implements AutoCloseable {
         () -> {
           round.settlements().forEach(first -> slots.clear(ended.remove().claim().slot()));
           round.claims().values().forEach(claim -> slots.clear(claim.slot()));
-          for (Claimed job : claimed) {
+          if (!committed.hadRecord()) {
+            abandon(receivedAt, true);
+          }
+          for (Claimed job : committed.claimed()) {
             slots.set(job.claim().slot());
             unstarted.add(new Unstarted(job, sentAt, receivedAt));
             jobArrived.signal();

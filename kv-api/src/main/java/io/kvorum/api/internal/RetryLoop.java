@@ -42,7 +42,7 @@ public final class RetryLoop implements BackgroundTask {
 
   /** Check this before each wait, because a user's code may swallow the interrupt of a close. */
   public boolean isRunning() {
-    return !isClosed && !(kv instanceof StoreLifeCycle store && store.isClosedForGood());
+    return !isClosed && !StoreLifeCycle.hasEnded(kv);
   }
 
   /** Clears the failure and resets the backoff. */

@@ -69,6 +69,12 @@ final class Instances implements AutoCloseable {
     return stores.get(instance % stores.size());
   }
 
+  /** For the time after a node was stopped. */
+  void useOnly(ReplicatedKv survivor) {
+    stores.clear();
+    stores.add(survivor);
+  }
+
   List<String> keys(String prefix) {
     return kv(0).entries(KeyRange.prefix(bytes(prefix))).stream()
         .map(entry -> new String(entry.key(), UTF_8))

@@ -17,6 +17,7 @@ import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.StoreOptions;
 import io.kvorum.api.Transaction;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
@@ -24,6 +25,7 @@ import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.testkit.KvorumTest;
+import io.kvorum.testkit.ThrowawayGroup;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
@@ -884,5 +886,118 @@ class SchemaTest {
       assertThat(completion.get(60, TimeUnit.SECONDS)).isInstanceOf(LockLostException.class);
     }
     assertThat(hasBodyRun).isFalse();
+  }
+
+  @Test
+  void aGuardedTableDropsIndexes() {
+    ReplicatedKv guarded = kv.guardedBy(tx -> {});
+    Table<String, User1> table = table(User1.class).index("i", "city").open(guarded);
+    atomically(
+        kv, tx -> IntStream.range(0, 600).forEach(i -> table.in(tx).put(new User1("" + i, ""))));
+
+    assertThatThrownBy(() -> table(User1.class).uniqueIndex("u", "city").open(guarded))
+        .isInstanceOf(DuplicateKeyException.class);
+    assertThat(table.dropIndex("i")).isTrue();
+    assertThat(kv.scan(KeyRange.prefix(bytes("t/index/")), 1)).isEmpty();
+  }
+
+  @Test
+  void aParallelStreamOfAnIndexReadsInTheThreadOfTheBody() {
+    Table<String, User1> table = table(User1.class).index("i", "city").open(kv);
+    atomically(
+        kv,
+        tx -> {
+          IntStream.range(0, 3500).forEach(i -> table.in(tx).put(new User1("" + i, "")));
+          assertThat(table.in(tx).entriesBy("i").stream().parallel().toList()).hasSize(3500);
+        });
+  }
+
+  @Test
+  void aKeyStaysTextInAMessage() {
+    Table<String, User1> table = table(User1.class).uniqueIndex("u", "city").open(kv);
+    String key = "ann\n\033[2J" + "x".repeat(5000);
+    table.insert(new User1(key, "Rome"));
+    List<Runnable> calls =
+        List.of(
+            () -> table.insert(new User1(key, "Oslo")),
+            () -> table.insert(new User1("bob", "Rome")),
+            () -> table.update(key, old -> new User1("bob", "Rome")));
+
+    for (Runnable call : calls) {
+      assertThat(catchThrowable(call::run).getMessage())
+          .contains("\"ann\\x0a\\x1b[2Jxxx")
+          .hasSizeLessThan(200);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{\"id\":\"a\",\"n\":\"1\"}", "{\"id\":\"a\",\"n\":1,\"line\":5}", "{"})
+  void aWriteOverADamagedRowNamesItsKey(String json) {
+    record Row(String id, int n, Line1 line) {}
+    Table<String, Row> table = table(Row.class).index("n", "n").open(kv);
+    kv.put(bytes("t/row/a"), bytes(json));
+
+    assertThatThrownBy(() -> table.put(new Row("a", 1, null)))
+        .isInstanceOf(CodecException.class)
+        .hasMessageContaining("t/row/a");
+    assertThat(stored("t/row/a")).isEqualTo(json);
+  }
+
+  @Test
+  void aQueueOpensAfterItsKeysWereDeletedWhileItWasInUse() {
+    var builder = WorkQueue.builder("q", User1.class);
+    WorkQueue<User1> queue = builder.open(kv);
+    queue.enqueue(new User1("a", "Rome"));
+    kv.deletePrefix(bytes("q/"));
+    queue.enqueue(new User1("b", "Oslo"));
+
+    assertThat(builder.open(kv).statistics().depth()).isOne();
+    kv.put(bytes("r/job/of a map"), bytes(""));
+    assertThatThrownBy(() -> WorkQueue.builder("r", User1.class).open(kv))
+        .hasMessageContaining("choose another name");
+  }
+
+  @Test
+  void aJobThatIsTooLongForADeadLetterStaysAndHoldsUpNoOther() throws Exception {
+    try (var small =
+        ThrowawayGroup.start(
+            1, node -> node.storeOptions(StoreOptions.defaults().withMaxValueBytes(32 << 10)))) {
+      var queue =
+          WorkQueue.builder("q", User1.class)
+              .maxAttempts(1)
+              .backoff(Duration.ofMillis(20), Duration.ofMillis(20))
+              .open(small.kv());
+      queue.enqueue(new User1("long", "x".repeat(30_000)));
+      Workers workers =
+          queue.work(
+              1,
+              job -> {
+                if (job.attempt() < 3) {
+                  throw new IllegalStateException();
+                }
+              });
+      try (workers) {
+        queue.enqueue(new User1("short", ""));
+        Instances.await(() -> queue.statistics().depth() == 0);
+      }
+      assertThat(queue.deadLetters().stream().map(letter -> letter.payload().orElseThrow().id()))
+          .containsExactly("short");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void workersEndWithTheirNode(boolean isGuarded) throws Exception {
+    try (var group = ThrowawayGroup.start(1, node -> {})) {
+      ReplicatedKv own = isGuarded ? group.kv().guardedBy(tx -> {}) : group.kv();
+      WorkQueue<User1> queue = WorkQueue.builder("ending", User1.class).open(own);
+      Workers unused = queue.work(2, job -> {});
+      queue.enqueue(new User1("a", "Rome"));
+      Instances.await(() -> queue.statistics().depth() == 0);
+    }
+    Instances.await(
+        () ->
+            Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().startsWith("kvorum-queue-ending")));
   }
 }

@@ -16,6 +16,7 @@ import io.kvorum.api.KvListing;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.MapChange;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
@@ -291,6 +292,25 @@ class TableTest {
 
       v1.put(new User(2, "0@", "", 0));
       assertThat(all.keys("t/")).hasSize(600 + 1);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void pagesOfAnIndexOutliveTheRetention(Setup setup) {
+    try (Instances all = new Instances(setup)) {
+      Table<Integer, User> table = fill(indexed(), all.kv(2), 8);
+      KvListing<Integer> rome = table.entriesBy("city").under("Rome").map(KvEntry::getKey);
+      ReadOptions before = ReadOptions.at(all.kv(2).readTimestamp());
+      KvPage<Integer> first = rome.page(null, 2);
+      table.remove(4);
+
+      all.group.clock().advance(Duration.ofHours(1));
+
+      assertThatThrownBy(() -> rome.with(before).count())
+          .isInstanceOf(ReadTimestampCompactedException.class);
+      assertThat(first.items()).containsExactly(6, 4);
+      assertThat(rome.page(first.next(), 2)).isEqualTo(new KvPage<>(List.of(2, 0), null));
     }
   }
 

@@ -17,6 +17,7 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvNode;
 import io.kvorum.records.Job;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
@@ -299,22 +300,75 @@ class WorkQueueTest {
     assertThat(ran).containsExactlyInAnyOrder(5L, 2L, 3L, 4L).containsSubsequence(2L, 4L);
   }
 
+  /** Cuts off the dispatcher of the queue "q", but not its handlers. */
+  private static Link heartbeats(AtomicBoolean isCut) {
+    return (method, store) -> {
+      if (isCut.get() && Thread.currentThread().getName().equals("kvorum-queue-q")) {
+        throw new UnavailableException("cut off", null);
+      }
+      return store.call();
+    };
+  }
+
+  @Test
+  void aWorkerThatReturnsAfterItsLeaseInterruptsItsHandlers() throws Exception {
+    start(Setup.NODES);
+    AtomicBoolean isCut = new AtomicBoolean();
+    CompletableFuture<Throwable> ended = new CompletableFuture<>();
+    work(
+        tasks().lease(Duration.ofSeconds(6)).open(through(all.kv(1), heartbeats(isCut))),
+        1,
+        job -> {
+          note(job);
+          ended.complete(catchThrowable(proceed::await));
+        });
+    enqueue(1);
+    await(() -> ran.size() == 1);
+    isCut.set(true);
+    work(queue, 1, this::note);
+    awaitEmpty();
+
+    isCut.set(false);
+
+    await(ended::isDone);
+    assertThat(ended.join()).isInstanceOf(InterruptedException.class);
+    assertThat(ran).hasSize(2);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void workersOutlastTheRetentionAndTheLeader(Setup setup) throws Exception {
+    start(setup);
+    LocalCluster cluster = all.group.cluster();
+    KvNode leader = cluster.awaitLeader();
+    ReplicatedKv kv = setup == Setup.NODES ? cluster.awaitFollower().kv() : all.kv(2);
+    queue = tasks().clock(all.group.clock().asClock()).open(kv);
+    work(queue, 2, this::note);
+    queue.enqueue(new Task("a", 1));
+    queue.enqueue(new Task("a", 2), Duration.ofHours(2));
+    await(() -> ran.size() == 1);
+
+    all.group.clock().advance(Duration.ofHours(1));
+    cluster.stop(leader.id());
+    queue.enqueue(new Task("a", 3));
+    queue.enqueue(new Task("b", 4));
+    await(() -> ran.size() == 2);
+    all.group.clock().advance(Duration.ofHours(1));
+    awaitEmpty();
+
+    assertThat(ran).containsExactly(1L, 4L, 2L, 3L);
+    all.useOnly(kv);
+  }
+
   @ParameterizedTest
   @EnumSource
   void theJobOfALostWorkerReturnsAndThatWorkerIsFenced(Setup setup) throws Exception {
     start(setup);
     AtomicBoolean isCut = new AtomicBoolean();
-    Link cable =
-        (method, store) -> {
-          if (isCut.get()) {
-            throw new UnavailableException("cut off", null);
-          }
-          return store.call();
-        };
     CompletableFuture<Throwable> late = new CompletableFuture<>();
     Workers lost =
         work(
-            tasks().lease(Duration.ofSeconds(6)).open(through(all.kv(1), cable)),
+            tasks().lease(Duration.ofSeconds(6)).open(through(all.kv(1), heartbeats(isCut))),
             1,
             job -> {
               note(job);
@@ -338,9 +392,9 @@ class WorkQueueTest {
     isCut.set(true);
     await(() -> ran.size() == 2);
     assertThat(lost.failure()).containsInstanceOf(UnavailableException.class);
-    isCut.set(false);
     proceed.countDown();
     awaitEmpty();
+    isCut.set(false);
 
     assertThat(late.join()).isInstanceOf(LockLostException.class);
     assertThat(all.kv(0).counter("n").get()).isEqualTo(2);

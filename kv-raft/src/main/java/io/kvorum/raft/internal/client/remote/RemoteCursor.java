@@ -8,7 +8,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.FetchingCursor;
-import io.kvorum.raft.internal.client.txn.Ranges;
+import io.kvorum.api.internal.Ranges;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;

@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.Ranges;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.client.txn;
+package io.kvorum.api.internal;
 
 import io.kvorum.api.KeyRange;
 import java.util.Arrays;
