@@ -4,6 +4,8 @@ package sample.orders;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 record Order(String id, String customer, List<Line> lines, Status status, Instant placedAt) {
 
@@ -21,6 +23,10 @@ record Order(String id, String customer, List<Line> lines, Status status, Instan
 
   Order with(Status next) {
     return new Order(id, customer, lines, next, placedAt);
+  }
+
+  Map<String, Integer> items() {
+    return lines.stream().collect(Collectors.toMap(Line::sku, Line::count));
   }
 
   BigDecimal total() {

@@ -67,6 +67,9 @@ class Shop {
         tx -> {
           Order earlier = orders.in(tx).get(id);
           if (earlier != null) {
+            if (!earlier.customer().equals(customer) || !earlier.items().equals(items)) {
+              throw new Refused("another order has the id " + id);
+            }
             return earlier;
           }
           found(customers.in(tx).get(customer), customer);

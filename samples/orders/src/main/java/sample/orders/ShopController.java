@@ -43,6 +43,7 @@ class ShopController {
   @PutMapping("/products/{sku}")
   void offer(@PathVariable String sku, @RequestBody Offer offer) {
     Assert.isTrue(offer.price() != null && offer.price().signum() > 0, "price must be positive");
+    Assert.isTrue(offer.stock() >= 0, "stock must not be negative");
     shop.products.put(new Product(sku, offer.price(), offer.stock()));
   }
 

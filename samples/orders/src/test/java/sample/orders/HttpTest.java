@@ -19,6 +19,7 @@ class HttpTest {
   void anOrderIsPlacedAndPaid() throws Exception {
     assertEquals(200, put("/customers/ann", "{'email': 'ann@example.com', 'name': 'Ann'}"));
     assertEquals(409, put("/customers/bob", "{'email': 'Ann@example.com', 'name': 'Bob'}"));
+    assertEquals(400, put("/products/tea", "{'price': 4.50, 'stock': -1}"));
     assertEquals(200, put("/products/tea", "{'price': 4.50, 'stock': 10}"));
     assertEquals(404, put("/orders/o1", "{'customer': 'bob', 'items': {'tea': 2}}"));
     assertEquals(400, put("/orders/o1", "{'customer': 'ann', 'items': {'tea': -2}}"));

@@ -49,6 +49,16 @@ class ShopTest {
   }
 
   @Test
+  void onlyTheSameRequestRepeatsAnOrder() {
+    shop.customers.put(new Customer("bob", "bob@example.com", "Bob"));
+    assertEquals(place("o", 1), place("o", 1));
+
+    assertThrows(Shop.Refused.class, () -> shop.place("o", "bob", Map.of("tea", 1)));
+    assertThrows(Shop.Refused.class, () -> place("o", 2));
+    assertEquals(9, shop.products.get("tea").stock());
+  }
+
+  @Test
   void ordersAreListedNewestFirst() {
     shop.customers.put(new Customer("anna", "anna@example.com", "Anna"));
     shop.place("other", "anna", Map.of("tea", 1));
@@ -62,7 +72,7 @@ class ShopTest {
 
   @Test
   void aPaymentIsRetriedAndBookedOnce() throws Exception {
-    assertEquals(place("paid", 1), place("paid", 1));
+    place("paid", 1);
     place("declined", 5);
     assertThrows(Shop.Refused.class, () -> shop.ship("paid"));
     Set<String> keys = ConcurrentHashMap.newKeySet();
