@@ -63,6 +63,8 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
           }
           position = event.commitTs();
           inbox.subscription.join().request(1);
+        } else if (loop.failure().isPresent()) { // a watch is silent in an outage, too
+          long unused = kv.readTimestamp(format.range(), ReadOptions.linearizable());
         }
         loop.succeeded();
       }

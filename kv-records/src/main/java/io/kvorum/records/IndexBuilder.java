@@ -33,6 +33,7 @@ final class IndexBuilder {
    * indexed values or its expiry, writes the row's entry. So the build needs no protection against
    * phantoms: it lists rows outside a transaction, and a transaction then adds the entries that are
    * still missing, together with the position reached. Any process can continue from there.
+   * It ends at the row that was last when it began, or it might never catch up with rising keys.
    */
 
   private static final int STEP_ROWS = 500;
@@ -56,11 +57,15 @@ final class IndexBuilder {
   void build(DeclaredIndex declared) {
     Schema schema = kv.transact(tx -> table.changeSchema(tx, declared::register));
     Index index = requireNonNull(schema.indexes.get(declared.name()));
+    if (index.isReady()) {
+      return;
+    }
+    KeyRange rows = presentRows();
     int failures = 0;
-    boolean isReady = index.isReady();
+    boolean isReady = false;
     while (!isReady) {
       try {
-        isReady = step(index, Math.max(1, STEP_ROWS >> (2 * failures)));
+        isReady = step(index, rows, Math.max(1, STEP_ROWS >> (2 * failures)));
         failures = 0;
       } catch (ConflictException | TryLaterException | OutcomeUnknownException e) {
         if (++failures == MAX_FAILURES_IN_A_ROW) {
@@ -74,6 +79,12 @@ final class IndexBuilder {
     }
   }
 
+  private KeyRange presentRows() {
+    List<KeyValue> last = kv.reverseScan(KeyRange.prefix(table.rowPrefix), 1);
+    byte[] end = last.isEmpty() ? table.rowPrefix : KeyRange.only(last.get(0).key()).end();
+    return KeyRange.of(table.rowPrefix, end);
+  }
+
   private static void pause(KvException failure) {
     try {
       Thread.sleep(failure instanceof TryLaterException later ? later.retryAfter().toMillis() : 1);
@@ -83,9 +94,9 @@ final class IndexBuilder {
     }
   }
 
-  private boolean step(Index index, int maxRows) {
+  private boolean step(Index index, KeyRange rows, int maxRows) {
     byte[] progress = kv.get(index.progressKey());
-    KeyRange rest = KeyRange.prefix(table.rowPrefix).intersection(KeyRange.from(progress));
+    KeyRange rest = rows.intersection(KeyRange.from(progress));
     List<byte[]> keys = new ArrayList<>();
     Set<ByteBuffer> expiring = new HashSet<>();
     byte[] next = null;

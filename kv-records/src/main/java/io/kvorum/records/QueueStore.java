@@ -13,6 +13,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.DefaultRead;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -360,7 +361,7 @@ final class QueueStore {
   WorkQueue.Statistics statistics() {
     long now = nowMillis();
     long searchFrom = oldestMillis;
-    ReadOptions snapshot = ReadOptions.at(kv.readTimestamp(range(""), ReadOptions.linearizable()));
+    ReadOptions snapshot = ReadOptions.at(kv.readTimestamp(range(""), DefaultRead.OPTIONS));
     long depth = sum(JOB, snapshot);
     long oldest = now;
     if (depth > 0) {

@@ -81,7 +81,7 @@ public final class WorkQueue<J extends Record> {
 
   /**
    * This queue inside a transaction: its jobs exist only if the transaction commits. Use the result
-   * only in that run of the body. {@link #work} and {@link #statistics} ignore the transaction.
+   * only in that run of the body. {@link #work} ignores the transaction.
    *
    * @throws InvalidArgumentException if the transaction belongs to another store
    */
@@ -162,7 +162,12 @@ public final class WorkQueue<J extends Record> {
     return transact(tx -> store.resolve(tx, id, false));
   }
 
-  /** Reads the depth and age of the queue. The cost does not grow with the depth. */
+  /**
+   * Reads the depth and age of the queue. The cost does not grow with the depth.
+   *
+   * <p>In the body of a transaction the commit checks this read, so it conflicts with every job
+   * that is added or finished meanwhile. It does not show the transaction's own jobs.
+   */
   public Statistics statistics() {
     return store.statistics();
   }

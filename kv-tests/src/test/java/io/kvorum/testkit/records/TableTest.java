@@ -21,6 +21,8 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
+import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.records.Instances.Link;
 import io.kvorum.testkit.records.Instances.Setup;
 import io.kvorum.testkit.simulation.Simulated;
 import java.time.Duration;
@@ -32,6 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -237,6 +240,31 @@ class TableTest {
   }
 
   @Test
+  void aBuildEndsThoughRowsAreAppendedFasterThanItWalks() {
+    try (Instances all = new Instances(Setup.NODES)) {
+      Table<Integer, User> v1 = fill(plain(), all.kv(0), 600);
+      AtomicInteger steps = new AtomicInteger();
+      Link overtaken =
+          (method, store) -> {
+            if (method.equals("openCursor")) {
+              int first = 600 * steps.incrementAndGet();
+              assertThat(steps).hasValueLessThan(4);
+              atomically(
+                  all.kv(0),
+                  tx ->
+                      IntStream.range(first, first + 600)
+                          .forEach(id -> v1.in(tx).insert(user(id))));
+            }
+            return store.call();
+          };
+
+      Table<Integer, User> v2 = plain().index("age", "age").open(through(all.kv(1), overtaken));
+
+      assertThat(v2.entriesBy("age").count()).isEqualTo(3 * 600);
+    }
+  }
+
+  @Test
   void aBuildAndADropContinueAfterACrash() {
     try (Instances all = new Instances(Setup.NODES)) {
       Table<Integer, User> v1 = fill(plain(), all.kv(0), 1100);
@@ -319,24 +347,7 @@ class TableTest {
     try (Instances all = new Instances(Setup.CLIENTS)) {
       Table<Integer, User> table = fill(indexed(), all.kv(0), 1);
       List<User> seen = new CopyOnWriteArrayList<>();
-      FeedHandler<Integer, User> handler =
-          new FeedHandler<>() {
-            @Override
-            public long position() {
-              return 0;
-            }
-
-            @Override
-            public void reload(Stream<MapChange<Integer, User>> rows, long position) {
-              apply(rows.toList(), position);
-            }
-
-            @Override
-            public void apply(List<MapChange<Integer, User>> changes, long position) {
-              changes.forEach(change -> seen.add(change.value()));
-            }
-          };
-      try (BackgroundTask unused = table.feed(handler)) {
+      try (BackgroundTask unused = table.feed(new Collector(seen, new AtomicLong()))) {
         await(() -> !seen.isEmpty());
         table.update(0, same -> same);
         table.put(user(1));
@@ -344,6 +355,44 @@ class TableTest {
         await(() -> seen.contains(null));
       }
       assertThat(seen).containsExactly(user(0), user(1), null);
+    }
+  }
+
+  @Test
+  void aFeedReportsAnOutageUntilItIsOver() throws Exception {
+    try (Instances all = new Instances(Setup.CLIENTS)) {
+      Table<Integer, User> table = fill(plain(), all.kv(0).withTimeout(Duration.ofSeconds(3)), 1);
+      List<User> seen = new CopyOnWriteArrayList<>();
+      LocalCluster cluster = all.group.cluster();
+      try (BackgroundTask feed = table.feed(new Collector(seen, new AtomicLong()))) {
+        await(() -> !seen.isEmpty());
+        cluster.ids().forEach(cluster::stop);
+        await(() -> feed.failure().isPresent());
+        for (int second = 0; second < 30; second++) {
+          Thread.sleep(1000);
+          assertThat(feed.failure()).isPresent();
+        }
+        together(3, i -> cluster.start(cluster.ids().get(i)));
+        await(() -> feed.failure().isEmpty());
+      }
+    }
+  }
+
+  private record Collector(List<User> seen, AtomicLong at) implements FeedHandler<Integer, User> {
+    @Override
+    public long position() {
+      return at.get();
+    }
+
+    @Override
+    public void reload(Stream<MapChange<Integer, User>> rows, long position) {
+      apply(rows.toList(), position);
+    }
+
+    @Override
+    public void apply(List<MapChange<Integer, User>> changes, long position) {
+      changes.forEach(change -> seen.add(change.value()));
+      at.set(position);
     }
   }
 }

@@ -194,6 +194,28 @@ class WorkQueueTest {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void racingProducersKeepALimitOnTheDepth(Setup setup) throws Exception {
+    start(setup);
+    together(
+        12,
+        i -> {
+          WorkQueue<Task> own = tasks().open(all.kv(i));
+          atomically(
+              all.kv(i),
+              tx -> {
+                if (own.statistics().depth() < 3) {
+                  own.in(tx).enqueue(new Task(null, i));
+                }
+              });
+        });
+
+    work(queue, 1, this::note);
+    awaitEmpty();
+    assertThat(ran).hasSize(3);
+  }
+
   @Test
   void aLongBacklogIsClaimedInBatchesAndIdleWorkersMakeNoCalls() throws Exception {
     start(Setup.NODES);
