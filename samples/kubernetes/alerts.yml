@@ -1,4 +1,6 @@
 # Alert rules for Prometheus, on Kubernetes and elsewhere. Name this file under rule_files.
+# Each alert keeps the labels of its cluster. Some rules sum up the nodes by namespace, job and
+# group: add any other label that tells your clusters apart to those lists.
 groups:
   - name: kvorum
     rules:
@@ -10,21 +12,37 @@ groups:
         for: 1m
         annotations: {summary: "The node has no leader, is behind, or has a slow, full or damaged disk."}
       - alert: KvorumNodeMissing
-        expr: kvorum_cluster_nodes_silent > 0
+        # Only the leader reports it, so a change of the leader must not begin the wait anew.
+        expr: max by (namespace, job, group) (kvorum_cluster_nodes_silent) > 0
         for: 10m
         annotations: {summary: "A node is away. The next failure may stop the cluster."}
       - alert: KvorumDiskLow
         expr: kvorum_disk_free_bytes < 4 * kvorum_disk_reserve_bytes
         annotations: {summary: "Writes will soon be refused. Enlarge the disk."}
+      - alert: KvorumDiskSlow
+        expr: rate(kvorum_log_fsync_seconds_sum[5m]) / rate(kvorum_log_fsync_seconds_count[5m]) > 0.1
+        for: 5m
+        annotations: {summary: "An fsync takes over 100 ms, and delays writes. Check the disk."}
       - alert: KvorumNoRecentBackup
         # One alert for each cluster, up to an hour after its last node has gone. A further group
-        # is named CLUSTER/GROUP. Add any other label that tells your clusters apart to both lists.
+        # is named CLUSTER/GROUP.
         expr: |
           count by (namespace, job, group) (count_over_time(kvorum_backup_age_seconds{group!~".+/.+"}[1h]))
             unless on (namespace, job, group) kvorum_backup_age_seconds < 300
             or absent(kvorum_backup_age_seconds)
         for: 10m
         annotations: {summary: "No instance keeps backups, or its folder is behind."}
+      - alert: KvorumBackupsFail
+        # A keeper that fails hands over, so the window bridges the first attempt of the next one.
+        expr: max by (namespace, job, group) (max_over_time(kvorum_backup_failing[5m])) == 1
+        for: 15m
+        annotations: {summary: "Commits, full backups or pruning fail. kv status says why."}
+      - alert: KvorumNoRecentFullBackup
+        expr: |
+          max by (namespace, job, group) (max_over_time(kvorum_backup_full_age_seconds[5m]))
+            > 2 * max by (namespace, job, group) (kvorum_backup_full_interval_seconds)
+        for: 10m
+        annotations: {summary: "Full backups fail or take too long, so a restore gets slower."}
       - alert: KvorumCertificateEnds
         expr: kvorum_certificate_remaining_seconds < 14 * 86400
         annotations: {summary: "Renew the certificate. No restart is needed."}

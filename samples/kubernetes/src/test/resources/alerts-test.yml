@@ -18,11 +18,54 @@ tests:
       - {series: 'kvorum_backup_age_seconds{group="billing"}', values: 1+0x41}
       - {series: 'kvorum_certificate_remaining_seconds{group="orders"}', values: 2000000+0x20 1000000+0x20}
       - {series: 'kvorum_certificate_remaining_seconds{group="billing"}', values: 2000000+0x41}
+      - {series: 'kvorum_log_fsync_seconds_count{group="orders"}', values: 0+100x41}
+      - {series: 'kvorum_log_fsync_seconds_count{group="billing"}', values: 0+100x41}
+      - {series: 'kvorum_log_fsync_seconds_sum{group="orders"}', values: 0+1x20 50+30x20}
+      - {series: 'kvorum_log_fsync_seconds_sum{group="billing"}', values: 0+1x41}
+      - {series: 'kvorum_backup_failing{group="orders"}', values: 0+0x20 1+0x20}
+      - {series: 'kvorum_backup_failing{group="billing"}', values: 0+0x41}
+      - {series: 'kvorum_backup_full_interval_seconds{group="orders"}', values: 600+0x41}
+      - {series: 'kvorum_backup_full_interval_seconds{group="billing"}', values: 86400+0x41}
+      - {series: 'kvorum_backup_full_age_seconds{group="orders"}', values: 0+60x41}
+      - {series: 'kvorum_backup_full_age_seconds{group="billing"}', values: 80000+60x41}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 20m, exp_samples: []}
-      - expr: count by (group) (ALERTS{alertstate="firing"})
+      - expr: count by (alertname, group) (ALERTS{alertstate="firing"})
         eval_time: 40m
-        exp_samples: [{labels: '{group="orders"}', value: 6}]
+        exp_samples:
+          - {labels: '{alertname="KvorumReplicaStopped",group="orders"}', value: 1}
+          - {labels: '{alertname="KvorumNotReady",group="orders"}', value: 1}
+          - {labels: '{alertname="KvorumNodeMissing",group="orders"}', value: 1}
+          - {labels: '{alertname="KvorumDiskLow",group="orders"}', value: 1}
+          - {labels: '{alertname="KvorumDiskSlow",group="orders"}', value: 1}
+          - {labels: '{alertname="KvorumNoRecentBackup",group="orders"}', value: 1}
+          - {labels: '{alertname="KvorumBackupsFail",group="orders"}', value: 1}
+          - {labels: '{alertname="KvorumNoRecentFullBackup",group="orders"}', value: 1}
+          - {labels: '{alertname="KvorumCertificateEnds",group="orders"}', value: 1}
+  - name: an alert outlasts changes of the keeper and the leader, and spares a namesake
+    interval: 1m
+    input_series:
+      - {series: 'kvorum_backup_age_seconds{job="bad",group="kv",replica="a"}', values: 1+0x30}
+      - {series: 'kvorum_backup_failing{job="bad",group="kv",replica="a"}', values: 1+0x19 0+0x10}
+      - {series: 'kvorum_backup_failing{job="bad",group="kv",replica="b"}', values: 0+0x22 1+0x7}
+      - {series: 'kvorum_backup_full_age_seconds{job="bad",group="kv",replica="a"}', values: 500+60x22 NaN+0x7}
+      - {series: 'kvorum_backup_full_age_seconds{job="bad",group="kv",replica="b"}', values: NaN+0x24 2000+60x5}
+      - {series: 'kvorum_backup_full_interval_seconds{job="bad",group="kv",replica="a"}', values: 60+0x30}
+      - {series: 'kvorum_cluster_nodes_silent{job="bad",group="kv",replica="a"}', values: 1+0x24 NaN+0x5}
+      - {series: 'kvorum_cluster_nodes_silent{job="bad",group="kv",replica="b"}', values: NaN+0x24 1+0x5}
+      - {series: 'kvorum_backup_failing{job="brief",group="kv",replica="a"}', values: 0+0x20 1+0x2 0+0x6}
+      - {series: 'kvorum_backup_full_age_seconds{job="brief",group="kv",replica="a"}', values: 5000+60x30}
+      - {series: 'kvorum_backup_full_interval_seconds{job="brief",group="kv",replica="a"}', values: 86400+0x30}
+      - {series: 'kvorum_cluster_nodes_silent{job="brief",group="kv",replica="a"}', values: 0+0x30}
+      - {series: 'kvorum_log_fsync_seconds_count{job="idle",group="kv"}', values: 9+0x30}
+      - {series: 'kvorum_log_fsync_seconds_sum{job="idle",group="kv"}', values: 9+0x30}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="KvorumBackupsFail",job="bad"}', value: 1}
+          - {labels: '{alertname="KvorumNoRecentFullBackup",job="bad"}', value: 1}
+          - {labels: '{alertname="KvorumNodeMissing",job="bad"}', value: 1}
   - name: one fresh node is enough, but not one of a namesake
     interval: 1m
     input_series:

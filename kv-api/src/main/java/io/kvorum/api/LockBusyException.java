@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.KeyText;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * The store has responded, but the lock had other holders for the whole wait. Any other {@link
@@ -19,7 +23,30 @@ public final class LockBusyException extends UnavailableException {
 
   private static final long serialVersionUID = 1L;
 
+  private final String[] holders;
+
   public LockBusyException(String lock, Duration wait) {
-    super("\"" + lock + "\" was not free within " + wait, null);
+    this(lock, wait, List.of());
+  }
+
+  public LockBusyException(String lock, Duration wait, List<String> holders) {
+    super("\"" + lock + "\" was not free within " + wait + heldBy(holders), null);
+    this.holders = holders.toArray(String[]::new);
+  }
+
+  private static String heldBy(List<String> holders) {
+    return holders.isEmpty()
+        ? ""
+        : holders.stream()
+            .map(holder -> KeyText.of(holder.getBytes(StandardCharsets.UTF_8)))
+            .collect(Collectors.joining(", ", "; it is held by ", ""));
+  }
+
+  /**
+   * The nodes or clients that held the lock just after the wait; of an election, the candidate that
+   * led. Empty if the lock had become free, or the store did not tell within a second.
+   */
+  public List<String> holders() {
+    return List.of(holders);
   }
 }

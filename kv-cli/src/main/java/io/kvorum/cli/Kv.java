@@ -13,6 +13,7 @@ import io.kvorum.cli.data.DeleteCommand;
 import io.kvorum.cli.data.GetCommand;
 import io.kvorum.cli.data.PutCommand;
 import io.kvorum.cli.data.ScanCommand;
+import io.kvorum.cli.data.SizesCommand;
 import io.kvorum.cli.data.StatusCommand;
 import io.kvorum.cli.demo.DemoCommand;
 import io.kvorum.cli.demo.DemoFailedException;
@@ -84,6 +85,7 @@ import picocli.CommandLine.TypeConversionException;
       MoveLargeCommand.class,
       LocksCommand.class,
       StatusCommand.class,
+      SizesCommand.class,
       ShellCommand.class,
       ReplicaCommand.class
     },

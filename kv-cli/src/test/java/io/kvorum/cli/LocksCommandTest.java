@@ -10,9 +10,11 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.KvNode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -45,6 +47,10 @@ final class LocksCommandTest {
               line -> assertThat(line).isEqualTo("pool\tn1\tholds permit 0"),
               line -> assertThat(line).isEqualTo("pool\tn1\tholds permit 1"));
 
+      Instant since = Instant.ofEpochMilli(LogTime.millisOf(second.token()));
+      assertThat(Run.of("locks", "list", "--since", at).out().lines())
+          .endsWith("pool\tn1\tholds permit 1 since " + since);
+
       assertThat(Run.of("locks", "release", "a\\njob", at).code()).isZero();
       byte[] key = {1};
       assertThatThrownBy(() -> kv.guardedBy(leader).put(key, key))
@@ -54,7 +60,9 @@ final class LocksCommandTest {
       assertThat(Run.of("locks", "release", "pool", "--permit=0", at).code()).isZero();
       assertThat(Run.of("locks", "list", "--prefix=p", "--json", at).out().lines())
           .containsExactly(
-              "{\"lock\":\"pool\",\"state\":\"holds\",\"permit\":1,\"holder\":\"n1\"}");
+              "{\"lock\":\"pool\",\"state\":\"holds\",\"permit\":1,\"held_since\":\""
+                  + since
+                  + "\",\"holder\":\"n1\"}");
       assertThatThrownBy(() -> kv.guardedBy(first).put(key, key))
           .isInstanceOf(LockLostException.class);
       assertThat(kv.guardedBy(second).put(key, key).timestamp()).isGreaterThan(second.token());

@@ -50,6 +50,7 @@ import java.util.function.Function;
  *     conflict</td></tr>
  * <tr><td>kvorum.leases.lost</td><td>counter</td><td>by {@code reason}, as
  *     {@link KvNode#lostLeases}</td></tr>
+ * <tr><td>kvorum.locks.waiting</td><td>gauge</td><td>as {@link KvNode#lockWaiters}</td></tr>
  * <tr><td>kvorum.watches</td><td>gauge</td><td>open watches</td></tr>
  * <tr><td>kvorum.watches.delay</td><td>gauge</td><td>age of the oldest commit that the slowest
  *     watch has not delivered</td></tr>
@@ -61,6 +62,10 @@ import java.util.function.Function;
  *     space below which writes are refused</td></tr>
  * <tr><td>kvorum.backup.age</td><td>gauge</td><td>as {@link KvNode#backupAge}; NaN on a replica
  *     that takes no backups</td></tr>
+ * <tr><td>kvorum.backup.keeper, kvorum.backup.failing</td><td>gauge</td><td>1 or 0, from {@link
+ *     KvNode#backupStatus}; NaN without continuous backups</td></tr>
+ * <tr><td>kvorum.backup.full.age, kvorum.backup.full.interval</td><td>gauge</td><td>likewise: the
+ *     age of the newest full backup, NaN except on the keeper, and the set interval</td></tr>
  * <tr><td>kvorum.cluster.nodes.silent, kvorum.cluster.nodes.needed,
  *     kvorum.cluster.groups.lacking</td>
  *       <td>gauge</td><td>nodes that do not respond, nodes that cannot be stopped now, groups that
@@ -104,8 +109,9 @@ public final class KvorumMetrics implements MeterBinder, AutoCloseable {
   }
 
   /**
-   * The metrics of a client, for all its stores: the timers of calls, {@code kvorum.ready}, and the
-   * counters of transactions and leases. Their tag {@code replica} is {@code client}.
+   * The metrics of a client, for all its stores: the timers of calls, {@code kvorum.ready}, {@code
+   * kvorum.locks.waiting}, and the counters of transactions and leases. Their tag {@code replica}
+   * is {@code client}.
    */
   public KvorumMetrics(KvorumClient client) {
     this.binding = registry -> bind(client, registry);

@@ -4,6 +4,7 @@ package io.kvorum.metrics;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
@@ -23,6 +24,10 @@ interface Measured {
   HealthAnswer ready();
 
   Optional<Duration> backupAge();
+
+  Optional<BackupStatus> backupStatus();
+
+  int lockWaiters();
 
   Map<String, Long> lostLeases();
 
@@ -73,6 +78,16 @@ interface Measured {
       }
 
       @Override
+      public Optional<BackupStatus> backupStatus() {
+        return node.backupStatus();
+      }
+
+      @Override
+      public int lockWaiters() {
+        return node.lockWaiters();
+      }
+
+      @Override
       public Map<String, Long> lostLeases() {
         return node.lostLeases();
       }
@@ -109,6 +124,16 @@ interface Measured {
       @Override
       public Optional<Duration> backupAge() {
         return group.backupAge();
+      }
+
+      @Override
+      public Optional<BackupStatus> backupStatus() {
+        return group.backupStatus();
+      }
+
+      @Override
+      public int lockWaiters() {
+        return group.lockWaiters();
       }
 
       @Override

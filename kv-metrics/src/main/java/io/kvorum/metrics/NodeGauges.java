@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -28,10 +29,7 @@ final class NodeGauges {
     calls(meters);
     memory(meters);
     disk(meters);
-    meters.seconds(
-        "kvorum.backup.age",
-        "Age of the newest state that the backups of this replica restore",
-        readings.backupAge());
+    backups(meters);
     placement(meters);
     if (readings.newest().certificateEnd().isPresent()) {
       meters.seconds(
@@ -40,6 +38,38 @@ final class NodeGauges {
           readings.number(
               s -> s.certificateEnd().map(NodeGauges::secondsUntil).orElse(Double.NaN)));
     }
+  }
+
+  private void backups(Meters meters) {
+    meters.seconds(
+        "kvorum.backup.age",
+        "Age of the newest state that the backups of this replica restore",
+        readings.backupAge());
+    meters.gauge(
+        "kvorum.backup.keeper",
+        "Whether this node writes the backups",
+        null,
+        Tags.empty(),
+        readings.backups(status -> Optional.of(status.isKeeper() ? 1 : 0)));
+    meters.gauge(
+        "kvorum.backup.failing",
+        "Whether keeping commits, a full backup or pruning fails on this node",
+        null,
+        Tags.empty(),
+        readings.backups(status -> Optional.of(status.problem().isPresent() ? 1 : 0)));
+    meters.seconds(
+        "kvorum.backup.full.age",
+        "Age of the newest full backup, on the keeper",
+        readings.backups(status -> status.fullBackupAge().map(Duration::toSeconds)));
+    meters.seconds(
+        "kvorum.backup.full.interval",
+        "Time between two full backups, as it was set",
+        readings.backups(status -> Optional.of(status.fullBackupInterval().toSeconds())));
+  }
+
+  private static void lockWaiters(Meters meters, Supplier<Number> count) {
+    meters.gauge(
+        "kvorum.locks.waiting", "Calls that wait for a lock or permit", null, Tags.empty(), count);
   }
 
   private static double secondsUntil(Instant end) {
@@ -60,6 +90,7 @@ final class NodeGauges {
   static void bindTo(Meters meters, KvorumClient client) {
     ready(meters, () -> client.ready().isYes() ? 1 : 0);
     counts(meters, client, KvorumClient::transactions, KvorumClient::lostLeases);
+    lockWaiters(meters, client::lockWaiters);
   }
 
   private static void ready(Meters meters, Supplier<Number> answer) {
@@ -115,6 +146,7 @@ final class NodeGauges {
         "How many writes may be in flight",
         s -> s.inFlight().maxWrites());
     counts(meters, readings, r -> r.newest().transactions(), Readings::lostLeases);
+    lockWaiters(meters, readings.lockWaiters());
     number(meters, "kvorum.watches", "Open watches", s -> s.watches().open());
     meters.seconds(
         "kvorum.watches.delay",

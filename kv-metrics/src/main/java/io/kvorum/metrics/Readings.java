@@ -3,10 +3,12 @@ package io.kvorum.metrics;
 
 import io.kvorum.api.KvException;
 import io.kvorum.raft.ClusterStatus;
+import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.micrometer.core.instrument.Tags;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -74,6 +76,15 @@ final class Readings {
   /** The age of the backup in seconds; NaN if the replica takes no backups. */
   Supplier<Number> backupAge() {
     return number(any -> replica.backupAge().map(age -> age.toMillis() / 1e3).orElse(Double.NaN));
+  }
+
+  /** NaN if the replica takes no part in continuous backups, or does not know the number. */
+  Supplier<Number> backups(Function<BackupStatus, Optional<? extends Number>> part) {
+    return number(any -> replica.backupStatus().flatMap(part).orElse(null));
+  }
+
+  Supplier<Number> lockWaiters() {
+    return number(any -> replica.lockWaiters());
   }
 
   /** NaN unless the replica runs the placement loop. */

@@ -6,18 +6,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Routes;
+import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +48,30 @@ class KvorumMetricsTest {
 
   private double gauge(String name, String... tags) {
     return registry.get(name).tags(tags).gauge().value();
+  }
+
+  @Test
+  @Tag("slow")
+  void backupsAndWaitersHaveGauges() throws Exception {
+    try (KvorumMetrics metrics = new KvorumMetrics(node);
+        Lease lease = Lease.open(node.kv(), Lease.LONGEST)) {
+      metrics.bindTo(registry);
+      assertThat(gauge("kvorum.backup.keeper")).isNaN();
+      assertThat(lease.tryLock("job")).isNotNull();
+      var unused = lease.lockAsync("job", Duration.ofHours(1));
+      await().atMost(Duration.ofSeconds(40)).until(() -> gauge("kvorum.locks.waiting") == 1);
+
+      Path mount = Files.createFile(dir.resolve("mount"));
+      var unusedToo = node.keepClusterBackups(mount.resolve("backups"), Duration.ofHours(1));
+      await().atMost(Duration.ofSeconds(40)).until(() -> gauge("kvorum.backup.failing") == 1);
+      assertThat(gauge("kvorum.backup.keeper")).isZero();
+      assertThat(gauge("kvorum.backup.full.age")).isNaN();
+      assertThat(gauge("kvorum.backup.full.interval")).isEqualTo(3_600);
+
+      Files.delete(mount);
+      await().atMost(Duration.ofSeconds(40)).until(() -> gauge("kvorum.backup.full.age") >= 0);
+      assertThat(gauge("kvorum.backup.keeper")).isOne();
+    }
   }
 
   @Test

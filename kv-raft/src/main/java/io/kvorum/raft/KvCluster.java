@@ -7,6 +7,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
+import io.kvorum.raft.observe.Diagnosis;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.List;
@@ -15,8 +16,8 @@ import java.util.SortedMap;
 
 /**
  * The state of the whole cluster, and the controls of the loop that places its replicas. Any node
- * will do for each call. All calls but {@link #status}, {@link #lastStatus}, {@link #steps} and
- * {@link #raiseFeatureLevel} need {@link KvNode.Builder#replicas}, and throw
+ * will do for each call. All calls but {@link #status}, {@link #diagnose}, {@link #lastStatus},
+ * {@link #steps} and {@link #raiseFeatureLevel} need {@link KvNode.Builder#replicas}, and throw
  * InvalidArgumentException without it. Their effect is stored in the first group; they throw
  * UnavailableException if that group does not answer, and OutcomeUnknownException if the timeout
  * passes while it stores the change. Each call may be repeated.
@@ -48,6 +49,15 @@ public final class KvCluster {
    */
   public ClusterStatus status() {
     return new ClusterStatus(services.poll());
+  }
+
+  /**
+   * Asks all nodes what is wrong, as {@code kv status} does. It needs no leader, and takes a few
+   * seconds at most. Each leader reads the keys of its last minute's commits for it, so call it
+   * when a person asks, and use the metrics for alerts.
+   */
+  public Diagnosis diagnose() {
+    return services.diagnosis().find();
   }
 
   /**

@@ -122,6 +122,11 @@ public final class KvGroup {
     return replica().state().observation().lostLeases().counts();
   }
 
+  /** As {@link KvNode#lockWaiters}, for this group. */
+  public int lockWaiters() {
+    return replica().state().observation().counts().lockWaiters();
+  }
+
   /** As {@link KvNode#live}, for this group. */
   public HealthAnswer live() {
     return replica().health().live();

@@ -373,6 +373,14 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
+   * How many calls of this node wait for a lock or a permit now. Candidates of elections do not
+   * count.
+   */
+  public int lockWaiters() {
+    return first().lockWaiters();
+  }
+
+  /**
    * Whether this replica's disk has less free space than the reserve. While that is so, writes that
    * enter here, or that this replica would append as the leader, are refused with
    * DiskFullException, except deletes of replicated keys. Entries that the leader sends are still

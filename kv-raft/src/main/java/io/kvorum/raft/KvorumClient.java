@@ -15,6 +15,7 @@ import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.raft.internal.ratis.RatisLogLevels;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.observe.Diagnosis;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
@@ -115,6 +116,21 @@ public final class KvorumClient implements AutoCloseable {
    */
   public SortedMap<String, Long> lostLeases() {
     return remote.observation().lostLeases().counts();
+  }
+
+  /** As {@link KvNode#lockWaiters}, for the calls of this client. */
+  public int lockWaiters() {
+    return remote.observation().counts().lockWaiters();
+  }
+
+  /**
+   * Asks a member for {@link KvCluster#diagnose}.
+   *
+   * @throws io.kvorum.api.UnavailableException if no member of release 0.5 or later answers within
+   *     the request timeout
+   */
+  public Diagnosis diagnose() {
+    return remote.diagnose();
   }
 
   /** Passes the times of the calls of all its stores to an observer from now on. */

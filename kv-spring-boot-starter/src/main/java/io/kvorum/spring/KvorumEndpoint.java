@@ -12,6 +12,7 @@ import io.kvorum.api.internal.LockKeys.Waiter;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
+import io.kvorum.raft.observe.Diagnosis;
 import io.kvorum.raft.observe.HealthAnswer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,11 +22,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 
-/** Shows the cluster and its locks in Actuator. The endpoint responds during an outage, too. */
+/**
+ * Shows the problems, the cluster and its locks in Actuator. The endpoint responds during an
+ * outage, too.
+ */
 @Endpoint(id = "kvorum")
 final class KvorumEndpoint {
 
@@ -45,6 +50,7 @@ final class KvorumEndpoint {
     Map<String, Object> status = new LinkedHashMap<>();
     KvNode node = nodes.getIfAvailable();
     HealthAnswer ready = node == null ? clients.getObject().ready() : node.ready();
+    addDiagnosis(status, node);
     status.put("ready", ready.isYes());
     status.put("reason", ready.reason());
     try {
@@ -61,6 +67,18 @@ final class KvorumEndpoint {
       status.put("incomplete", String.valueOf(e.getMessage()));
     }
     return status;
+  }
+
+  private void addDiagnosis(Map<String, Object> status, @Nullable KvNode node) {
+    try {
+      Diagnosis found = node == null ? clients.getObject().diagnose() : node.cluster().diagnose();
+      status.put("problems", found.problems());
+      status.putAll(found.facts());
+    } catch (KvException e) {
+      status.put(
+          "problems",
+          List.of("No node tells what is wrong: " + e.getMessage() + ". Check that nodes run."));
+    }
   }
 
   private static void addCluster(Map<String, Object> status, ClusterStatus cluster) {

@@ -180,6 +180,7 @@ class ServiceTest {
                     assertThat(get(service, "/actuator/kvorum").body())
                         .contains(
                             "\"locks\":[" + claim + "\"holds\"}," + claim + "\"waits\"}]",
+                            "{\"problems\":[",
                             "\"jobs\":[\"report\"]",
                             "\"voters\":[\"n1\",\"n2\"]",
                             "\"canStop\":false"));
@@ -210,7 +211,7 @@ class ServiceTest {
               HttpClient.newHttpClient()
                   .send(noCookie, HttpResponse.BodyHandlers.ofString())
                   .body())
-          .contains("\"up\":false", "\"incomplete\"");
+          .contains("\"up\":false", "\"incomplete\"", other + " does not answer at ");
     }
   }
 

@@ -57,6 +57,7 @@ final class NodeRules {
           "cluster.placement",
           "cluster.shard",
           "cluster cluster.admin",
+          "cluster.diagnosis",
           "cluster.services");
 
   @ArchTest

@@ -63,6 +63,9 @@ public interface LeaseLog {
   /** The time that a test has skipped on this node. */
   SkippedTime skippedTime();
 
+  /** Counts a claim as waiting for a lock, until the result is run, once. */
+  Runnable countWaiter();
+
   /** Counts and logs a loss. */
   void lost(Loss loss, String details);
 }

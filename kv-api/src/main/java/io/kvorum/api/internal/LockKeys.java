@@ -28,11 +28,17 @@ public final class LockKeys {
   /** The seats of all locks. */
   public static final KeyRange SEATS = KeyRange.prefix(SEAT_PREFIX);
 
+  /** The tickets of all locks. */
+  public static final KeyRange TICKETS = KeyRange.prefix(QUEUE_PREFIX);
+
   /** The owner of a seat that is free, and only remembers where its queue begins. */
   public static final UUID NO_OWNER = new UUID(0, 0);
 
   /** The most seats of one lock. */
   public static final int MOST_PERMITS = 100;
+
+  /** The version of a UUID that is left to applications. */
+  private static final int CANDIDATE_VERSION = 8;
 
   private static final Codec<SeatKey> SEAT_KEY = Codec.ofRecord(SeatKey.class);
   private static final Codec<Seat> SEAT = Codec.ofRecord(Seat.class);
@@ -103,6 +109,18 @@ public final class LockKeys {
     public static @Nullable Waiter decode(byte @Nullable [] value) {
       return decodeOrNull(WAITER, value);
     }
+  }
+
+  /** The id of a claim, marked as that of a candidate: it is meant to wait for long. */
+  public static UUID ofCandidate(UUID id) {
+    return new UUID(
+        (id.getMostSignificantBits() & ~0xF000L) | (CANDIDATE_VERSION << 12),
+        id.getLeastSignificantBits());
+  }
+
+  /** Whether the id is {@link #ofCandidate}. Releases before 0.5 mark none. */
+  public static boolean isOfCandidate(UUID id) {
+    return id.version() == CANDIDATE_VERSION;
   }
 
   /** Whether the key is one of {@link #ALL}. */

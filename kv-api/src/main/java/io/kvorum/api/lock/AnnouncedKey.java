@@ -38,7 +38,7 @@ final class AnnouncedKey extends Entry {
    * @param newest the lease's most recently started entry for each key
    */
   AnnouncedKey(LeaseRenewer keeper, MapEntryBytes bytes, Map<ByteBuffer, AnnouncedKey> newest) {
-    super(keeper);
+    super(keeper, keeper.nextId());
     this.bytes = bytes;
     this.newest = newest;
   }

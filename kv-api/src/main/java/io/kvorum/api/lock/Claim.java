@@ -3,14 +3,18 @@ package io.kvorum.api.lock;
 
 import io.kvorum.api.DiskFullException;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.LockBusyException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.LeaseLog.Loss;
 import io.kvorum.api.internal.LeaseStep;
 import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.LockKeys.Seat;
 import io.kvorum.api.internal.StepResult;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -27,7 +31,18 @@ final class Claim extends Entry {
    * @param permits how many seats the lock has
    * @param longestWait zero for a single attempt
    */
-  record Wish(String lock, int permits, String holder, Duration longestWait) {}
+  record Wish(String lock, int permits, String holder, Duration longestWait, Purpose purpose) {}
+
+  enum Purpose {
+    LOCK,
+    /** The caller does not see the exception of a busy lock. */
+    TRY,
+    /** The caller stands by, which is no sign of trouble. */
+    ELECTION
+  }
+
+  /** How long the exception of a busy lock waits for the names of the holders. */
+  private static final Duration HOLDERS_TIMEOUT = Duration.ofSeconds(1);
 
   private final Wish wish;
   private final Executor answers;
@@ -36,6 +51,9 @@ final class Claim extends Entry {
 
   private @Nullable Future<?> alarm;
   private @Nullable HeldLock lock;
+
+  /** Set while the claim counts as a waiter. */
+  private @Nullable Runnable endCount;
 
   /** The timestamp of the claim's ticket; 0 while it has had none. */
   private long since;
@@ -60,7 +78,11 @@ final class Claim extends Entry {
    * @param answers completes the result
    */
   Claim(LeaseRenewer keeper, Wish wish, Executor answers) {
-    super(keeper);
+    super(
+        keeper,
+        wish.purpose() == Purpose.ELECTION
+            ? LockKeys.ofCandidate(keeper.nextId())
+            : keeper.nextId());
     this.wish = wish;
     this.answers = answers;
   }
@@ -170,6 +192,9 @@ final class Claim extends Entry {
     } else if (isWaitOver()) {
       giveUp(busy());
     } else {
+      if (endCount == null && wish.purpose() == Purpose.LOCK) {
+        endCount = keeper.countWaiter();
+      }
       if (!isAttached) {
         keeper.handovers.addUnattached(id, wish.lock(), () -> keeper.run(this::seatIsFree));
       }
@@ -269,7 +294,28 @@ final class Claim extends Entry {
 
   private void fail(RuntimeException why) {
     stopWaiting();
-    answers.execute(() -> result.completeExceptionally(why));
+    CompletableFuture<RuntimeException> told =
+        why instanceof LockBusyException && wish.purpose() != Purpose.TRY
+            ? busyWithHolders().exceptionally(unread -> why)
+            : CompletableFuture.completedFuture(why);
+    var unused = told.thenAcceptAsync(result::completeExceptionally, answers);
+  }
+
+  private CompletableFuture<RuntimeException> busyWithHolders() {
+    KeyRange seats = LockKeys.seats(wish.lock());
+    return LeaseRenewer.caught(
+            () -> keeper.kv.withTimeout(HOLDERS_TIMEOUT).scanAsync(seats, wish.permits()))
+        .thenApply(found -> new LockBusyException(wish.lock(), wish.longestWait(), holders(found)));
+  }
+
+  private static List<String> holders(List<KeyValue> seats) {
+    return seats.stream()
+        .map(entry -> Seat.decode(entry.value()))
+        .filter(Objects::nonNull)
+        .filter(seat -> !seat.isFree() && !seat.holder().isEmpty())
+        .map(Seat::holder)
+        .distinct()
+        .toList();
   }
 
   private void lose(Loss loss) {
@@ -288,6 +334,10 @@ final class Claim extends Entry {
   private void stopWaiting() {
     queued = null;
     keeper.handovers.remove(id);
+    if (endCount != null) {
+      endCount.run();
+      endCount = null;
+    }
     if (alarm != null) {
       alarm.cancel(false);
     }

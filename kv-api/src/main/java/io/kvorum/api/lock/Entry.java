@@ -47,9 +47,9 @@ abstract sealed class Entry permits Claim, AnnouncedKey {
   /** When the entry's last step was sent. */
   long sent;
 
-  Entry(LeaseRenewer keeper) {
+  Entry(LeaseRenewer keeper, UUID id) {
     this.keeper = keeper;
-    this.id = keeper.nextId();
+    this.id = id;
   }
 
   /** The keys that the entry's group must hold. */

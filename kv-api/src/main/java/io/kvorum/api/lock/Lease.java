@@ -12,6 +12,8 @@ import io.kvorum.api.internal.LockKeys.Seat;
 import io.kvorum.api.internal.LockKeys.SeatKey;
 import io.kvorum.api.internal.LockKeys.Ticket;
 import io.kvorum.api.internal.RetryLoop;
+import io.kvorum.api.lock.Claim.Purpose;
+import io.kvorum.api.lock.Claim.Wish;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
@@ -110,7 +112,7 @@ public final class Lease implements AutoCloseable {
    * @throws UnavailableException if the store was not reached in time
    */
   public HeldLock lock(String name, Duration wait) {
-    return take(name, 1, keeper.owner(), wait);
+    return take(new Wish(name, 1, keeper.owner(), wait, Purpose.LOCK));
   }
 
   /** Takes a lock if it is free now; null if it is not. */
@@ -120,7 +122,7 @@ public final class Lease implements AutoCloseable {
 
   /** See {@link #lock}. Cancel the future to give up. */
   public CompletableFuture<HeldLock> lockAsync(String name, Duration wait) {
-    return claim(name, 1, keeper.owner(), wait, CALLBACKS);
+    return claim(new Wish(name, 1, keeper.owner(), wait, Purpose.LOCK), CALLBACKS);
   }
 
   /**
@@ -130,13 +132,13 @@ public final class Lease implements AutoCloseable {
    * @throws InvalidArgumentException if the name is in use with another number
    */
   public HeldLock permit(String semaphore, int permits, Duration wait) {
-    return take(semaphore, permits, keeper.owner(), wait);
+    return take(new Wish(semaphore, permits, keeper.owner(), wait, Purpose.LOCK));
   }
 
   /** Takes a permit if one is free now; null if none is. See {@link #permit}. */
   public @Nullable HeldLock tryPermit(String semaphore, int permits) {
     try {
-      return take(semaphore, permits, keeper.owner(), Duration.ZERO);
+      return take(new Wish(semaphore, permits, keeper.owner(), Duration.ZERO, Purpose.TRY));
     } catch (LockBusyException e) {
       return null;
     }
@@ -149,7 +151,7 @@ public final class Lease implements AutoCloseable {
    */
   public HeldLock lead(String election, String candidate, Duration wait) {
     given(candidate, "candidate");
-    return take(election, 1, candidate, wait);
+    return take(new Wish(election, 1, candidate, wait, Purpose.ELECTION));
   }
 
   /**
@@ -232,16 +234,15 @@ public final class Lease implements AutoCloseable {
     keeper.close();
   }
 
-  private CompletableFuture<HeldLock> claim(
-      String name, int permits, String holder, Duration wait, Executor answers) {
-    given(name, "name");
-    if (permits < 1 || permits > MOST_PERMITS) {
+  private CompletableFuture<HeldLock> claim(Wish wish, Executor answers) {
+    given(wish.lock(), "name");
+    if (wish.permits() < 1 || wish.permits() > MOST_PERMITS) {
       throw new InvalidArgumentException(
-          "permits is " + permits + ", allowed are 1 to " + MOST_PERMITS);
+          "permits is " + wish.permits() + ", allowed are 1 to " + MOST_PERMITS);
     }
-    Claim claim =
-        new Claim(keeper, new Claim.Wish(name, permits, holder, checked(wait, "wait")), answers);
-    checkClaim("lock", name, holder, claim.id);
+    Duration unused = checked(wish.longestWait(), "wait");
+    Claim claim = new Claim(keeper, wish, answers);
+    checkClaim("lock", wish.lock(), wish.holder(), claim.id);
     keeper.add(claim, claim::start);
     return claim.result();
   }
@@ -250,8 +251,8 @@ public final class Lease implements AutoCloseable {
     keeper.checkCall(call, new Ticket(name, 0, id).encode(), new Seat(id, holder, 0).encode());
   }
 
-  private HeldLock take(String name, int permits, String holder, Duration wait) {
-    CompletableFuture<HeldLock> claimed = claim(name, permits, holder, wait, Runnable::run);
+  private HeldLock take(Wish wish) {
+    CompletableFuture<HeldLock> claimed = claim(wish, Runnable::run);
     try {
       return claimed.get();
     } catch (InterruptedException e) {

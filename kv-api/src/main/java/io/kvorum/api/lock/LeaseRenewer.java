@@ -121,6 +121,11 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     return log == null ? "" : log.owner();
   }
 
+  /** See {@link LeaseLog#countWaiter}. */
+  Runnable countWaiter() {
+    return log == null ? () -> {} : log.countWaiter();
+  }
+
   /** See {@link LeaseLog#checkCall}. */
   void checkCall(String call, byte[] key, byte[] value) {
     if (log != null) {

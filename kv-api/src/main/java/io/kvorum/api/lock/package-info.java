@@ -27,6 +27,8 @@
  *   kvorum.lock/queue/ lock since id   -> holder timeToLiveMillis
  * </pre>
  *
+ * <p>The id of a claim is a UUID: of version 8 for a candidate of an election, else of version 4.
+ *
  * <p>The Spring Boot starter keeps the locks of ShedLock below {@code kvorum.lock/shedlock/}.
  *
  * <p>The state machine writes these keys and the announced keys, and deletes them with their lease.

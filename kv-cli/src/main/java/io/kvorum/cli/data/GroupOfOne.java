@@ -116,7 +116,7 @@ final class GroupOfOne implements KeySpace {
         reverse ? node.kv().openReverseCursor(range) : node.kv().openCursor(range)) {
       boolean goesOn = true;
       while (goesOn && cursor.next()) {
-        goesOn = visitor.visit(cursor.entry(), cursor.expireAt());
+        goesOn = visitor.visitAt(cursor, cursor.expireAt());
       }
     }
   }

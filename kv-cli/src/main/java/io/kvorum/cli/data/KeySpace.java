@@ -5,6 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccCursor;
 import io.kvorum.api.MvccStore;
 import java.io.InputStream;
 import java.util.List;
@@ -47,6 +48,11 @@ public interface KeySpace extends AutoCloseable {
      *     it, -2 for a value that ends with a lease
      */
     boolean visit(KeyValue entry, long expireAt);
+
+    /** Takes the entry at which a cursor stands; for a visitor that needs more of it. */
+    default boolean visitAt(MvccCursor cursor, long expireAt) {
+      return visit(cursor.entry(), expireAt);
+    }
   }
 
   /** Scans a range, from one snapshot. */

@@ -111,7 +111,7 @@ public final class RunningMember implements KeySpace {
     try (MvccCursor cursor = kv().openCursor(range, reverse, ReadOptions.linearizable())) {
       boolean goesOn = true;
       while (goesOn && cursor.next()) {
-        goesOn = visitor.visit(cursor.entry(), cursor.expireAt());
+        goesOn = visitor.visitAt(cursor, cursor.expireAt());
       }
     }
   }

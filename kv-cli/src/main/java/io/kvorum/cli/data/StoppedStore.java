@@ -111,7 +111,7 @@ final class StoppedStore implements KeySpace {
       AnnouncedKeys announced = new AnnouncedKeys(store, range);
       boolean goesOn = true;
       while (goesOn && cursor.next()) {
-        goesOn = visitor.visit(cursor.entry(), announced.expireAt(cursor));
+        goesOn = visitor.visitAt(cursor, announced.expireAt(cursor));
       }
     }
   }

@@ -5,6 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccCursor;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.internal.LockKeys.Seat;
 import io.kvorum.api.internal.LockKeys.SeatKey;
@@ -44,16 +45,16 @@ public final class LocksCommand {
    * A holder or a waiter.
    *
    * @param seat -1 for a waiter
-   * @param since the timestamp of a waiter's ticket
+   * @param since the timestamp of a waiter's ticket, or of a holder's seat; 0 if it is unknown
    */
   private record Claim(String lock, int seat, long since, String holder) {
 
-    static @Nullable Claim of(KeyValue entry) {
+    static @Nullable Claim of(KeyValue entry, long heldSince) {
       byte[] value = entry.isLarge() ? null : entry.value();
       SeatKey key = SeatKey.decode(entry.key());
       Seat seat = Seat.decode(value);
       if (key != null && seat != null && !seat.isFree()) {
-        return new Claim(key.lock(), key.number(), 0, seat.holder());
+        return new Claim(key.lock(), key.number(), heldSince, seat.holder());
       }
       Ticket ticket = Ticket.decode(entry.key());
       Waiter waiter = Waiter.decode(value);
@@ -66,12 +67,23 @@ public final class LocksCommand {
       return seat >= 0;
     }
 
+    private String time() {
+      return since == 0 ? "unknown" : Instant.ofEpochMilli(LogTime.millisOf(since)).toString();
+    }
+
+    /* Scripts match the plain line of a holder to its end. */
+    String lineWithSince() {
+      return line(false) + (holds() ? " since " + time() : "");
+    }
+
     String line(boolean json) {
-      String time = Instant.ofEpochMilli(LogTime.millisOf(since)).toString();
+      String time = time();
       if (json) {
         JsonObject line =
             new JsonObject().put("lock", lock).put("state", holds() ? "holds" : "waits");
-        return (holds() ? line.put("permit", seat) : line.put("since", time))
+        return (holds()
+                ? line.put("permit", seat).put("held_since", time)
+                : line.put("since", time))
             .put("holder", holder)
             .toString();
       }
@@ -93,13 +105,16 @@ public final class LocksCommand {
               defaultValue = "",
               description = "only locks whose name begins so")
           String prefix,
+      @Option(names = "--since", description = "also print since when each holder has its lock")
+          boolean since,
       @Option(names = "--json", description = "print a line of JSON for each") boolean json) {
     String start = name(prefix);
     Terminal terminal = Terminal.of(spec);
     try (KeySpace from = keySpace.toRead()) {
       List<Claim> claims = claims(from, LockKeys.ALL, start);
       claims.sort(Comparator.comparing(Claim::lock).thenComparing(claim -> !claim.holds()));
-      claims.forEach(claim -> terminal.print(claim.line(json)));
+      claims.forEach(
+          claim -> terminal.print(since && !json ? claim.lineWithSince() : claim.line(json)));
       if (claims.isEmpty()) {
         terminal.say("this group has no such locks");
       }
@@ -155,12 +170,25 @@ public final class LocksCommand {
     from.forEach(
         keys,
         false,
-        (entry, expireAt) -> {
-          Claim claim = Claim.of(entry);
-          if (claim != null && claim.lock().startsWith(prefix)) {
-            claims.add(claim);
+        new KeySpace.Visitor() {
+          /* A seat with a time to live is written again at each renewal. */
+          @Override
+          public boolean visitAt(MvccCursor cursor, long expireAt) {
+            boolean isOfLease = expireAt == 0 || expireAt == -2;
+            return add(Claim.of(cursor.entry(), isOfLease ? cursor.commitTs() : 0));
           }
-          return true;
+
+          @Override
+          public boolean visit(KeyValue entry, long expireAt) {
+            return add(Claim.of(entry, 0));
+          }
+
+          private boolean add(@Nullable Claim claim) {
+            if (claim != null && claim.lock().startsWith(prefix)) {
+              claims.add(claim);
+            }
+            return true;
+          }
         });
     return claims;
   }

@@ -28,6 +28,12 @@ public final class JsonObject {
     return this;
   }
 
+  /** Adds true or false. */
+  public JsonObject put(String name, boolean truth) {
+    fields.put(name, truth);
+    return this;
+  }
+
   @Override
   public String toString() {
     StringWriter line = new StringWriter();
@@ -37,6 +43,8 @@ public final class JsonObject {
         json.writeFieldName(field.getKey());
         if (field.getValue() instanceof Long number) {
           json.writeNumber(number);
+        } else if (field.getValue() instanceof Boolean truth) {
+          json.writeBoolean(truth);
         } else {
           json.writeString(field.getValue().toString());
         }

@@ -58,6 +58,11 @@ public final class Shown {
     return shown.toString();
   }
 
+  /** As {@link #text}, for a message whose keys are escaped already: a backslash stays single. */
+  public static String sentence(String text) {
+    return json(text).replace("\n", "\\n");
+  }
+
   /**
    * The bytes that were shown as this text.
    *

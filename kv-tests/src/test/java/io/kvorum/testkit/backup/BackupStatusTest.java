@@ -4,9 +4,11 @@ package io.kvorum.testkit.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
+import io.kvorum.raft.backup.ContinuousBackup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,6 +53,23 @@ class BackupStatusTest {
       await().atMost(PATIENCE).until(() -> status(node).problem().isPresent());
       assertThat(status(node).isKeeper()).isFalse();
       assertThat(status(node).fullBackupAge()).isEmpty();
+    }
+  }
+
+  @Test
+  void aDiagnosisNamesTheBackupsOfAFurtherGroup() throws IOException {
+    try (KvNode node = KvNode.open(folder.resolve("data"))) {
+      node.awaitLeader(PATIENCE);
+      KvGroup group =
+          node.groups().add("g", "n1=" + node.members().values().iterator().next().address());
+      group.awaitLeader(PATIENCE);
+      Path mount = Files.createFile(folder.resolve("mount"));
+      try (ContinuousBackup kept = group.keepBackups(mount.resolve("backups"), EVERY)) {
+        await().atMost(PATIENCE).until(() -> kept.problem().isPresent());
+        assertThat(node.cluster().diagnose().problems())
+            .anyMatch(problem -> problem.startsWith("The backups of group g fail on n1: "));
+        assertThat(node.backupStatus()).isEmpty();
+      }
     }
   }
 

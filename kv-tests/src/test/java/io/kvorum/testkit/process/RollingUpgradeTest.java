@@ -12,6 +12,9 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.internal.cluster.admin.AdminClient;
+import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -214,6 +217,32 @@ final class RollingUpgradeTest {
     try (KvNode node = restored.start()) {
       assertThat(node.groups().sharded().get("z-client".getBytes(UTF_8)))
           .isEqualTo("old".getBytes(UTF_8));
+    }
+  }
+
+  @Test
+  void aDiagnosisIsMadeBesideThePreviousRelease() {
+    release = Release.of("0.4.0");
+    IDS.forEach(id -> begin(id, !id.equals("n3")));
+    replicas.values().forEach(ReplicaProcess::awaitReady);
+    lead("n1");
+    for (int i = 0; i < 30; i++) {
+      write("n1", new byte[50_000]);
+    }
+    List<String> ofOld = List.of(group.substring("n1=".length(), group.indexOf(',')));
+    try (AdminClient admin = new AdminClient(ofOld, PATIENCE, Dialling.PLAIN, Scheduler.SYSTEM)) {
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(String.join("\n", admin.diagnose().problems()))
+                      .contains(
+                          "The prefix \"k\" grows fast",
+                          "n1 runs an older release",
+                          "n2 runs an older release"));
+      assertThat(admin.sizes(new byte[0], false))
+          .singleElement()
+          .matches(size -> size.keys() == written.size());
     }
   }
 

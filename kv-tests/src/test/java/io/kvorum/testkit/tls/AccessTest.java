@@ -29,6 +29,8 @@ import io.kvorum.raft.TlsOptions;
 import io.kvorum.raft.TlsProperties;
 import io.kvorum.raft.internal.cluster.admin.RemoteCluster;
 import io.kvorum.raft.internal.group.member.Identities;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.SizesProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
@@ -48,6 +50,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -181,6 +184,26 @@ class AccessTest {
           .contains(REFUSED);
     }
     assertThat(n1.kv().get(KEY)).isEqualTo(KEY);
+  }
+
+  @Test
+  void onlyAReaderLearnsKeysFromADiagnosis() {
+    KvNode n1 = found(tls(1).allowRead(host(2)));
+    n1.kv()
+        .write(
+            IntStream.range(0, 100)
+                .mapToObj(i -> Mutation.put(("secret/" + i).getBytes(UTF_8), new byte[20_000]))
+                .toList());
+    for (CallProto.Builder call :
+        List.of(
+            CallProto.newBuilder().setDiagnosis(true),
+            CallProto.newBuilder().setFindings(true),
+            CallProto.newBuilder().setSizes(SizesProto.getDefaultInstance()))) {
+      PeerRequest request = new PeerRequest.Call(call.build());
+      assertThat(ask(2, request).toString()).contains("secret/");
+      assertThat(ask(4, request).toString()).contains(REFUSED).doesNotContain("secret/");
+    }
+    assertThat(ask(4, new PeerRequest.AskNodeStatus()).toString()).doesNotContain("secret/");
   }
 
   @Test

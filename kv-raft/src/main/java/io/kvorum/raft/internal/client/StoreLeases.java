@@ -83,6 +83,11 @@ final class StoreLeases implements LeaseLog {
   }
 
   @Override
+  public Runnable countWaiter() {
+    return router.observation().counts().waitForLock();
+  }
+
+  @Override
   public void lost(Loss loss, String details) {
     router.observation().lostLeases().lost(router.owner(), loss, details);
   }

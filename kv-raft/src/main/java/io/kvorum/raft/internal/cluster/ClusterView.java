@@ -186,7 +186,8 @@ public final class ClusterView {
         .toList();
   }
 
-  private NodeStatusProto status(String node) {
+  /** The status of a node; an empty status if the node is silent. */
+  public NodeStatusProto status(String node) {
     return statuses.getOrDefault(node, NodeStatusProto.getDefaultInstance());
   }
 

@@ -6,6 +6,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.client.OneRange;
 import io.kvorum.raft.internal.client.remote.CallEffect;
 import io.kvorum.raft.internal.client.remote.LeaderCache;
 import io.kvorum.raft.internal.client.remote.LeaderCache.MembersReply;
@@ -19,6 +20,8 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.GroupStepProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.MoveProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementChangeProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.SizeProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.SizesProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Protos;
@@ -34,11 +37,14 @@ import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.observe.Diagnosis;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -61,6 +67,9 @@ public final class AdminClient implements AutoCloseable {
 
   /** A replica that has found no answer in time still says why. */
   private static final Duration GRACE = Duration.ofSeconds(10);
+
+  /** A node takes a few seconds, and the other nodes may be out of reach from here. */
+  private static final Duration DIAGNOSIS = Duration.ofSeconds(20);
 
   private final List<String> addresses;
   private final Duration timeout;
@@ -172,7 +181,10 @@ public final class AdminClient implements AutoCloseable {
 
   /** Which group holds which keys, in the order of the keys; none while no routes are defined. */
   public Ranges ranges() {
-    ResultProto reply = call(CallEffect.READS, CallProto.newBuilder().setRanges(true));
+    return ranges(call(CallEffect.READS, CallProto.newBuilder().setRanges(true)));
+  }
+
+  private static Ranges ranges(ResultProto reply) {
     return new Ranges(
         reply.getRangesList().stream()
             .map(
@@ -299,6 +311,72 @@ public final class AdminClient implements AutoCloseable {
   public Map<String, String> clusterStatus() {
     return new LinkedHashMap<>(
         replica().ask(CallProto.newBuilder().setClusterStatus(true)).getFactsMap());
+  }
+
+  /** See {@link io.kvorum.raft.KvCluster#diagnose}; of the whole cluster, whatever the group. */
+  public Diagnosis diagnose() {
+    return anyNode().diagnose(first.links, scheduler.deadline(DIAGNOSIS));
+  }
+
+  /**
+   * The keys and bytes below a prefix, by the longer prefixes in their order: of this client's
+   * further group, or else of the store of {@code node.kv()}.
+   *
+   * @param isSharded of the groups with routes, also if the first group has none
+   */
+  public List<PrefixSize> sizes(byte[] prefix, boolean isSharded) {
+    ResultProto report =
+        anyNode()
+            .ask(
+                first.links,
+                CallProto.newBuilder().setReport(true).build(),
+                scheduler.deadline(timeout));
+    String own = Objects.requireNonNullElse(name, OneRange.FIRST);
+    List<RoutedRange> parts =
+        name != null || isSharded || report.getSpread() ? routesOf(own, isSharded) : List.of();
+    if (parts.isEmpty()) {
+      parts = List.of(new RoutedRange(KeyRange.all(), own, Optional.empty()));
+    }
+    List<SizeProto> found = new ArrayList<>();
+    for (RoutedRange part : parts) {
+      KeyRange keys = part.keys().intersection(KeyRange.prefix(prefix));
+      if (!keys.isEmpty() && (name == null || name.equals(part.group()))) {
+        found.addAll(sizes(report.getFactsOrDefault("cluster", ""), part.group(), prefix, keys));
+      }
+    }
+    return PrefixSize.sum(found);
+  }
+
+  /* A group with routes may still have keys that it has given away. */
+  private List<RoutedRange> routesOf(String group, boolean isSharded) {
+    CallProto call = CallProto.newBuilder().setRanges(true).build();
+    List<RoutedRange> routes =
+        ranges(anyNode().ask(first.links, call, scheduler.deadline(timeout))).ranges();
+    if (isSharded && routes.isEmpty()) {
+      throw new UnavailableException("no routes are defined", null);
+    }
+    return name == null || routes.stream().anyMatch(part -> part.group().equals(group))
+        ? routes
+        : List.of();
+  }
+
+  private List<SizeProto> sizes(String cluster, String group, byte[] prefix, KeyRange keys) {
+    PeerLinks links =
+        group.equals(OneRange.FIRST)
+            ? first.links
+            : first.links.inGroup(GroupSettings.groupId(cluster, group), Map::of);
+    SizesProto.Builder sizes =
+        SizesProto.newBuilder().setPrefix(Protos.bytes(prefix)).setKeys(Protos.range(keys));
+    return anyNode()
+        .ask(links, CallProto.newBuilder().setSizes(sizes).build(), scheduler.deadline(timeout))
+        .getSizesList();
+  }
+
+  private AnyNode anyNode() {
+    return new AnyNode(
+        addresses,
+        () ->
+            first.contact().view().members().values().stream().map(GroupMember::address).toList());
   }
 
   /**

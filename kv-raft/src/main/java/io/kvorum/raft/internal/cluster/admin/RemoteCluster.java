@@ -33,6 +33,7 @@ import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.observe.Diagnosis;
 import io.kvorum.raft.observe.HealthAnswer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -139,7 +140,7 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   private RemoteCluster(Start start, boolean marksLeased) {
-    this.observation = new Observation(start.scheduler());
+    this.observation = new Observation(start.id(), start.scheduler());
     Contact reached = start.contact();
     this.id = start.id();
     this.settings = start.settings();
@@ -281,6 +282,18 @@ public final class RemoteCluster implements AutoCloseable {
                     denial()
                         .map(KvException::getMessage)
                         .orElse(group.absence().orElse("no leader answers"))));
+  }
+
+  /** See {@link io.kvorum.raft.KvorumClient#diagnose}. */
+  public Diagnosis diagnose() {
+    RemoteGroup group = first();
+    Deadline deadline = scheduler.deadline(settings.timeout());
+    if (group.knownMembers().isEmpty()) {
+      Object unused = group.members();
+    }
+    Map<String, String> members = group.knownMembers();
+    List<String> leader = group.answeringLeader().map(members::get).stream().toList();
+    return new AnyNode(leader, members::values).diagnose(links, deadline);
   }
 
   /** Where the times, conflicts and lost leases of this client's calls go. */

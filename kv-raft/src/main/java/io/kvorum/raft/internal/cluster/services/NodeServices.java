@@ -20,6 +20,8 @@ import io.kvorum.raft.internal.client.remote.RemoteGroup;
 import io.kvorum.raft.internal.cluster.ClusterView;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
+import io.kvorum.raft.internal.cluster.diagnosis.ClusterDiagnosis;
+import io.kvorum.raft.internal.cluster.diagnosis.NodeFindings;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.health.FurtherGroups;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
@@ -66,6 +68,7 @@ public final class NodeServices implements NodeExtension {
   private final PlacementControl control;
   private final ReplicaAdmin firstAdmin;
   private final GroupRestore restore;
+  private final ClusterDiagnosis diagnosis;
   private final Set<GroupsArchiver> keptBackups = ConcurrentHashMap.newKeySet();
   private final Set<BackupArchiver> keepers = ConcurrentHashMap.newKeySet();
 
@@ -95,6 +98,17 @@ public final class NodeServices implements NodeExtension {
     sharding.register();
     this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv(), sharding::isSpread);
     this.restore = new GroupRestore(replicas, sharding, control);
+    this.diagnosis =
+        new ClusterDiagnosis(
+            first,
+            this::poll,
+            new NodeFindings(
+                replicas,
+                sharding,
+                firstAdmin.backups(),
+                this::backupStatus,
+                group -> ReplicaAdmin.of(group).backups().status()));
+    diagnosis.register(context.threads().background());
     RouteCalls.register(
         first.dispatcher(),
         this,
@@ -117,6 +131,10 @@ public final class NodeServices implements NodeExtension {
 
   public PlacementControl control() {
     return control;
+  }
+
+  public ClusterDiagnosis diagnosis() {
+    return diagnosis;
   }
 
   public GroupRestore restore() {

@@ -5,15 +5,24 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.internal.backup.BackupSource;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.client.Relocation;
+import io.kvorum.raft.internal.cluster.diagnosis.PrefixSizes;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto.KindCase;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.SizesProto;
+import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.replica.ReplicaState;
 import io.kvorum.raft.internal.node.service.OperatorCalls;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /** The backups of one replica, and its answers to operators. Thread-safe. */
 public final class ReplicaAdmin implements Replica.Attachment {
+
+  private static final Duration SIZES_TIMEOUT = Duration.ofSeconds(30);
 
   private final ReplicatedKv kv;
   private final Backups backups;
@@ -52,6 +61,21 @@ public final class ReplicaAdmin implements Replica.Attachment {
             context.threads().background(),
             context.scheduler());
     calls.register(replica.dispatcher(), replica.readCalls());
+    replica
+        .dispatcher()
+        .onCall(
+            KindCase.SIZES,
+            context.threads().background(),
+            call -> sizes(replica, call.getSizes()));
+  }
+
+  private static ResultProto.Builder sizes(Replica replica, SizesProto asked) {
+    replica.state().lifecycle().check();
+    Deadline deadline = replica.context().scheduler().deadline(SIZES_TIMEOUT);
+    return ResultProto.newBuilder()
+        .addAllSizes(
+            PrefixSizes.ofNewest(replica.router().group(), deadline)
+                .below(asked.getPrefix().toByteArray(), Protos.range(asked.getKeys())));
   }
 
   /**

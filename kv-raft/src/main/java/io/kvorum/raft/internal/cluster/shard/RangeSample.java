@@ -23,13 +23,13 @@ import org.jspecify.annotations.Nullable;
  */
 
 /**
- * Finds the {@link RangeSizes} of a range with a bounded number of reads. A range of up to {@code
- * strata * sampleBytes} bytes of table files is read as a whole.
+ * Finds the sizes within a range with a bounded number of reads. A range of up to {@code strata *
+ * sampleBytes} bytes of table files is read as a whole.
  *
  * @param fileBytes about how many bytes of table files some keys take
  * @param sampleBytes of table files that are read of each stratum; many blocks
  */
-record RangeSample(
+public record RangeSample(
     StoreReader store, ToLongFunction<KeyRange> fileBytes, int strata, long sampleBytes) {
 
   static final int STRATA = 256;
@@ -41,13 +41,28 @@ record RangeSample(
   /** The end of a stratum is sought in so many bytes behind the common prefix of two keys. */
   private static final int DIGITS = 256;
 
+  /** Takes the findings in the order of their keys. */
+  public interface Sink {
+
+    /** One key, and its bytes with those of its value. */
+    void add(byte[] key, long bytes);
+
+    /** An estimate for the keys from this one up to the next finding. */
+    void skip(byte[] from, long keys, long bytes);
+  }
+
+  RangeSizes measure(KeyRange range, long ts, Deadline deadline) {
+    RangeSizes sizes = new RangeSizes();
+    measure(range, ts, deadline, sizes);
+    return sizes;
+  }
+
   /**
    * Measures the keys as they were at a timestamp.
    *
    * @throws UnavailableException at the deadline
    */
-  RangeSizes measure(KeyRange range, long ts, Deadline deadline) {
-    RangeSizes sizes = new RangeSizes();
+  public void measure(KeyRange range, long ts, Deadline deadline, Sink sizes) {
     long stratum = fileBytes.applyAsLong(range) / strata;
     byte[] last = stratum > sampleBytes ? lastKey(range, ts) : null;
     KeyRange rest = range;
@@ -57,7 +72,6 @@ record RangeSample(
         rest = next == null ? null : KeyRange.of(next, range.end());
       }
     }
-    return sizes;
   }
 
   private byte @Nullable [] lastKey(KeyRange range, long ts) {
@@ -68,12 +82,9 @@ record RangeSample(
 
   /* Returns where the next stratum begins; null at the end. Without a last key it reads all. */
   private byte @Nullable [] measureStratum(
-      MvccCursor cursor,
-      long stratum,
-      byte @Nullable [] last,
-      RangeSizes sizes,
-      Deadline deadline) {
+      MvccCursor cursor, long stratum, byte @Nullable [] last, Sink sizes, Deadline deadline) {
     byte[] first = null;
+    long keys = 0;
     long read = 0;
     long nextPoll = sampleBytes / POLLS;
     while (cursor.next()) {
@@ -91,11 +102,13 @@ record RangeSample(
             return key;
           }
           byte[] end = keyBehind(key, last, skipped);
-          sizes.add(key, (long) ((double) read * between(key, end) / sampled));
+          double factor = (double) between(key, end) / sampled;
+          sizes.skip(key, Math.round(keys * factor), (long) (read * factor));
           return end;
         }
       }
       sizes.add(key, key.length + cursor.valueLength());
+      keys++;
       read += key.length + (cursor.isLarge() ? 0 : cursor.valueLength());
     }
     return null;

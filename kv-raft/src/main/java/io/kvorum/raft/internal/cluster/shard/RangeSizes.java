@@ -8,7 +8,7 @@ import java.util.List;
  * The bytes of a range, in a bounded number of slices of about equal size. Few keys have a slice
  * each. One thread.
  */
-final class RangeSizes {
+final class RangeSizes implements RangeSample.Sink {
 
   static final int MAX_SLICES = 4_096;
   static final int MAX_KEY_BYTES = 1 << 20;
@@ -20,8 +20,13 @@ final class RangeSizes {
   private long keyBytes;
   private long full; // a slice of this size takes no more keys
 
-  /** Adds a key above all earlier keys. */
-  void add(byte[] key, long bytes) {
+  @Override
+  public void skip(byte[] from, long keys, long bytes) {
+    add(from, bytes);
+  }
+
+  @Override
+  public void add(byte[] key, long bytes) {
     append(key, bytes);
     if (slices.size() > MAX_SLICES || keyBytes > MAX_KEY_BYTES) {
       List<Slice> finer = slices;

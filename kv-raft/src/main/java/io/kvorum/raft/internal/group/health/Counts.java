@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.group.health;
 
 import io.kvorum.raft.observe.NodeStatistics;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /** The counters of a replica since its start. Thread-safe; counting takes no lock. */
@@ -10,6 +11,7 @@ public final class Counts {
   private final LongAdder leaders = new LongAdder();
   private final LongAdder conflicts = new LongAdder();
   private final LongAdder retries = new LongAdder();
+  private final AtomicInteger lockWaiters = new AtomicInteger();
 
   /** The replica has found a leader. */
   public void leaderFound() {
@@ -24,6 +26,16 @@ public final class Counts {
   /** A transaction runs again for that reason. */
   public void retry() {
     retries.increment();
+  }
+
+  /** A call waits in the queue of a lock, until the result is run. */
+  public Runnable waitForLock() {
+    lockWaiters.incrementAndGet();
+    return lockWaiters::decrementAndGet;
+  }
+
+  public int lockWaiters() {
+    return lockWaiters.get();
   }
 
   long leaders() {

@@ -4,9 +4,13 @@ package io.kvorum.raft.internal.group.health;
 import io.kvorum.raft.internal.runtime.Ticker;
 
 /** Where the parts of a replica record their timings and counts. */
-public record Observation(TimeObservers times, Counts counts, LostLeases lostLeases) {
+public record Observation(
+    TimeObservers times, Counts counts, LostLeases lostLeases, RecentFsyncs fsyncs) {
 
-  public Observation(Ticker ticker) {
-    this(new TimeObservers(ticker), new Counts(), new LostLeases());
+  /**
+   * @param name of the replica or client, for the log
+   */
+  public Observation(String name, Ticker ticker) {
+    this(new TimeObservers(ticker), new Counts(), new LostLeases(), new RecentFsyncs(name, ticker));
   }
 }

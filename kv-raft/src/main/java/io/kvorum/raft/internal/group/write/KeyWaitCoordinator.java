@@ -33,6 +33,7 @@ final class KeyWaitCoordinator {
   private static final long CONTENDED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final LeaderRoute route;
+  private final HotKeys hotKeys;
   private final Scheduler scheduler;
 
   /* Changed under the lock of this. */
@@ -59,10 +60,12 @@ final class KeyWaitCoordinator {
   private static final class Requests {
     final Map<Long, Asked> open = new LinkedHashMap<>();
     long granted;
+    long grantedAt;
     @Nullable Future<?> lapse;
   }
 
-  KeyWaitCoordinator(LeaderRoute route, Scheduler scheduler) {
+  KeyWaitCoordinator(LeaderRoute route, HotKeys hotKeys, Scheduler scheduler) {
+    this.hotKeys = hotKeys;
     this.route = route;
     this.scheduler = scheduler;
   }
@@ -152,6 +155,7 @@ final class KeyWaitCoordinator {
                     n, now - ageNanos, now, new CompletableFuture<>(), new CompletableFuture<>()));
     if (isFirst) {
       all.granted = number;
+      all.grantedAt = now;
       all.lapse = scheduler.after(KeyWaitQueue.MAX_NANOS, () -> end(key, number));
       grant(asked); // it has no dependents yet
     }
@@ -167,8 +171,10 @@ final class KeyWaitCoordinator {
         return;
       }
       boolean hadTurn = all.granted == number;
+      long now = scheduler.nanos();
       ended.add(all.open.remove(number));
       if (hadTurn) {
+        hotKeys.countTurn(key, now - all.grantedAt, all.grantedAt - ended.get(0).since());
         KeyWaitQueue.cancel(all.lapse);
         ended.addAll(removeAbandoned(all));
       }
@@ -178,6 +184,7 @@ final class KeyWaitCoordinator {
         Asked oldest =
             Collections.min(all.open.values(), (a, b) -> Long.signum(a.since() - b.since()));
         all.granted = oldest.number();
+        all.grantedAt = now;
         all.lapse = scheduler.after(KeyWaitQueue.MAX_NANOS, () -> end(key, oldest.number()));
         next = oldest;
       }

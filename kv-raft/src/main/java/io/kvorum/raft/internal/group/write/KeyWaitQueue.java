@@ -63,9 +63,9 @@ public final class KeyWaitQueue {
   private long places;
   private boolean stopped;
 
-  KeyWaitQueue(LeaderRoute route, Scheduler scheduler) {
+  KeyWaitQueue(LeaderRoute route, HotKeys hotKeys, Scheduler scheduler) {
     this.scheduler = scheduler;
-    this.grants = new KeyWaitCoordinator(route, scheduler);
+    this.grants = new KeyWaitCoordinator(route, hotKeys, scheduler);
   }
 
   /**

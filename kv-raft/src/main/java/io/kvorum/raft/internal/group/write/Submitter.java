@@ -5,6 +5,7 @@ import io.kvorum.api.DiskFullException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
+import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
@@ -49,6 +50,7 @@ public final class Submitter {
   private final Map<String, Forwarder> forwarders = new ConcurrentHashMap<>(); // by leader
   private final WriteSessions sessions;
   private final KeyWaitQueue turns;
+  private final HotKeys hotKeys;
   private final int maxCommandBytes;
   private final OpenCalls<Submission> open;
 
@@ -78,11 +80,22 @@ public final class Submitter {
     this.reserve = reserve;
     this.inFlight = new InFlight(budget.inFlight);
     this.delayed = new InFlight(budget.delayed);
+    this.hotKeys = new HotKeys(scheduler);
     this.groups =
-        new ProposalBatcher(route::propose, scheduler, ProposalBatcher.BATCH_BYTES, observer);
+        new ProposalBatcher(this::propose, scheduler, ProposalBatcher.BATCH_BYTES, observer);
     this.sessions = new WriteSessions(this::beside, scheduler, sessionTimeToLive, scheduler::nanos);
-    this.turns = new KeyWaitQueue(route, scheduler);
+    this.turns = new KeyWaitQueue(route, hotKeys, scheduler);
     this.maxCommandBytes = maxCommandBytes;
+  }
+
+  private CompletableFuture<Reply> propose(ProposalGate entry) {
+    return route
+        .propose(entry)
+        .thenApply(
+            reply -> {
+              hotKeys.countConflicts(reply);
+              return reply;
+            });
   }
 
   /**
@@ -285,6 +298,11 @@ public final class Submitter {
   /** The turns of this node's transactions. */
   public KeyWaitQueue turns() {
     return turns;
+  }
+
+  /** The contention that this replica has seen as the leader. */
+  public HotKeys hotKeys() {
+    return hotKeys;
   }
 
   LeaderRoute route() {

@@ -87,6 +87,8 @@ public final class Status {
     status.setType(type).setMessage(DiskError.reason(error));
     if (error instanceof UpgradeIncompleteException upgrade) {
       status.addAllNames(upgrade.members());
+    } else if (error instanceof LockBusyException busy) {
+      status.addAllNames(busy.holders());
     } else if (error instanceof TryLaterException later) {
       status.setNumber(later.retryAfter().toNanos());
     } else if (error instanceof OutcomeUnknownException unknown) {
@@ -168,7 +170,7 @@ public final class Status {
       case NOT_CONFIRMED -> new NotConfirmedException(why);
       case WRONG_SHARD -> new WrongShardException();
       case UNAVAILABLE -> new UnavailableException(why, cause);
-      case LOCK_BUSY -> new LockBusyException("", Duration.ZERO);
+      case LOCK_BUSY -> new LockBusyException("", Duration.ZERO, status.getNamesList());
       case OVERLOADED -> new OverloadedException(why, Duration.ofNanos(number));
       case DISK_FULL -> new DiskFullException(why, Duration.ofNanos(number));
       case UPGRADE_INCOMPLETE -> new UpgradeIncompleteException(why, status.getNamesList());

@@ -43,6 +43,7 @@ import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.CommitSource;
 import io.kvorum.raft.internal.group.watch.Watches;
+import io.kvorum.raft.internal.group.write.HotKeys;
 import io.kvorum.raft.internal.group.write.LeaderRoute;
 import io.kvorum.raft.internal.group.write.ReserveGate;
 import io.kvorum.raft.internal.group.write.Submitter;
@@ -699,6 +700,10 @@ public final class Replica {
   /** The replica's status for an operator, by the name of each fact. */
   public Map<String, String> report() {
     return new ReplicaReport(context, state, server, membership, health, level).lines();
+  }
+
+  public HotKeys hotKeys() {
+    return submitter.hotKeys();
   }
 
   public Watches watches() {

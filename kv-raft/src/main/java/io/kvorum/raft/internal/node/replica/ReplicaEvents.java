@@ -109,6 +109,7 @@ final class ReplicaEvents implements ReplicaListener {
 
   @Override
   public void logFsynced(long nanos) {
+    observation.fsyncs().add(nanos);
     observation.times().logFsynced(nanos);
   }
 

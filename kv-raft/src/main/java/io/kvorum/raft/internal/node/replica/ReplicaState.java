@@ -64,7 +64,8 @@ public record ReplicaState(
     GroupClock clock =
         new GroupClock(
             context.id(), settings.epochMillis(), context.scheduler()::nanos, settings.skipped());
-    Observation observation = new Observation(context.scheduler());
+    Observation observation =
+        new Observation(context.id() + " in " + context.group().cluster(), context.scheduler());
     ReplicaEvents events =
         new ReplicaEvents(
             store,

@@ -56,7 +56,7 @@ final class KeyWaitQueueTest {
   }
 
   private KeyWaitQueue node(String id, Scheduler scheduler) {
-    KeyWaitQueue turns = new KeyWaitQueue(new Way(id), scheduler);
+    KeyWaitQueue turns = new KeyWaitQueue(new Way(id), new HotKeys(scheduler), scheduler);
     nodes.put(id, turns);
     return turns;
   }

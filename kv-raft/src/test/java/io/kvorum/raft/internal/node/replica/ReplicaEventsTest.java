@@ -28,7 +28,7 @@ class ReplicaEventsTest {
           new Lifecycle("n1", activity),
           () -> {},
           () -> {},
-          new Observation(Scheduler.SYSTEM));
+          new Observation("n1", Scheduler.SYSTEM));
 
   @Test
   void aNodeIsBusyWithTheWritesOfUsersAndNotWithLargeValues() {

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.data;
+
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.JsonObject;
+import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.raft.internal.cluster.admin.AdminClient;
+import io.kvorum.raft.internal.cluster.admin.PrefixSize;
+import io.kvorum.raft.internal.cluster.diagnosis.Amounts;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code kv sizes}: keys and bytes by prefix. */
+@Command(
+    name = "sizes",
+    mixinStandardHelpOptions = true,
+    description = "Prints keys and bytes by prefix, the largest first, without a full scan.",
+    footer = {
+      "",
+      "A prefix ends with the next / or :, or where many keys begin to differ; a * follows it."
+          + " Bytes are those of live keys and values, before compression. A ~ marks an estimate"
+          + " from samples."
+    })
+public final class SizesCommand implements Callable<Integer> {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  @Option(
+      names = "--at",
+      paramLabel = "HOST:PORT",
+      split = ",",
+      required = true,
+      description = "where members of a running cluster listen")
+  private List<String> addresses = List.of();
+
+  @Mixin private GroupOption group = new GroupOption();
+
+  @Option(names = "--sharded", description = "use the store over all groups that have routes")
+  private boolean sharded;
+
+  @Mixin private TlsFiles tls = new TlsFiles();
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "TEXT",
+      description = "split this prefix further; written as it is printed, without the *")
+  private String prefix = "";
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "print at most so many prefixes (default: ${DEFAULT-VALUE})")
+  private int limit = 100;
+
+  @Option(names = "--json", description = "print each prefix as JSON, on a line of its own")
+  private boolean json;
+
+  @Spec private @Nullable CommandSpec spec;
+
+  @Override
+  public Integer call() {
+    if (limit < 1) {
+      throw new InvalidInputException("--limit is " + limit + ", it must be positive");
+    } else if (sharded && group.name() != null) {
+      throw new InvalidInputException("--sharded is for all groups: use it without --group");
+    }
+    byte[] start = start();
+    List<PrefixSize> sizes;
+    try (AdminClient cluster =
+        new AdminClient(addresses, TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
+      sizes = cluster.sizes(start, sharded);
+    }
+    Terminal terminal = Terminal.of(spec);
+    if (!json) {
+      terminal.print(columns("keys", "bytes", "prefix"));
+    }
+    sizes.stream()
+        .sorted(Comparator.comparingLong(PrefixSize::bytes).reversed())
+        .limit(limit)
+        .forEach(size -> terminal.print(json ? json(size) : line(size, name(size))));
+    if (!json) {
+      PrefixSize none = new PrefixSize(start, false, 0, 0, false);
+      terminal.print(line(sizes.stream().reduce(none, PrefixSize::plus), "(all)"));
+    }
+    if (sizes.size() > limit) {
+      terminal.say("there are more; see --limit");
+    }
+    return 0;
+  }
+
+  private byte[] start() {
+    try {
+      return Shown.read(prefix);
+    } catch (IllegalArgumentException e) {
+      throw new InvalidInputException("--prefix: " + e.getMessage());
+    }
+  }
+
+  private static String name(PrefixSize size) {
+    return Shown.bytes(size.prefix()) + (size.isKey() ? "" : "*");
+  }
+
+  private static String line(PrefixSize size, String name) {
+    String about = size.isEstimate() ? "~" : "";
+    return columns(about + Amounts.count(size.keys()), about + Amounts.bytes(size.bytes()), name);
+  }
+
+  private static String columns(String keys, String bytes, String name) {
+    return String.format(Locale.ROOT, "%14s %10s  %s", keys, bytes, name);
+  }
+
+  private static String json(PrefixSize size) {
+    return new JsonObject()
+        .put(size.isKey() ? "key" : "prefix", Shown.bytes(size.prefix()))
+        .put("keys", size.keys())
+        .put("bytes", size.bytes())
+        .put("estimate", size.isEstimate())
+        .toString();
+  }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster.admin;
+
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Response;
+import io.kvorum.raft.internal.net.rpc.Peers;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.observe.Diagnosis;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Makes a call that changes nothing at one node after another, until one answers it. So a node of
+ * an older release, or one without a replica of the group, is passed over.
+ *
+ * @param given addresses that are asked first
+ * @param others finds further addresses, if these are needed
+ */
+record AnyNode(List<String> given, Supplier<Collection<String>> others) {
+
+  /** See {@link io.kvorum.raft.KvCluster#diagnose}. */
+  Diagnosis diagnose(Peers links, Deadline deadline) {
+    ResultProto found = ask(links, CallProto.newBuilder().setDiagnosis(true).build(), deadline);
+    return new Diagnosis(found.getProblemsList(), found.getFactsMap());
+  }
+
+  /**
+   * The first answer.
+   *
+   * @throws UnavailableException if there is none, with the reasons
+   */
+  ResultProto ask(Peers links, CallProto call, Deadline deadline) {
+    Map<String, String> reasons = new LinkedHashMap<>();
+    return askEach(given, links, call, deadline, reasons)
+        .or(() -> askEach(others.get(), links, call, deadline, reasons))
+        .orElseThrow(
+            () ->
+                new UnavailableException(
+                    reasons.isEmpty()
+                        ? "no member is known yet"
+                        : String.join("; ", reasons.values()),
+                    null));
+  }
+
+  private static Optional<ResultProto> askEach(
+      Collection<String> addresses,
+      Peers links,
+      CallProto call,
+      Deadline deadline,
+      Map<String, String> reasons) {
+    for (String address : addresses) {
+      if (!reasons.containsKey(address) && !deadline.hasPassed()) {
+        Response<PeerAnswer.Result> response =
+            links
+                .call(
+                    address,
+                    new PeerRequest.Call(call),
+                    deadline.ticker(),
+                    deadline.remainingMillis())
+                .join();
+        if (response.isAnswered()) {
+          return response.answer().map(PeerAnswer.Result::result);
+        }
+        reasons.put(
+            address,
+            address
+                + (response.isInvalid() ? " runs a release before 0.5" : ": " + response.why()));
+      }
+    }
+    return Optional.empty();
+  }
+}

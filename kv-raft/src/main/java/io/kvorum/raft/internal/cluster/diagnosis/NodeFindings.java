@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster.diagnosis;
+
+import io.kvorum.api.DiskError;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.KeyText;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.raft.backup.BackupStatus;
+import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.cluster.placement.Layout;
+import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
+import io.kvorum.raft.internal.net.protocol.NodeProto.SizeProto;
+import io.kvorum.raft.internal.node.HostedReplica;
+import io.kvorum.raft.internal.node.Replicas;
+import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** Examines this node, and the data of its groups. Thread-safe. */
+public final class NodeFindings {
+
+  /** For all groups together. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+  private static final Duration CERTIFICATE_NOTICE = Duration.ofDays(14);
+  private static final Duration GROWTH_WINDOW = Duration.ofMinutes(1);
+  private static final long GROWTH_BYTES = 1_000_000;
+  private static final int GROWTH_SAMPLES = 8;
+  private static final int MAX_OF_GROUP = 3;
+  private static final int MAX_FINDINGS = 100;
+
+  private final NodeContext context;
+  private final Replicas replicas;
+  private final Sharding sharding;
+  private final Supplier<Optional<FindingsProto.Backups>> backups;
+  private final Function<HostedReplica, Optional<BackupStatus>> groupBackups;
+  private final SharedRun<FindingsProto> forOthers = new SharedRun<>(() -> find(leader -> false));
+
+  /**
+   * @param backups how this node's continuous backups do
+   * @param groupBackups likewise for the backups of a further group alone
+   */
+  public NodeFindings(
+      Replicas replicas,
+      Sharding sharding,
+      Backups ofFirst,
+      Supplier<Optional<BackupStatus>> backups,
+      Function<HostedReplica, Optional<BackupStatus>> groupBackups) {
+    this.groupBackups = groupBackups;
+    this.context = replicas.first().context();
+    this.replicas = replicas;
+    this.sharding = sharding;
+    this.backups = () -> backups.get().map(status -> BackupFindings.describe(status, ofFirst));
+  }
+
+  /** The findings of this node and of the groups that it leads. */
+  public FindingsProto forOthers() {
+    return forOthers.get();
+  }
+
+  /**
+   * The findings of this node and of the groups that it leads.
+   *
+   * @param standsInFor the other leaders whose groups are examined here too, if they have a replica
+   *     here
+   */
+  FindingsProto find(Predicate<String> standsInFor) {
+    Deadline deadline = context.scheduler().deadline(TIMEOUT);
+    SortedMap<String, Replica> running = new TreeMap<>(Map.of(Layout.FIRST, replicas.first()));
+    replicas.further().forEach((name, own) -> own.running().ifPresent(r -> running.put(name, r)));
+    List<Finding> found = new ArrayList<>();
+    slowDisk(running.values()).ifPresent(found::add);
+    certificate().ifPresent(found::add);
+    replicas.further().values().forEach(own -> failingBackups(own).ifPresent(found::add));
+    running.forEach(
+        (name, replica) -> {
+          found.addAll(hotKeys(name, replica));
+          if (replica.leader().filter(standsInFor.or(context.id()::equals)).isPresent()) {
+            found.addAll(orWhyNot("growth" + where(name), () -> growth(name, replica, deadline)));
+            if (!name.equals(Layout.FIRST) && !sharding.knownGroups().contains(name)) {
+              found.addAll(locks(replica::kv, where(name), deadline));
+            }
+          }
+        });
+    FindingsProto.Builder all = FindingsProto.newBuilder();
+    found.stream()
+        .sorted(Comparator.comparingInt(Finding::getRank))
+        .limit(MAX_FINDINGS)
+        .forEach(all::addFindings);
+    backups.get().ifPresent(all::setBackups);
+    return all.build();
+  }
+
+  /** The stuck locks of the stores that every node can read, wherever their keys are. */
+  List<Finding> sharedLocks() {
+    Deadline deadline = context.scheduler().deadline(TIMEOUT);
+    List<Finding> found = new ArrayList<>(locks(sharding::nodeKv, "", deadline));
+    if (!sharding.isSpread() && !sharding.knownGroups().isEmpty()) {
+      found.addAll(locks(sharding::kv, " in the sharded store", deadline));
+    }
+    return found;
+  }
+
+  private List<Finding> locks(Supplier<ReplicatedKv> kv, String where, Deadline deadline) {
+    long now = replicas.first().state().clock().millis();
+    return orWhyNot("locks" + where, () -> StuckLocks.find(kv.get(), where, now, deadline));
+  }
+
+  /* A replica may close, or get a copy of its store, while it is read. */
+  private List<Finding> orWhyNot(String what, Supplier<List<Finding>> examination) {
+    try {
+      return examination.get();
+    } catch (KvException | IllegalStateException e) {
+      return List.of(
+          Topic.NOT_EXAMINED.finding(
+              "%s could not examine the %s: %s. Ask again.",
+              context.id(), what, DiskError.reason(e)));
+    }
+  }
+
+  private static String where(String group) {
+    return group.equals(Layout.FIRST) ? "" : " in group " + group;
+  }
+
+  private Optional<Finding> slowDisk(Collection<Replica> running) {
+    boolean leads = running.stream().anyMatch(replica -> replica.server().isElected());
+    return running.stream()
+        .flatMap(replica -> replica.state().observation().fsyncs().slowMedian().stream())
+        .max(Comparator.naturalOrder())
+        .map(
+            median ->
+                Topic.SLOW_DISK.finding(
+                    "The disk of %s is slow: an fsync takes %s. %s",
+                    context.id(),
+                    Amounts.time(median),
+                    leads
+                        ? "It is a leader, so writes wait for it. Check the disk, or restart the"
+                            + " node to move the leadership."
+                        : "Writes wait for it when another node is away. Check the disk."));
+  }
+
+  private Optional<Finding> failingBackups(HostedReplica group) {
+    return group
+        .running()
+        .flatMap(replica -> groupBackups.apply(group))
+        .flatMap(BackupStatus::problem)
+        .map(
+            why ->
+                Topic.BACKUPS.finding(
+                    "The backups of group %s fail on %s: %s. Check the folder or bucket.",
+                    group.name(), context.id(), DiskError.reason(why)));
+  }
+
+  private Optional<Finding> certificate() {
+    Instant soon = context.scheduler().now().plus(CERTIFICATE_NOTICE);
+    return context
+        .settings()
+        .transport()
+        .expires()
+        .filter(soon::isAfter)
+        .map(
+            end ->
+                Topic.CERTIFICATE.finding(
+                    "The certificate of %s ends at %s. Renew it; no restart is needed.",
+                    context.id(), end));
+  }
+
+  private static List<Finding> hotKeys(String group, Replica replica) {
+    return replica.hotKeys().hottest().stream()
+        .limit(MAX_OF_GROUP)
+        .map(
+            hot ->
+                Topic.HOT_KEY.finding(
+                    "The key %s%s is hot: in the last minute it had %s conflicts, and for %s a queue"
+                        + " of transactions, which waited up to %s. Shorten these transactions,"
+                        + " spread the value over several keys, or use a counter or an update.",
+                    KeyText.of(hot.key().toByteArray()),
+                    where(group),
+                    Amounts.count(hot.conflicts()),
+                    Amounts.time(Duration.ofNanos(hot.turnNanos())),
+                    Amounts.time(Duration.ofNanos(hot.longestWaitNanos()))))
+        .toList();
+  }
+
+  /* The watermark must not reach the beginning of the window while it is read. */
+  private List<Finding> growth(String group, Replica replica, Deadline deadline) {
+    GroupClient local = replica.router().group();
+    long window = Math.min(GROWTH_WINDOW.toMillis(), context.settings().retention().toMillis() / 2);
+    long to = local.lastCommitTs();
+    long from = Math.max(LogTime.ofMillis(local.millis() - window), local.store().minRetainedTs());
+    if (from >= to) {
+      return List.of();
+    }
+    PrefixSizes sizes = new PrefixSizes(local.store(), local::fileBytes, to, deadline);
+    return Growth.between(local.store(), from, to, deadline).stream()
+        .filter(growth -> growth.bytes() >= GROWTH_BYTES)
+        .limit(MAX_OF_GROUP)
+        .flatMap(growth -> judge(group, growth, Duration.ofMillis(window), sizes).stream())
+        .toList();
+  }
+
+  /* Most maps grow. It is a problem if the map doubles in a day, or fills the disk in a week. */
+  private Optional<Finding> judge(String group, Growth growth, Duration window, PrefixSizes sizes) {
+    byte[] prefix = growth.prefix().toByteArray();
+    SizeProto.Builder size = sizes.measure(KeyRange.prefix(prefix), GROWTH_SAMPLES);
+    long bytes = Math.min(growth.bytes(), size.getBytes());
+    long perDay = bytes * Duration.ofDays(1).dividedBy(window);
+    long free = context.reserve().freeBytes();
+    if (bytes < GROWTH_BYTES || (perDay < size.getBytes() && perDay < free / 7)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Topic.GROWTH.finding(
+            "%s%s grows fast: by about %s keys and %s in the last %s, to %s keys and %s. That makes"
+                + " %s a day, and %s has %s free. Check that old entries are deleted or expire;"
+                + " kv sizes shows all prefixes.",
+            prefix.length == 0 ? "The store" : "The prefix " + KeyText.of(prefix),
+            where(group),
+            Amounts.count(Math.min(growth.keys(), size.getKeys())),
+            Amounts.bytes(bytes),
+            Amounts.time(window),
+            Amounts.count(size.getKeys()),
+            Amounts.bytes(size.getBytes()),
+            Amounts.bytes(perDay),
+            context.id(),
+            Amounts.bytes(free)));
+  }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster.diagnosis;
+
+import io.kvorum.raft.internal.cluster.ClusterView;
+import io.kvorum.raft.internal.cluster.placement.Layout;
+import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
+import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** The problems of nodes and groups that a poll shows. */
+final class ViewFindings {
+
+  private ViewFindings() {}
+
+  static List<Finding> of(ClusterView view) {
+    List<Finding> found = new ArrayList<>();
+    boolean hasLeader = view.groups().get(0).leader() != null;
+    view.nodes().forEach((node, address) -> ofNode(view, node, address, hasLeader, found));
+    boolean isExplained = !found.isEmpty();
+    for (Layout.Group group : view.groups()) {
+      if (group.leader() == null) {
+        found.add(
+            Topic.NO_LEADER.finding(
+                "No leader of %s answers, so its calls fail. Bring back a majority of its voters"
+                    + " (%s); if their disks are lost, see kv recover.",
+                named(group.name()), String.join(", ", new TreeSet<>(group.voters()))));
+      } else if (!isExplained && group.healthy() < view.wanted(group)) {
+        found.add(
+            Topic.BEHIND.finding(
+                "Only %s of %s voters of %s have caught up (placement: %s). Stop no node, and add"
+                    + " one if there are too few.",
+                group.healthy(), view.wanted(group), named(group.name()), view.activity()));
+      }
+    }
+    for (String group : view.unseenGroups()) {
+      found.add(
+          Topic.NO_LEADER.finding(
+              "No replica of %s answers, so its calls fail. Start its nodes.", named(group)));
+    }
+    return found;
+  }
+
+  private static void ofNode(
+      ClusterView view, String node, String address, boolean hasLeader, List<Finding> found) {
+    if (!view.hasAnswered(node) && !view.catalog().content().containsDrained(node)) {
+      found.add(
+          Topic.SILENT_NODE.finding(
+              "%s does not answer at %s. Start it or check the network; if it is gone for good,"
+                  + " replace it.",
+              node, address));
+    }
+    NodeStatusProto status = view.status(node);
+    int before = found.size();
+    new TreeMap<>(status.getGroupsMap())
+        .forEach(
+            (group, replica) -> {
+              if (replica.hasFailure()) {
+                found.add(stopped(node, group, replica.getFailure()));
+              }
+            });
+    if (status.hasUnfit()) {
+      found.add(
+          Topic.UNFIT_NODE.finding(
+              "%s is unfit to lead: %s. Check its disk and the free space.",
+              node, status.getUnfit()));
+    }
+    if (hasLeader && found.size() == before && (status.hasBehind() || status.hasGroupsBehind())) {
+      found.add(
+          Topic.BEHIND.finding(
+              "%s has not caught up: %s. Stop no other node until it has.",
+              node, status.hasBehind() ? status.getBehind() : status.getGroupsBehind()));
+    }
+  }
+
+  static Finding stopped(String node, String group, String why) {
+    return Topic.STOPPED_REPLICA.finding(
+        "The replica of %s on %s has stopped: %s. Read its log, and restart the node.",
+        named(group), node, why);
+  }
+
+  private static String named(String group) {
+    return group.equals(Layout.FIRST) ? "the first group" : "group " + group;
+  }
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.observe;
+
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What is wrong with a cluster, for people. The wording may change with each release.
+ *
+ * @param problems the most urgent first; none if all is well. Each is a few sentences that end with
+ *     the next step. They may name keys and locks, with control characters escaped
+ * @param facts texts by name: {@code backup_keeper}, {@code backup_age} and {@code
+ *     backup_full_age}; none if no node keeps backups
+ */
+public record Diagnosis(List<String> problems, Map<String, String> facts) {
+
+  public Diagnosis {
+    problems = List.copyOf(problems);
+    facts = Collections.unmodifiableMap(new LinkedHashMap<>(facts));
+  }
+}
