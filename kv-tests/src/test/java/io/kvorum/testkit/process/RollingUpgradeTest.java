@@ -349,23 +349,24 @@ final class RollingUpgradeTest {
       }
     }
 
-    private void awaitWrites() {
+    private void awaitWrites(String after) {
       int before = acknowledged.get();
       await().atMost(PATIENCE).until(() -> writer.isDone() || acknowledged.get() > before + 5);
-      if (writer.isDone()) {
-        writer.join();
-      }
+      assertThat(writer).as("the load after %s; the logs are in %s", after, folder).isNotDone();
     }
 
     void replace(String id, boolean older) {
       inTurn(() -> at = id.equals("n3") ? "n1" : "n3");
+      long began = System.nanoTime();
       replica(id).close();
       start(id, older);
       await()
           .atMost(PATIENCE)
           .untilAsserted(() -> assertThat(groups(id, "ready")).isEqualTo("true"));
+      String absence = id + " was away for " + Duration.ofNanos(System.nanoTime() - began);
+      System.out.println(absence);
       inTurn(() -> at = id);
-      awaitWrites();
+      awaitWrites(absence);
     }
 
     /** Each node reads all acknowledged writes, and the first group has equal replicas. */
