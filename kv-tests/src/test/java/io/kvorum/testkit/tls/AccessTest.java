@@ -289,13 +289,6 @@ class AccessTest {
       assertThatThrownBy(() -> put(3, member, 1)).hasMessageContaining(REFUSED);
     }
 
-    KvNode strict = start(replica("n3", 3).tls(tls(3).allowJoin(host(1))).group(group));
-    await()
-        .atMost(PATIENCE)
-        .untilAsserted(
-            () -> assertThat(strict.ready().reason()).contains("n4", host(4), "allowJoin"));
-    strict.close();
-
     KvNode back = start(ruled.apply(3).group(group));
     await()
         .atMost(PATIENCE)
@@ -322,6 +315,13 @@ class AccessTest {
     n4.kv().put(KEY, KEY);
     n1.close();
     await().atMost(PATIENCE).until(() -> !n4.isLeader());
+
+    KvNode strict = start(replica("n3", 3).tls(tls(3).allowJoin(host(1))).group(group));
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () -> assertThat(strict.ready().reason()).contains("n4", host(4), "allowJoin"));
+    strict.close();
 
     KvNode back = start(ruled.apply(3).group(group));
 

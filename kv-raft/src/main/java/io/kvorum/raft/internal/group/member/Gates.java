@@ -24,11 +24,7 @@ public final class Gates {
 
   private record Group(VotingEligibility eligibility, Supplier<@Nullable UUID> history) {}
 
-  private record Senders(Handshake handshake, Identities identities) {
-    boolean isNewMember(String name, PeerIdentity sender) {
-      return identities.mayHaveJoined(name, sender) && handshake.knows(name);
-    }
-  }
+  private record Senders(Handshake handshake, Identities identities) {}
 
   public Gates(String self) {
     this.self = self;
@@ -127,7 +123,8 @@ public final class Gates {
     Senders known = senders.get(group);
     return known != null
         && (sender.isProven()
-            ? known.isNewMember(claimed, sender) || known.identities.isThat(claimed, sender)
+            ? known.identities.mayHaveJoined(claimed, sender)
+                || known.identities.isThat(claimed, sender)
             : known.handshake.knows(claimed));
   }
 
@@ -139,10 +136,6 @@ public final class Gates {
   /** Whether a candidate is neither a known member nor can be a new one; a refusal is noted. */
   public boolean isOutsider(UUID group, String name, PeerIdentity sender) {
     Senders known = senders.get(group);
-    if (known == null || !known.identities.isUnknown(name) || known.isNewMember(name, sender)) {
-      return false;
-    }
-    known.identities.noteCandidate(name, sender);
-    return true;
+    return known != null && known.identities.refusesCandidate(name, sender);
   }
 }

@@ -49,13 +49,15 @@ public final class Identities {
     return isUnknown(name) && (sender.may(Right.JOIN) || isNode.test(sender));
   }
 
-  /** Notes a request for a vote under an unknown name, if its certificate may not join. */
-  void noteCandidate(String name, PeerIdentity sender) {
-    if (!mayHaveJoined(name, sender)) {
-      String why =
-          name + " asks for votes with " + sender + ", which allowJoin of this node does not name";
-      candidate = new RefusedCandidate(why, ticker.deadline(REFUSAL_SHOWN));
+  /** Whether a candidate has an unknown name and a certificate that may not join; that is noted. */
+  boolean refusesCandidate(String name, PeerIdentity sender) {
+    if (!isUnknown(name) || mayHaveJoined(name, sender)) {
+      return false;
     }
+    String why =
+        name + " asks for votes with " + sender + ", which allowJoin of this node does not name";
+    candidate = new RefusedCandidate(why, ticker.deadline(REFUSAL_SHOWN));
+    return true;
   }
 
   /** The certificate that has recently kept a candidate from getting this replica's vote. */

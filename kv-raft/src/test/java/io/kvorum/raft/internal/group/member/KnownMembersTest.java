@@ -90,10 +90,10 @@ class KnownMembersTest {
   void aRefusedCandidateIsNamedForAWhile() {
     CertificateNames hosts = new CertificateNames(List.of("host-c"));
     Identities identities = new Identities(known, sender -> false, clock.scheduler());
-    identities.noteCandidate("c", new PeerIdentity(hosts, Set.of(Right.JOIN)));
+    identities.refusesCandidate("c", new PeerIdentity(hosts, Set.of(Right.JOIN)));
     assertThat(identities.refusedCandidate()).isEmpty();
 
-    identities.noteCandidate("c", new PeerIdentity(hosts, Set.of()));
+    identities.refusesCandidate("c", new PeerIdentity(hosts, Set.of()));
     assertThat(identities.refusedCandidate().orElseThrow()).contains("host-c", "allowJoin");
     clock.advance(Duration.ofMinutes(1));
     assertThat(identities.refusedCandidate()).isEmpty();
