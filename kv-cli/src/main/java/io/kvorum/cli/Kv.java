@@ -38,6 +38,7 @@ import io.kvorum.cli.text.StandardOutput;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.cli.transfer.ExportCommand;
 import io.kvorum.cli.transfer.ImportCommand;
+import io.kvorum.cli.undo.UndoCommand;
 import io.kvorum.testkit.process.ReplicaProcessException;
 import java.io.PrintWriter;
 import java.util.stream.Stream;
@@ -82,6 +83,7 @@ import picocli.CommandLine.TypeConversionException;
       BackupCommand.class,
       BackupsCommand.class,
       RestoreCommand.class,
+      UndoCommand.class,
       MoveLargeCommand.class,
       LocksCommand.class,
       StatusCommand.class,

@@ -51,6 +51,9 @@ class BucketCommandsTest {
           Run backup = run(s3, "backup", at, FOLDER);
           assertThat(backup.out()).as(backup.err()).startsWith(FOLDER + "/checkpoint-");
         }
+        assertThat(Run.of("delete", at, "k").code()).isZero();
+        Run undo = run(s3, "undo", at, "--prefix=k", "--backups", FOLDER, "--yes");
+        assertThat(Run.of("get", at, "k").out().strip()).as(undo.err()).isEqualTo("two");
       }
       assertThat(run(s3, "backups", "list", FOLDER).out()).hasLineCount(2);
       assertThat(run(s3, "backups", "prune", "--keep=1", FOLDER).out())

@@ -11,13 +11,12 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -79,6 +78,41 @@ final class RecoverTest {
             .start()) {
       assertThat(n2.kv().withTimeout(Duration.ofSeconds(60)).get(KEY)).isEqualTo(KEY);
     }
+  }
+
+  @Test
+  void backups_that_are_newer_than_the_survivor_are_named() {
+    Path backups = folder.resolve("backups");
+    try (LocalCluster cluster =
+        LocalCluster.start(
+            folder,
+            3,
+            node ->
+                node.electionTimeout(Duration.ofSeconds(1), Duration.ofSeconds(2))
+                    .requestTimeout(Duration.ofMinutes(1)))) {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> cluster.running().stream().allMatch(node -> node.featureLevel() >= 3));
+      cluster.stop("n2");
+      KvNode keeper = cluster.node("n1");
+      try (ContinuousBackup kept = keeper.keepBackups(backups, Duration.ofDays(1))) {
+        await().atMost(Duration.ofMinutes(1)).until(() -> kept.reached().index() >= 0);
+        Commit last = keeper.kv().put(KEY, KEY);
+        await().atMost(Duration.ofMinutes(1)).until(() -> !last.position().isAfter(kept.reached()));
+      }
+    }
+    String behind = folder.resolve("n2").toString();
+
+    assertThat(answering("no\n", "recover", behind, "--backups", backups.toString()).out())
+        .containsSubsequence("NEWER than this replica", "use kv restore", "Type yes");
+    assertThat(answering("no\n", "recover", behind, "--values-from", backups.toString()).out())
+        .contains("NEWER than this replica");
+    assertThat(answering("no\n", "recover", folder + "/n1", "--backups", backups.toString()).out())
+        .contains("not newer than this replica")
+        .doesNotContain("kv restore");
+    assertThat(answering("no\n", "recover", behind).out()).contains("--backups FOLDER");
+    assertThat(Run.of("recover", behind, "--yes", "--backups", folder + "/none").code())
+        .isEqualTo(2);
   }
 
   @Test
@@ -186,12 +220,6 @@ final class RecoverTest {
   }
 
   private static Run answering(String answer, String... arguments) {
-    InputStream before = System.in;
-    System.setIn(new ByteArrayInputStream(answer.getBytes(UTF_8)));
-    try {
-      return Run.of(arguments);
-    } finally {
-      System.setIn(before);
-    }
+    return Run.answering(answer, () -> {}, arguments);
   }
 }

@@ -4,8 +4,10 @@ package io.kvorum.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.testkit.process.JavaCommand;
+import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -25,6 +27,26 @@ record Run(int code, String out, String err) {
         Kv.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
     int code = commandLine.execute(arguments);
     return new Run(code, out.toString(), err.toString());
+  }
+
+  /** In this process. The action runs when the command asks, before it gets the answer. */
+  static Run answering(String answer, Runnable whenAsked, String... arguments) {
+    InputStream before = System.in;
+    System.setIn(
+        new ByteArrayInputStream(answer.getBytes(UTF_8)) {
+          @Override
+          public synchronized int read(byte[] into, int offset, int length) {
+            if (pos == 0) {
+              whenAsked.run();
+            }
+            return super.read(into, offset, length);
+          }
+        });
+    try {
+      return of(arguments);
+    } finally {
+      System.setIn(before);
+    }
   }
 
   /** In a process of its own, whose standard input is this text. */

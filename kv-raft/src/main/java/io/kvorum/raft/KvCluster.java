@@ -7,6 +7,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.observe.Diagnosis;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -114,7 +115,7 @@ public final class KvCluster {
    */
   public void drain(String node, Duration timeout) {
     ArgumentChecks.notNull(node, "node");
-    control.drain(List.of(node), false, timeout);
+    control.drain(List.of(node), false, timeout, Origin.here());
   }
 
   /** Lets a drained node have replicas again. Does nothing for any other name. */

@@ -17,6 +17,7 @@ import io.kvorum.api.UnknownGroupException;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.Replicas;
 import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
@@ -203,7 +204,7 @@ public final class KvGroups {
    * @throws io.kvorum.api.StoreCorruptException if the backup is damaged; nothing was changed
    */
   public Commit restore(String name, Path source) {
-    return services.restore().run(name, source);
+    return services.restore().run(name, source, Origin.here());
   }
 
   /**

@@ -13,6 +13,9 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionState;
 import io.kvorum.raft.internal.backup.BackupBlobs;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.Audit;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.raft.internal.group.log.StoredLog;
 import io.kvorum.raft.internal.node.bootstrap.DataDirectory;
@@ -329,6 +332,7 @@ public final class Recovery implements AutoCloseable {
         endFurther(each.getKey(), each.getValue());
       }
       fork(lost, cluster, HistoryFork::begin);
+      audit(cluster);
       node.endRecovery();
     } catch (IOException e) {
       throw DataDirectory.unusable(dir, e);
@@ -356,10 +360,16 @@ public final class Recovery implements AutoCloseable {
     try {
       lost.identity().beginRecovery(cluster, replica());
       fork(lost, cluster, HistoryFork::beginInCluster);
+      audit(cluster);
       endFurther(group, lost);
     } catch (IOException e) {
       throw DataDirectory.unusable(dir, e);
     }
+  }
+
+  private void audit(String cluster) throws IOException {
+    new Audit(replica(), cluster, scheduler)
+        .logFor(dir, AuditEvent.of("recover", Origin.here()).with("written", written()));
   }
 
   /*
@@ -428,7 +438,8 @@ public final class Recovery implements AutoCloseable {
   private record Scratch(Path path) implements AutoCloseable {
     static Scratch in(Path dir) throws IOException {
       DurableFiles.deleteTree(dir.resolve(SCRATCH));
-      return new Scratch(Files.createDirectory(dir.resolve(SCRATCH)));
+      DurableFiles.createClosed(dir.resolve(SCRATCH));
+      return new Scratch(dir.resolve(SCRATCH));
     }
 
     @Override

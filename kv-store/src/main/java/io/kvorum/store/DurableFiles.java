@@ -6,14 +6,19 @@ import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Files and directories that must be there after a power loss, or must be gone. */
@@ -24,7 +29,8 @@ public final class DurableFiles {
   private DurableFiles() {}
 
   /**
-   * Makes a directory and the parents that are missing, each fsynced into its own parent.
+   * Makes a directory and the parents that are missing, each fsynced into its own parent, and
+   * closed as by {@link #createClosed}.
    *
    * <p>Other callers may be making the same directories. The deepest directory that exists already
    * is fsynced into its parent too, if that can be read: its creator may have died before that
@@ -45,7 +51,7 @@ public final class DurableFiles {
       create(parent);
     }
     try {
-      Files.createDirectory(absolute);
+      createClosed(absolute);
     } catch (FileAlreadyExistsException e) {
       if (!Files.isDirectory(absolute)) {
         throw new FileAlreadyExistsException(
@@ -55,6 +61,45 @@ public final class DurableFiles {
     if (parent != null) {
       sync(parent);
     }
+  }
+
+  /**
+   * Makes one directory that other users cannot enter, not yet durable. It has the permissions of
+   * its parent's group only if the parent is closed to others, and so was shared on purpose.
+   */
+  public static void createClosed(Path directory) throws IOException {
+    if (hasModes(directory)) {
+      Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(closedMode(directory)));
+    } else {
+      Files.createDirectory(directory);
+    }
+  }
+
+  /** Closes a new directory that other code has made, as {@link #createClosed} would have. */
+  public static void close(Path directory) throws IOException {
+    if (hasModes(directory)) {
+      Set<PosixFilePermission> mode = closedMode(directory);
+      mode.retainAll(Files.getPosixFilePermissions(directory));
+      try {
+        Files.setPosixFilePermissions(directory, mode);
+      } catch (FileSystemException fixed) {
+        // Some mounts, such as those of SMB, give all files one mode, and refuse another.
+      }
+    }
+  }
+
+  private static boolean hasModes(Path path) {
+    return path.getFileSystem().supportedFileAttributeViews().contains("posix");
+  }
+
+  private static Set<PosixFilePermission> closedMode(Path directory) throws IOException {
+    Set<PosixFilePermission> allowed = PosixFilePermissions.fromString("rwx------");
+    Set<PosixFilePermission> ofParent =
+        Files.getPosixFilePermissions(directory.toAbsolutePath().resolveSibling("."));
+    if (Collections.disjoint(ofParent, PosixFilePermissions.fromString("------rwx"))) {
+      allowed.addAll(ofParent);
+    }
+    return allowed;
   }
 
   /** Fsyncs a file's content, or a directory's names. */

@@ -2,6 +2,7 @@
 package io.kvorum.cli.backup;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.cli.data.Times;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.backup.BackupFolder;

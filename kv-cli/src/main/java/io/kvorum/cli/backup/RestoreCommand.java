@@ -2,6 +2,7 @@
 package io.kvorum.cli.backup;
 
 import io.kvorum.api.Commit;
+import io.kvorum.cli.data.Times;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Terminal;

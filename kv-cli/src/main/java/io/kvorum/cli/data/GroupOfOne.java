@@ -4,15 +4,20 @@ package io.kvorum.cli.data;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.internal.group.Audit;
+import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.log.StoredMembers;
 import io.kvorum.raft.internal.node.bootstrap.DataDirectory;
 import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -35,8 +40,12 @@ final class GroupOfOne implements KeySpace {
   private static final Duration ELECTION = Duration.ofMinutes(1);
 
   private final KvNode node;
+  private final Path dir;
+  private final Audit audit;
 
-  private GroupOfOne(KvNode node) {
+  private GroupOfOne(KvNode node, Path dir, Audit audit) {
+    this.dir = dir;
+    this.audit = audit;
     this.node = node;
   }
 
@@ -64,7 +73,7 @@ final class GroupOfOne implements KeySpace {
             .start();
     try {
       node.awaitLeader(ELECTION);
-      return new GroupOfOne(node);
+      return new GroupOfOne(node, dir, new Audit(owner.replica(), owner.cluster(), Ticker.SYSTEM));
     } catch (RuntimeException | Error e) {
       node.close();
       throw e;
@@ -124,6 +133,21 @@ final class GroupOfOne implements KeySpace {
   @Override
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
     return node.kv().writeAsync(mutations);
+  }
+
+  @Override
+  public ReplicatedKv kv() {
+    return node.kv();
+  }
+
+  @Override
+  public void audit(AuditEvent event) {
+    try {
+      audit.logFor(dir, event);
+    } catch (IOException e) {
+      throw new KvException(
+          "the audit line was not left in " + dir + ": " + DiskError.reason(e), e);
+    }
   }
 
   @Override

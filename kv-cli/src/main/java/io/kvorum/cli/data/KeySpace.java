@@ -7,6 +7,9 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.MvccStore;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.raft.internal.group.AuditEvent;
 import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +63,22 @@ public interface KeySpace extends AutoCloseable {
 
   /** Writes all mutations in one commit, or none. */
   CompletableFuture<Commit> write(List<Mutation> mutations);
+
+  /** The store behind {@link #write}. */
+  ReplicatedKv kv();
+
+  /** Has the node log an action of this command; see {@link #write}. */
+  void audit(AuditEvent event);
+
+  /** A timestamp below all later commits in a range; 0 if the node cannot tell. */
+  default long timestamp(KeyRange range) {
+    return kv().readTimestamp(range, ReadOptions.linearizable());
+  }
+
+  /** Sentences about the data of the node that a scan of this range does not show. */
+  default List<String> omissions(KeyRange range) {
+    return List.of();
+  }
 
   /** The time in milliseconds since 1970 by which expiries are judged. */
   default long millis() {

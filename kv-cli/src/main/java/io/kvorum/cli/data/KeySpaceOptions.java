@@ -65,6 +65,19 @@ public final class KeySpaceOptions {
     }
   }
 
+  /**
+   * Connects to a running cluster.
+   *
+   * @param need names the option or command that cannot work on a directory
+   */
+  public RunningMember toRunning(String need) {
+    if (dir != null || addresses.isEmpty()) {
+      throw new InvalidInputException(need + " needs a running cluster: use --at HOST:PORT");
+    }
+    Path unused = stopped(); // checks the other options
+    return running();
+  }
+
   private RunningMember running() {
     return sharded
         ? RunningMember.reachSharded(addresses, tls.dialling())

@@ -9,14 +9,22 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.StoreReader;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
 import io.kvorum.raft.internal.cluster.admin.RemoteCluster;
+import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -26,13 +34,17 @@ import org.jspecify.annotations.Nullable;
 public final class RunningMember implements KeySpace {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final long CLOCK_SLACK_MILLIS = 5_000;
 
   private final RemoteCluster cluster;
   private final RemoteReplica replica;
   private final Function<RemoteCluster, ReplicatedKv> store;
+  private final @Nullable String group;
+  private final boolean isFirst;
   private final int maxValueBytes;
   private final boolean isOfOldRelease; // 0.2, whose followers forward no exactly-once write
   private @Nullable ReplicatedKv kv; // guarded by this
+  private volatile ReadOptions scans = ReadOptions.linearizable();
 
   private RunningMember(
       RemoteCluster cluster,
@@ -41,11 +53,12 @@ public final class RunningMember implements KeySpace {
       Function<RemoteCluster, ReplicatedKv> store) {
     this.cluster = cluster;
     this.store = store;
+    this.group = group;
+    this.isFirst = isFirst;
     this.maxValueBytes = cluster.maxValueBytes();
     try {
       this.replica = cluster.replica(group);
-      boolean isSharded = group == null && !isFirst;
-      this.isOfOldRelease = !isSharded && !replica.status().containsKey("clock");
+      this.isOfOldRelease = !isSharded() && !replica.status().containsKey("clock");
     } catch (RuntimeException | Error e) {
       cluster.close();
       throw e;
@@ -86,7 +99,72 @@ public final class RunningMember implements KeySpace {
     return cluster.backupAll(folder);
   }
 
-  private synchronized ReplicatedKv kv() {
+  /** The further group that was named; null for the first group and the sharded store. */
+  public @Nullable String group() {
+    return group;
+  }
+
+  /** Whether the keys are those of the groups with routes, with or without the first group. */
+  public boolean isSharded() {
+    return group == null && !isFirst;
+  }
+
+  /** The records of that further group, or else of the first group. */
+  public StoreReader records() {
+    return cluster.store(group);
+  }
+
+  /**
+   * The timestamp at which the cluster shows a range as it was at a moment. That is the newest
+   * timestamp if nothing was committed since.
+   *
+   * @throws InvalidInputException if the moment has not come yet
+   */
+  public long timestampOf(KeyRange range, long moment) {
+    long newest = kv().readTimestamp(range, ReadOptions.linearizable());
+    if (moment > newest && LogTime.millisOf(moment) > millis() + CLOCK_SLACK_MILLIS) {
+      throw new InvalidInputException(
+          CommitTimes.time(moment)
+              + " is in the future; the cluster's clock says "
+              + Instant.ofEpochMilli(millis()));
+    }
+    return Math.min(moment, newest);
+  }
+
+  /** From now on {@link #forEach} shows the state of this timestamp. */
+  public void scanAt(long ts) {
+    scans = ReadOptions.at(ts);
+  }
+
+  @Override
+  public long timestamp(KeyRange range) {
+    return isOfOldRelease ? 0 : KeySpace.super.timestamp(range);
+  }
+
+  @Override
+  public void audit(AuditEvent event) {
+    if (!isOfOldRelease) {
+      ((KvClient) kv()).audit(event);
+    }
+  }
+
+  @Override
+  public List<String> omissions(KeyRange range) {
+    List<String> all = new ArrayList<>();
+    if (!isOfOldRelease) {
+      StoreReader records = records();
+      if (group != null || (isFirst && StateReads.held(records).holdings().isEmpty())) {
+        all.addAll(Omissions.ofRouted(records, range));
+      }
+      if (group == null) {
+        all.addAll(Omissions.ofUnrouted(records, cluster.hostedGroups()));
+      }
+    }
+    return all;
+  }
+
+  @Override
+  public synchronized ReplicatedKv kv() {
     if (kv == null) {
       kv = store.apply(cluster);
     }
@@ -108,7 +186,7 @@ public final class RunningMember implements KeySpace {
 
   @Override
   public void forEach(KeyRange range, boolean reverse, Visitor visitor) {
-    try (MvccCursor cursor = kv().openCursor(range, reverse, ReadOptions.linearizable())) {
+    try (MvccCursor cursor = kv().openCursor(range, reverse, scans)) {
       boolean goesOn = true;
       while (goesOn && cursor.next()) {
         goesOn = visitor.visitAt(cursor, cursor.expireAt());

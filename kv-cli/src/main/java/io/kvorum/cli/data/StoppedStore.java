@@ -9,15 +9,16 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
-import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.ReplicaCheck;
-import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.node.bootstrap.DivergenceNote;
+import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
@@ -26,7 +27,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -37,10 +37,15 @@ final class StoppedStore implements KeySpace {
 
   private final @Nullable DirectoryLock replica;
   private final CheckpointableStore store;
+  private final List<String> further;
   private final Consumer<String> warnings;
 
   private StoppedStore(
-      @Nullable DirectoryLock replica, CheckpointableStore store, Consumer<String> warnings) {
+      @Nullable DirectoryLock replica,
+      CheckpointableStore store,
+      List<String> further,
+      Consumer<String> warnings) {
+    this.further = further;
     this.warnings = warnings;
     this.replica = replica;
     this.store = store;
@@ -63,8 +68,10 @@ final class StoppedStore implements KeySpace {
       }
       lock = isReplica ? DirectoryLock.takeExisting(dir) : null;
       Path store = isReplica ? dir.resolve("store") : dir;
+      List<String> further = GroupFolder.all(dir).stream().map(GroupFolder::name).toList();
       StoppedStore opened =
-          new StoppedStore(lock, RocksMvccStore.open(store, StoreOptions.defaults()), warnings);
+          new StoppedStore(
+              lock, RocksMvccStore.open(store, StoreOptions.defaults()), further, warnings);
       if (isReplica) {
         UnappliedLog.warning(dir, opened.store.appliedPosition()).ifPresent(warnings);
       }
@@ -118,24 +125,32 @@ final class StoppedStore implements KeySpace {
 
   /* A node's directory stands for its whole store; a further group's only for that group. */
   private void checkWhole(KeyRange range) {
-    Optional<Holdings> held = StateReads.held(store).holdings();
-    List<String> others = Sharding.groupsWithKeys(store);
-    if (held.filter(holdings -> !holdings.isNewest(range)).isPresent()) {
-      if (StateReads.routes(store).isPresent()) {
-        throw new InvalidInputException(
-            "the store is spread over several groups, and --dir reads only the first, which does not hold all of"
-                + " these keys; start the node, and use --at HOST:PORT");
-      }
-      warnings.accept("other groups hold some of these keys, which are missing or outdated here");
-    } else if (held.isEmpty() && !others.isEmpty()) {
-      warnings.accept(
-          "the groups " + others + " are not read; for their keys use --at HOST:PORT --sharded");
+    if (Omissions.lacksKeys(store, range) && StateReads.routes(store).isPresent()) {
+      throw new InvalidInputException(
+          "the store is spread over several groups, and --dir reads only the first, which does not hold all of"
+              + " these keys; start the node, and use --at HOST:PORT");
     }
+    Omissions.ofRouted(store, range).forEach(warnings);
   }
 
   @Override
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
     throw new IllegalStateException("opened to be read");
+  }
+
+  @Override
+  public ReplicatedKv kv() {
+    throw new IllegalStateException("opened to be read");
+  }
+
+  @Override
+  public void audit(AuditEvent event) {
+    throw new IllegalStateException("opened to be read");
+  }
+
+  @Override
+  public List<String> omissions(KeyRange range) {
+    return Omissions.ofUnrouted(store, further);
   }
 
   @Override

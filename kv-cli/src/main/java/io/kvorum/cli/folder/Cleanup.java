@@ -14,17 +14,27 @@ public final class Cleanup implements AutoCloseable {
   private static final long PAUSE_MILLIS = 20;
 
   private final RunFolder folder;
+  private final boolean endsProcesses;
   private final Thread hook = new Thread(this::run, "cleanup");
 
   private volatile boolean keepsFolder;
 
-  private Cleanup(RunFolder folder) {
+  private Cleanup(RunFolder folder, boolean endsProcesses) {
+    this.endsProcesses = endsProcesses;
     this.folder = folder;
   }
 
   /** Close the result after all processes were closed cleanly. */
   public static Cleanup of(RunFolder folder) {
-    Cleanup cleanup = new Cleanup(folder);
+    return hooked(new Cleanup(folder, true));
+  }
+
+  /** For a command that starts no process. */
+  public static Cleanup ofFolder(RunFolder folder) {
+    return hooked(new Cleanup(folder, false));
+  }
+
+  private static Cleanup hooked(Cleanup cleanup) {
     Runtime.getRuntime().addShutdownHook(cleanup.hook); // Ctrl-C
     return cleanup;
   }
@@ -36,7 +46,9 @@ public final class Cleanup implements AutoCloseable {
 
   private synchronized void run() {
     for (int attempt = 1; ; attempt++) {
-      ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
+      if (endsProcesses) {
+        ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
+      }
       if (keepsFolder) {
         return;
       }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.folder;
 
+import io.kvorum.api.DiskError;
 import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
@@ -39,7 +41,7 @@ public record RunFolder(Path path, boolean temporary) {
       if (Files.exists(path) && !Files.isDirectory(path)) {
         throw new InvalidInputException("--dir " + named + " is a file, a folder is needed");
       }
-      Files.createDirectories(path);
+      DurableFiles.create(path);
       try (Stream<Path> inside = Files.list(path)) {
         if (inside.findAny().isPresent()) {
           throw new InvalidInputException(
@@ -53,6 +55,20 @@ public record RunFolder(Path path, boolean temporary) {
     } catch (IOException e) {
       throw new InvalidInputException(
           "--dir " + (named == null ? "(temporary)" : named) + " cannot be used: " + e);
+    }
+  }
+
+  /**
+   * A new temporary folder in a given one, closed to other users.
+   *
+   * @throws InvalidInputException if it cannot be made
+   */
+  public static RunFolder temporaryIn(Path parent, String prefix) {
+    try {
+      return new RunFolder(Files.createTempDirectory(parent, prefix), true);
+    } catch (IOException e) {
+      throw new InvalidInputException(
+          "no temporary folder can be made in " + parent + ": " + DiskError.reason(e));
     }
   }
 

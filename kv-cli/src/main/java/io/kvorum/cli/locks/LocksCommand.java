@@ -19,6 +19,8 @@ import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -151,7 +153,11 @@ public final class LocksCommand {
           holders.stream()
               .map(holder -> Mutation.delete(new SeatKey(lock, holder.seat()).encode()))
               .toList();
-      Commit unused = Written.await(store.write(deletes));
+      AuditEvent event =
+          AuditEvent.of("release-lock", Origin.here())
+              .with("lock", lock)
+              .with("holders", String.join(",", holders.stream().map(Claim::holder).toList()));
+      Commit unused = Written.audited(store, event, deletes);
       holders.forEach(holder -> terminal.print("released: " + holder.line(false)));
       return 0;
     }

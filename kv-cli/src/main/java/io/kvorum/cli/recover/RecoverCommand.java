@@ -2,16 +2,16 @@
 package io.kvorum.cli.recover;
 
 import io.kvorum.api.LogPosition;
+import io.kvorum.cli.backup.BucketOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.Recovery;
+import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.store.DurableFiles;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +24,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -79,6 +80,14 @@ public final class RecoverCommand implements Callable<Integer> {
           "a data directory or a folder of backups with large values that this replica"
               + " lacks; may be repeated")
   private List<Path> valuesFrom = new ArrayList<>();
+
+  @Option(
+      names = "--backups",
+      paramLabel = "FOLDER",
+      description = "the cluster's backups; says whether they are newer than this replica")
+  private @Nullable String backups;
+
+  @Mixin private BucketOptions bucket = new BucketOptions();
 
   @Option(
       names = "--group",
@@ -139,6 +148,7 @@ public final class RecoverCommand implements Callable<Integer> {
       tellIncomplete(out, recovery.completeValues(valuesFrom));
       tellGroups(out, recovery.groups());
       recovery.missingGroups().forEach(missing -> tellMissing(out, missing));
+      tellBackups(out, recovery);
       if (!mayGoOn(out)) {
         return NOT_DONE;
       }
@@ -169,6 +179,7 @@ public final class RecoverCommand implements Callable<Integer> {
           recovery.last().term(),
           recovery.written());
       tellIncomplete(out, recovery.completeValues(valuesFrom));
+      tellBackups(out, recovery);
       if (!mayGoOn(out)) {
         return NOT_DONE;
       }
@@ -183,6 +194,24 @@ public final class RecoverCommand implements Callable<Integer> {
           name);
       out.flush();
       return DONE;
+    }
+  }
+
+  private void tellBackups(PrintWriter out, Recovery recovery) {
+    BackupComparison comparison = new BackupComparison(out, dir, group, recovery);
+    List<Path> named = valuesFrom.stream().filter(BackupFolder::holdsBackups).toList();
+    named.forEach(comparison::tell);
+    if (backups != null) {
+      int unused =
+          bucket.in(
+              backups,
+              folder -> {
+                comparison.tell(folder);
+                return DONE;
+              });
+    } else if (named.isEmpty()) {
+      out.println(
+          "Backups may be newer than this replica. If you keep any, compare them with --backups FOLDER.");
     }
   }
 
@@ -218,7 +247,7 @@ public final class RecoverCommand implements Callable<Integer> {
   }
 
   private boolean mayGoOn(PrintWriter out) {
-    if (yes || isConfirmed(out)) {
+    if (yes || Terminal.of(spec).isConfirmed()) {
       return true;
     }
     out.println(valuesFrom.isEmpty() ? "Nothing was changed." : "Only large values were copied.");
@@ -274,17 +303,5 @@ public final class RecoverCommand implements Callable<Integer> {
     return numbered.matches()
         ? numbered.group(1) + "-" + (Long.parseLong(numbered.group(2)) + 1)
         : cluster + "-2";
-  }
-
-  private static boolean isConfirmed(PrintWriter out) {
-    out.print("Type yes to go on: ");
-    out.flush();
-    try {
-      String answer =
-          new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())).readLine();
-      return answer != null && answer.trim().equalsIgnoreCase("yes");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

@@ -4,9 +4,13 @@ package io.kvorum.cli.text;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -54,6 +58,19 @@ public record Terminal(PrintWriter out, PrintWriter err) {
   /** Whether the reader still accepts lines. If not, a long result can end early. */
   public boolean isTaken() {
     return !out.checkError();
+  }
+
+  /** Asks for a yes on standard input; its end counts as no. */
+  public boolean isConfirmed() {
+    out.print("Type yes to go on: ");
+    out.flush();
+    try {
+      String answer =
+          new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())).readLine();
+      return answer != null && answer.trim().equalsIgnoreCase("yes");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Prints a message to stderr, apart from the result. */

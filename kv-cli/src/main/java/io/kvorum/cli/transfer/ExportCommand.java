@@ -9,7 +9,9 @@ import io.kvorum.api.KvException;
 import io.kvorum.cli.data.Forms;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.data.KeySpaceOptions;
+import io.kvorum.cli.data.MomentOptions;
 import io.kvorum.cli.data.RangeOptions;
+import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.OutputFailedException;
@@ -28,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -55,6 +58,7 @@ public final class ExportCommand implements Callable<Integer> {
   @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
   @Mixin private RangeOptions range = new RangeOptions();
   @Mixin private Forms forms = new Forms();
+  @Mixin private MomentOptions moment = new MomentOptions();
 
   @Option(
       names = "--format",
@@ -87,7 +91,8 @@ public final class ExportCommand implements Callable<Integer> {
       throw new InvalidInputException("--json prints to standard output, where the entries go");
     }
     Unloading done;
-    try (KeySpace from = keySpace.toRead()) {
+    try (KeySpace from = open(keys)) {
+      from.omissions(keys).forEach(terminal::say);
       done = isStdout ? write(from, keys, new StandardOutput()) : toFile(from, keys, Path.of(file));
     } catch (UncheckedIOException e) {
       throw notWritten(Objects.requireNonNull(e.getCause()));
@@ -103,6 +108,21 @@ public final class ExportCommand implements Callable<Integer> {
       terminal.say("exported " + done.written() + " entries" + rest);
     }
     return 0;
+  }
+
+  private KeySpace open(KeyRange keys) {
+    OptionalLong past = moment.timestamp();
+    if (past.isEmpty()) {
+      return keySpace.toRead();
+    }
+    RunningMember member = keySpace.toRunning("an export of a past moment");
+    try {
+      member.scanAt(member.timestampOf(keys, past.getAsLong()));
+      return member;
+    } catch (RuntimeException e) {
+      member.close();
+      throw e;
+    }
   }
 
   private RuntimeException notWritten(IOException e) {

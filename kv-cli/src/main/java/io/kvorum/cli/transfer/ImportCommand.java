@@ -2,14 +2,20 @@
 package io.kvorum.cli.transfer;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
+import io.kvorum.cli.data.AuditedRun;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.data.KeySpaceOptions;
+import io.kvorum.cli.data.Written;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Terminal;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -53,6 +59,11 @@ public final class ImportCommand implements Callable<Integer> {
       description = "how the file is encoded, if it is neither UTF-8 nor UTF-16")
   private @Nullable Charset charset;
 
+  @Option(
+      names = "--keep-existing",
+      description = "write only keys that have no value; of duplicates in the file the first wins")
+  private boolean keepExisting;
+
   @Option(names = "--json", description = "print the result as JSON")
   private boolean json;
 
@@ -66,42 +77,63 @@ public final class ImportCommand implements Callable<Integer> {
     Terminal terminal = Terminal.of(spec);
     int maxValueBytes = keySpace.maxValueBytes();
     try (Source source = Source.open(file.equals(STDIN) ? null : Path.of(file), charset, format)) {
-      check(source, maxValueBytes, terminal);
-      write(source, maxValueBytes, terminal);
+      write(source, check(source, maxValueBytes, terminal), maxValueBytes, terminal);
     }
     return 0;
   }
 
-  private static void check(Source source, int maxValueBytes, Terminal terminal) {
+  /* Returns the prefix of all keys. */
+  private byte[] check(Source source, int maxValueBytes, Terminal terminal) {
     Notices notices = new Notices();
-    SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST);
+    SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST, keepExisting);
     long[] entries = {0};
+    byte[][] prefix = {{}};
     source.read(
         "checking",
         maxValueBytes,
         notices,
         (entry, place) -> {
-          entries[0]++;
+          prefix[0] =
+              entries[0]++ == 0
+                  ? entry.key()
+                  : Written.commonPrefix(List.of(prefix[0], entry.key()));
           seen.add(entry.key(), place);
         });
     notices.sentences(source.name()).forEach(terminal::say);
     if (entries[0] == 0 && source.isFile()) {
       throw new InvalidInputException(source.name() + " holds no entry");
     }
+    return prefix[0];
   }
 
-  private void write(Source source, int maxValueBytes, Terminal terminal) {
+  private void write(Source source, byte[] prefix, int maxValueBytes, Terminal terminal) {
     try (KeySpace to = keySpace.toWrite()) {
-      Loading loading = new Loading(to);
-      try {
+      Loading loading = new Loading(to, keepExisting);
+      long before = to.timestamp(KeyRange.prefix(prefix));
+      boolean mayOverwrite =
+          !keepExisting && before != 0 && !to.kv().scan(KeyRange.prefix(prefix), 1).isEmpty();
+      AuditEvent event =
+          AuditEvent.of("import", Origin.here()).with("file", source.name()).with("prefix", prefix);
+      try (AuditedRun audit = new AuditedRun(to, event, before)) {
         source.read("importing", maxValueBytes, new Notices(), loading);
         loading.finish();
+        audit.done(loading.written(), loading.lastCommitTs());
       } catch (InvalidInputException | InvalidArgumentException | KvException e) {
         throw new KvException(
             e.getMessage() + " (" + loading.settle() + " entries before it were written)", e);
       }
       if (loading.expired() > 0) {
         terminal.say(loading.expired() + " entries were left out, because they have expired");
+      }
+      if (loading.kept() > 0) {
+        terminal.say(loading.kept() + " entries were left out, because their keys have values");
+      }
+      if (mayOverwrite && loading.written() > 0) {
+        terminal.say(
+            "existing values may have been overwritten; to see or revert that, run kv undo with --timestamp "
+                + before
+                + " --until "
+                + loading.lastCommitTs());
       }
       if (json) {
         terminal.print(new JsonObject().put("entries", loading.written()).toString());

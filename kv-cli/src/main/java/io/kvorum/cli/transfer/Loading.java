@@ -3,22 +3,23 @@ package io.kvorum.cli.transfer;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.Mutation;
+import io.kvorum.cli.data.Expiries;
+import io.kvorum.cli.data.GuardedWrite;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.data.Written;
-import io.kvorum.fsm.interpret.LogTime;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Writes many entries, many in a commit, and some commits at a time. Of entries with the same key
- * the last one stays. One thread.
+ * the last one stays, or the first if existing values are kept. One thread.
  */
 final class Loading implements EntryVisitor {
 
@@ -26,20 +27,21 @@ final class Loading implements EntryVisitor {
   private static final int BATCH_BYTES = 1 << 20;
   private static final int MAX_UNDER_WAY = 4;
 
-  /** A replica takes a timestamp some 800 years ahead for nanoseconds, and refuses it. */
-  private static final long FAR_MILLIS = Duration.ofDays(500 * 365).toMillis();
-
   /** A commit that is not known to be durable yet. */
   private record Sent(Set<ByteBuffer> keys, CompletableFuture<Commit> write) {}
 
   private final KeySpace keys;
+  private final boolean keepsExisting;
   private final Deque<Sent> underWay = new ArrayDeque<>();
   private Map<ByteBuffer, Mutation.Put> batch = new LinkedHashMap<>();
   private int batchBytes;
   private long written;
   private long expired;
+  private long kept;
+  private long lastCommitTs;
 
-  Loading(KeySpace keys) {
+  Loading(KeySpace keys, boolean keepsExisting) {
+    this.keepsExisting = keepsExisting;
     this.keys = keys;
   }
 
@@ -53,7 +55,7 @@ final class Loading implements EntryVisitor {
     while (underWay.stream().anyMatch(sent -> sent.keys().contains(key))) {
       awaitFirst(); // commits that are under way together have no order
     }
-    batch.put(key, entry);
+    batch.merge(key, entry, (first, last) -> keepsExisting ? first : last);
     batchBytes += bytes;
     if (bytes > BATCH_BYTES) {
       finish(); // a long value has a commit of its own, and no second one is held in memory
@@ -66,28 +68,31 @@ final class Loading implements EntryVisitor {
     }
     long now = keys.millis(); // after the wait: a replica refuses an expiry that is long over
     int all = batch.size();
-    batch.values().removeIf(put -> put.expireAt() != 0 && millisLeft(put, now) <= 0);
+    batch.values().removeIf(put -> Expiries.isOver(put.expireAt(), now));
     expired += all - batch.size();
-    if (!batch.isEmpty()) {
-      List<Mutation> puts = batch.values().stream().map(put -> accepted(put, now)).toList();
+    List<Mutation> puts =
+        batch.values().stream().<Mutation>map(put -> Expiries.accepted(put, now)).toList();
+    if (keepsExisting) {
+      writeAbsent(puts);
+    } else if (!puts.isEmpty()) {
       underWay.add(new Sent(batch.keySet(), keys.write(puts)));
     }
     batch = new LinkedHashMap<>();
     batchBytes = 0;
   }
 
-  private static long millisLeft(Mutation.Put put, long now) {
-    return LogTime.millisOf(put.expireAt()) - now;
-  }
-
-  private static Mutation accepted(Mutation.Put put, long now) {
-    long left = millisLeft(put, now);
-    return left > FAR_MILLIS ? new Mutation.Put(put.key(), put.value(), 0, left) : put;
+  private void writeAbsent(List<Mutation> puts) {
+    GuardedWrite.Result result =
+        GuardedWrite.commit(
+            keys.kv(), puts.stream().map(put -> new GuardedWrite(put, Objects::isNull)).toList());
+    written += result.written();
+    kept += puts.size() - result.written();
+    lastCommitTs = Math.max(lastCommitTs, result.commitTs());
   }
 
   private void awaitFirst() {
     Sent first = underWay.remove();
-    Commit unused = Written.await(first.write());
+    lastCommitTs = Math.max(lastCommitTs, Written.await(first.write()).timestamp());
     written += first.keys().size();
   }
 
@@ -114,6 +119,16 @@ final class Loading implements EntryVisitor {
   /** How many entries it has left out, because their time was over. */
   long expired() {
     return expired;
+  }
+
+  /** How many entries it has left out, because their keys had values. */
+  long kept() {
+    return kept;
+  }
+
+  /** The timestamp of its last commit; 0 if there is none. */
+  long lastCommitTs() {
+    return lastCommitTs;
   }
 
   /** How many entries are known to be durable. */

@@ -20,13 +20,15 @@ final class SeenKeys {
 
   private final Notices notices;
   private final int most;
+  private final boolean keepsFirst;
   private final MessageDigest digest = sha256();
   private long[] slots = new long[1 << 10]; // open addressing, at most half full
   private int count;
   private boolean hasForgotten;
   private byte[] highest = {};
 
-  SeenKeys(Notices notices, int most) {
+  SeenKeys(Notices notices, int most, boolean keepsFirst) {
+    this.keepsFirst = keepsFirst;
     this.notices = notices;
     this.most = most;
   }
@@ -45,7 +47,9 @@ final class SeenKeys {
     if (order > 0) {
       highest = key;
     } else if (order == 0 || slots[slotOf(hash)] == hash) {
-      notices.add(place, "the key is repeated, and its last value stays");
+      notices.add(
+          place,
+          "the key is repeated, and its " + (keepsFirst ? "first" : "last") + " value stays");
       return;
     } else if (hasForgotten) {
       notices.add(place, "only the first " + most + " keys were searched for a repetition");

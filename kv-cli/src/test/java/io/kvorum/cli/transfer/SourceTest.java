@@ -219,7 +219,7 @@ class SourceTest {
   @Test
   void aSearchForRepeatedKeysSaysWhereItEnds() {
     Notices notices = new Notices();
-    SeenKeys seen = new SeenKeys(notices, 2_000);
+    SeenKeys seen = new SeenKeys(notices, 2_000, false);
     for (int i = 1; i <= 3_000; i++) {
       seen.add(("k" + (10_000 + i)).getBytes(UTF_8), new Place("file", i));
     }
@@ -245,7 +245,7 @@ class SourceTest {
   private List<String> read(byte[] content, @Nullable Charset charset) throws IOException {
     List<String> entries = new ArrayList<>();
     Notices notices = new Notices();
-    SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST);
+    SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST, false);
     try (Source source = Source.open(Files.write(folder.resolve("file"), content), charset, null)) {
       source.read(
           "reading",

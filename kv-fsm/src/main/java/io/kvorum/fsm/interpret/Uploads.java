@@ -176,6 +176,9 @@ final class Uploads {
         finish.move() == 0
             ? handOvers.ofWrites(write)
             : handOvers.ofReceived(finish.key(), finish.move());
+    if (refusal == null && finish.unchangedSince() != 0) {
+      refusal = validation.ofChanges(write, finish.unchangedSince(), now);
+    }
     refusal = refusal == null ? validation.ofWrites(write, now) : refusal;
     if (refusal != null) {
       return refusal;

@@ -49,6 +49,14 @@ final class Validation {
     return refusal;
   }
 
+  /** The refusal of writes whose keys must have no version above a timestamp; null: none has. */
+  @Nullable Outcome ofChanges(List<Mutation> mutations, long since, long now) {
+    InterpreterLimits.between(since, 1, now - 1, "unchangedSince");
+    return since < batch.minRetainedTs()
+        ? new Outcome.StartTooOld(batch.minRetainedTs())
+        : conflict(mutations, List.of(), since, now);
+  }
+
   /** Whether a prepared transaction keeps out the write of this valid key, which then waits. */
   boolean isLocked(byte[] key, long now) {
     if (totals.prepared() > 0

@@ -161,12 +161,13 @@
  * While {@link io.kvorum.fsm.interpret.InterpreterLimits#UPLOADS} are open, a new upload is {@code
  * UploadsOpen}. {@code FinishUpload} writes a version of the key that refers to the chunks, in the
  * batch of everything else that belongs to a write; it counts as a write for locks, conflicts and
- * watches, and a refusal leaves the upload as it was. An upload that makes no progress for its idle
- * time, or is aborted, goes with its chunks; it is {@code UploadUnknown} then, as is a finished
- * upload. The chunks of a version go as a whole, once no read at or above the watermark can see it:
- * each {@code Watermark}, even if it raises nothing, checks the next {@value
- * io.kvorum.fsm.interpret.LargeSweep#SLICE} versions of the index, until a walk that began at the
- * watermark in force has ended.
+ * watches, and a refusal leaves the upload as it was. From level 4 on it may name a timestamp, and
+ * then is a {@code Conflict} or {@code StartTooOld} as a transaction that started there. An upload
+ * that makes no progress for its idle time, or is aborted, goes with its chunks; it is {@code
+ * UploadUnknown} then, as is a finished upload. The chunks of a version go as a whole, once no read
+ * at or above the watermark can see it: each {@code Watermark}, even if it raises nothing, checks
+ * the next {@value io.kvorum.fsm.interpret.LargeSweep#SLICE} versions of the index, until a walk
+ * that began at the watermark in force has ended.
  *
  * <p>{@code UploadParts} does the same for bytes that are kept beside the log: its records refer to
  * these blobs by their hash. The first such request of a value adds no blob. So a value has begun

@@ -71,6 +71,9 @@ public sealed interface Request {
   /** From this level on the store holds a checksum of the applied entries. */
   int CHECKSUM_LEVEL = 4;
 
+  /** From this level on a {@link FinishUpload} may require that its key is unchanged. */
+  int CONDITIONAL_UPLOAD_LEVEL = 4;
+
   /**
    * The feature level of the group from which on its log may hold this request; 1: always. A new
    * kind of request names the level it came with.
@@ -544,6 +547,7 @@ public sealed interface Request {
    * @param expireAt 0: never
    * @param timeToLiveMillis instead of expireAt: counted from the commit; 0: none
    * @param move as in {@link Received}; 0: a user writes the value
+   * @param unchangedSince a version of the key above this timestamp is a conflict; 0: no check
    */
   record FinishUpload(
       long upload,
@@ -553,8 +557,22 @@ public sealed interface Request {
       int checksum,
       long expireAt,
       long timeToLiveMillis,
-      long move)
+      long move,
+      long unchangedSince)
       implements Request {
+
+    /** A request that checks no versions. */
+    public FinishUpload(
+        long upload,
+        byte[] key,
+        long chunks,
+        long length,
+        int checksum,
+        long expireAt,
+        long timeToLiveMillis,
+        long move) {
+      this(upload, key, chunks, length, checksum, expireAt, timeToLiveMillis, move, 0);
+    }
 
     /** A request for a value that a user writes. */
     public FinishUpload(
@@ -576,6 +594,9 @@ public sealed interface Request {
 
     @Override
     public int level() {
+      if (unchangedSince != 0) {
+        return CONDITIONAL_UPLOAD_LEVEL;
+      }
       return move != 0 ? GROUPS_LEVEL : timeToLiveMillis == 0 ? 1 : TIME_TO_LIVE_LEVEL;
     }
 
@@ -589,13 +610,22 @@ public sealed interface Request {
           && checksum == other.checksum
           && expireAt == other.expireAt
           && timeToLiveMillis == other.timeToLiveMillis
-          && move == other.move;
+          && move == other.move
+          && unchangedSince == other.unchangedSince;
     }
 
     @Override
     public int hashCode() {
       return Objects.hash(
-          upload, Arrays.hashCode(key), chunks, length, checksum, expireAt, timeToLiveMillis, move);
+          upload,
+          Arrays.hashCode(key),
+          chunks,
+          length,
+          checksum,
+          expireAt,
+          timeToLiveMillis,
+          move,
+          unchangedSince);
     }
   }
 

@@ -233,7 +233,8 @@ final class RequestDecoder {
         finish.getChecksum(),
         finish.getExpireAt(),
         finish.getLiveMillis(),
-        finish.getMove());
+        finish.getMove(),
+        finish.getUnchangedSince());
   }
 
   private static Request toSession(SessionProto session) {

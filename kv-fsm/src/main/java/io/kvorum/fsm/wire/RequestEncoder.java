@@ -158,7 +158,8 @@ final class RequestEncoder {
               .setChecksum(finish.checksum())
               .setExpireAt(finish.expireAt())
               .setLiveMillis(finish.timeToLiveMillis())
-              .setMove(finish.move()));
+              .setMove(finish.move())
+              .setUnchangedSince(finish.unchangedSince()));
     } else if (request instanceof Request.ReplaceUpload replace) {
       proto.setReplaceUpload(
           ReplaceUploadProto.newBuilder()

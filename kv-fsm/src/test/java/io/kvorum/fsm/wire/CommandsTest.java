@@ -126,6 +126,14 @@ final class CommandsTest {
   }
 
   @Test
+  void aConditionalEndOfAnUploadNeedsTheLevelThatItCameWith() {
+    Request request = new Request.FinishUpload(1, KEY, 1, 1, 1, 0, 0, 0, 7);
+    Command command = Commands.decode(Commands.of(request));
+    assertThat(command.requests()).containsExactly(request);
+    assertThat(command.level()).isEqualTo(Request.CONDITIONAL_UPLOAD_LEVEL);
+  }
+
+  @Test
   void referencesToPartsNeedTheLevelThatTheyCameWith() {
     Blob part = Blob.of(ByteBuffer.wrap(KEY));
     Request request = new Request.UploadParts(7, 3, List.of(part, part), 5_000);

@@ -24,7 +24,7 @@ final class CheckpointFile {
 
   static void write(Content content, Path dir) {
     try {
-      Files.createDirectory(dir);
+      DurableFiles.createClosed(dir);
       try (FileChannel file =
           FileChannel.open(
               dir.resolve(NAME), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {

@@ -107,6 +107,7 @@ final class Generations implements AutoCloseable {
     try {
       engine.makeDurable(); // nowal: the copy takes what is in files
       engine.copyTo(target);
+      DurableFiles.close(target);
       StoreDirectory.syncTree(target);
       byte[] position = Database.getFrom(target, StoreKeys.applied());
       LogPosition copied =
@@ -143,6 +144,7 @@ final class Generations implements AutoCloseable {
     Path dir = directory.next();
     boolean mayBeInForce = false;
     try {
+      DurableFiles.createClosed(dir);
       Engine engine = builder.build(dir);
       try {
         engine.database().flush(); // RocksDB fsyncs the files it writes itself
@@ -179,7 +181,7 @@ final class Generations implements AutoCloseable {
   }
 
   private static void linkOrCopy(Path source, Path target) throws IOException {
-    Files.createDirectory(target);
+
     List<Path> files;
     try (Stream<Path> entries = Files.list(source)) {
       files = entries.filter(Generations::isDatabaseFile).toList();

@@ -216,7 +216,7 @@ public record BackupManifest(
   void copyStore(Path database) {
     try {
       DurableFiles.deleteTree(database);
-      Files.createDirectory(database);
+      DurableFiles.createClosed(database);
       if (BackupStorage.isBucket(path())) {
         download(path(), database);
       } else {

@@ -8,6 +8,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.ChangeWait;
 import io.kvorum.raft.internal.group.watch.CommitSource;
@@ -113,6 +114,12 @@ public interface GroupClient {
 
   /** Whether a replica of this node leads the group, and is ready to. */
   boolean isLedHere();
+
+  /**
+   * Writes an event to the audit log of this process and, from a client, to that of a node. The
+   * future is bounded and never fails: the action has happened by then.
+   */
+  CompletableFuture<@Nullable Void> audit(AuditEvent event);
 
   /** The clock that the log goes by. */
   long millis();

@@ -118,13 +118,18 @@ public final class GroupWrites {
    * Writes a value from a stream, in the calling thread.
    *
    * @param put the key and its expiry
+   * @param unchangedSince as in {@link KvClient#putStreamIfUnchanged}; null: no condition
    */
-  public Commit stream(Mutation.Put put, InputStream value, Duration timeout) {
+  public Commit stream(
+      Mutation.Put put,
+      InputStream value,
+      @Nullable LongSupplier unchangedSince,
+      Duration timeout) {
     ArgumentChecks.writeKey(put.key());
     ArgumentChecks.notNull(value, "value");
     ArgumentChecks.timestamp(put.expireAt(), "expireAt");
     Expiry.check(put.expireAt(), now.getAsLong());
-    return stream(new StreamedPut(put, 0), value, timeout);
+    return stream(new StreamedPut(put, 0, unchangedSince), value, timeout);
   }
 
   /**
@@ -134,7 +139,7 @@ public final class GroupWrites {
    * @param move as in {@link Request.Received}
    */
   public Commit receive(Mutation.Put put, InputStream value, long move, Duration timeout) {
-    return stream(new StreamedPut(put, move), value, timeout);
+    return stream(new StreamedPut(put, move, null), value, timeout);
   }
 
   /** Replaces the chunks of an upload with references to blobs, in the calling thread. */

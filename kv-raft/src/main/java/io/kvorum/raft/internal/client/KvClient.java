@@ -28,12 +28,14 @@ import io.kvorum.api.internal.CallSteps;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.api.internal.Ranges;
 import io.kvorum.api.internal.StoreLifeCycle;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.GroupReads.Scanned;
 import io.kvorum.raft.internal.client.Routing.Piece;
 import io.kvorum.raft.internal.client.Routing.Target;
 import io.kvorum.raft.internal.client.txn.KeyOrder;
 import io.kvorum.raft.internal.client.txn.RunningBody;
 import io.kvorum.raft.internal.client.txn.StoreReads;
+import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.health.TimeObservers;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallThreads;
@@ -302,12 +304,23 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
         Call.DELETE_PREFIX,
         () -> {
           Deadline deadline = deadline();
-          return router.call(
-              deadline,
-              routing -> {
-                GroupWrites.Submitted whole = deleteWhole(routing, prefix, deadline);
-                return whole == null ? deleteEach(prefix, deadline) : whole.await();
-              });
+          ArgumentChecks.prefix(prefix, null);
+          PrefixAudit audit = new PrefixAudit(router.group(), prefix, deadline);
+          Commit commit;
+          try {
+            commit =
+                router.call(
+                    deadline,
+                    routing -> {
+                      GroupWrites.Submitted whole = deleteWhole(routing, prefix, deadline);
+                      return whole == null ? deleteEach(prefix, audit, deadline) : whole.await();
+                    });
+          } catch (OutcomeUnknownException e) {
+            audit.await(null, e);
+            throw e;
+          }
+          audit.await(commit, null);
+          return commit;
         });
   }
 
@@ -320,22 +333,25 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
           ArgumentChecks.prefix(given, null);
           byte[] prefix = given.clone();
           Deadline deadline = deadline();
-          return router.callAsync(
-              deadline,
-              routing -> {
-                GroupWrites.Submitted whole = deleteWhole(routing, prefix, deadline);
-                return whole == null
-                    ? CompletableFuture.supplyAsync(
-                        () -> deleteEach(prefix, deadline), threads.background())
-                    : whole.commit();
-              });
+          PrefixAudit audit = new PrefixAudit(router.group(), prefix, deadline);
+          return router
+              .callAsync(
+                  deadline,
+                  routing -> {
+                    GroupWrites.Submitted whole = deleteWhole(routing, prefix, deadline);
+                    return whole == null
+                        ? CompletableFuture.supplyAsync(
+                            () -> deleteEach(prefix, audit, deadline), threads.background())
+                        : whole.commit();
+                  })
+              .exceptionallyCompose(audit::afterFailure)
+              .thenCompose(audit::after);
         });
   }
 
   /* Null if several groups hold such keys. */
   private static GroupWrites.@Nullable Submitted deleteWhole(
       Routing routing, byte[] prefix, Deadline deadline) {
-    ArgumentChecks.prefix(prefix, null);
     List<Piece> pieces = routing.pieces(KeyRange.prefix(prefix), ReadOptions.linearizable());
     if (pieces.size() != 1) {
       return null;
@@ -345,11 +361,18 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
   }
 
   /* Always deletes the first key, so that there is a commit to return. */
-  private Commit deleteEach(byte[] prefix, Deadline deadline) {
+  private Commit deleteEach(byte[] prefix, PrefixAudit audit, Deadline deadline) {
     byte[] first = prefix.length == 0 ? FIRST_KEY : prefix;
-    Commit highest = commit(List.of(new Mutation.Delete(first)), deadline);
     try (MvccCursor cursor =
         within(deadline).openCursor(KeyRange.prefix(prefix), ReadOptions.linearizable())) {
+      audit.deletesStateOf(cursor.readTimestamp());
+      return deleteRest(cursor, commit(List.of(new Mutation.Delete(first)), deadline), deadline);
+    }
+  }
+
+  private Commit deleteRest(MvccCursor cursor, Commit first, Deadline deadline) {
+    Commit highest = first;
+    try {
       Batch deletes = new Batch();
       GroupWrites group = null;
       while (cursor.next()) {
@@ -374,20 +397,39 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
     return one.timestamp() >= other.timestamp() ? one : other;
   }
 
+  /** See {@link GroupClient#audit}; waits for it. */
+  public void audit(AuditEvent event) {
+    router.group().audit(event).join();
+  }
+
   // ---- streams, transactions, outcomes -------------------------------------------------------
 
   @Override
   public Commit putStream(byte[] key, InputStream value, long expireAt) {
-    return stream(Mutation.put(key, NO_BYTES, expireAt), value);
+    return stream(Mutation.put(key, NO_BYTES, expireAt), value, null);
   }
 
   @Override
   public Commit putStream(byte[] key, InputStream value, Duration timeToLive) {
-    return stream(Mutation.put(key, NO_BYTES, timeToLive), value);
+    return stream(Mutation.put(key, NO_BYTES, timeToLive), value, null);
+  }
+
+  /**
+   * As {@link #putStream(byte[], InputStream, long)}, unless another write of the key comes first.
+   * Needs {@link Request#CONDITIONAL_UPLOAD_LEVEL}.
+   *
+   * @param put the key and its expiry; its value is ignored
+   * @param unchangedSince gives a timestamp at which the caller has read the key, or throws. It is
+   *     asked when the stream has ended, because a stream may outlast the retention
+   * @throws io.kvorum.api.WriteConflictException if the key has a version above that timestamp
+   */
+  public Commit putStreamIfUnchanged(
+      Mutation.Put put, InputStream value, LongSupplier unchangedSince) {
+    return stream(put, value, unchangedSince);
   }
 
   /* The timeout counts for finding the group, and then for each blob. */
-  private Commit stream(Mutation put, InputStream value) {
+  private Commit stream(Mutation put, InputStream value, @Nullable LongSupplier unchangedSince) {
     transactions.refuseBeside("putStream");
     return times.time(
         Call.STREAM,
@@ -403,7 +445,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
                     return target;
                   });
           try {
-            return owner.stream((Mutation.Put) put, value, timeout);
+            return owner.stream((Mutation.Put) put, value, unchangedSince, timeout);
           } catch (UnavailableException e) {
             throw WrongShardException.isReasonOf(e) && router.routes() != router.oneRange()
                 ? new UnavailableException(

@@ -31,7 +31,8 @@ public record LargeReads(StoreReader store, BlobSource blobs, BlobReaders reader
     return new LargeReads(ofCall, blobs, readers, ticker);
   }
 
-  @Nullable LargeValue open(byte[] key, long ts) {
+  /** The value of a key at a timestamp; null if there is none. */
+  public @Nullable LargeValue open(byte[] key, long ts) {
     BlobReaders.Reader reader = readers.begin(); // before reading the store
     try {
       LargeValue value = open(key, ts, reader);

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -43,8 +44,12 @@ public interface Routing {
     void checkOwns(byte[] key, Deadline deadline);
 
     /** See {@link GroupWrites#stream}. */
-    default Commit stream(Mutation.Put put, InputStream value, Duration timeout) {
-      return writes().stream(put, value, timeout);
+    default Commit stream(
+        Mutation.Put put,
+        InputStream value,
+        @Nullable LongSupplier unchangedSince,
+        Duration timeout) {
+      return writes().stream(put, value, unchangedSince, timeout);
     }
   }
 

@@ -8,6 +8,8 @@ import io.kvorum.api.WriteConflictException;
 import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
 import io.kvorum.raft.internal.cluster.placement.PlacementPlan;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
 import io.kvorum.raft.internal.node.bootstrap.Bootstrap;
 import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
@@ -109,7 +111,7 @@ public final class PlacementControl {
    *
    * @param allowsUnknown whether a node that the cluster does not know is marked too, not refused
    */
-  public void drain(List<String> nodes, boolean allowsUnknown, Duration timeout) {
+  public void drain(List<String> nodes, boolean allowsUnknown, Duration timeout, Origin origin) {
     Deadline deadline = context.scheduler().deadline(timeout);
     checkPlaced();
     nodes.forEach(allowsUnknown ? Member::checkId : this::checkNode);
@@ -121,6 +123,7 @@ public final class PlacementControl {
               nodes.forEach(node -> next.putDrained(node, true));
               return next;
             });
+    context.audit().log(AuditEvent.of("drain", origin).with("members", String.join(",", nodes)));
     nodes.forEach(node -> awaitDrained(node, deadline));
   }
 

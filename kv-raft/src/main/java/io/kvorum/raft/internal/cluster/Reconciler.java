@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
 import io.kvorum.raft.internal.cluster.placement.PlacementPlan;
 import io.kvorum.raft.internal.cluster.placement.Step;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
@@ -534,7 +535,7 @@ public final class Reconciler {
           ask(
               group.name(),
               List.of(Objects.requireNonNull(group.leader())),
-              new PeerRequest.RemoveMember(node, STEP.toMillis())));
+              new PeerRequest.RemoveMember(node, STEP.toMillis(), Origin.PLACEMENT)));
     }
     counts.merge(countedAs(step.kind()), 1L, Long::sum);
   }
@@ -545,15 +546,22 @@ public final class Reconciler {
     String address = view.members().getOrDefault(node, "");
     long millis = STEP.toMillis();
     if (step.kind() == Step.Kind.ADD) {
-      await(deadline, membership.changeHere(new PeerRequest.AddMember(node, address, millis)));
+      await(
+          deadline,
+          membership.changeHere(
+              new PeerRequest.AddMember(node, address, millis, false, Origin.PLACEMENT), null));
     } else if (step.kind() == Step.Kind.FORGET) {
-      await(deadline, membership.changeHere(new PeerRequest.RemoveMember(node, millis)));
+      await(
+          deadline,
+          membership.changeHere(
+              new PeerRequest.RemoveMember(node, millis, Origin.PLACEMENT), null));
     } else {
       await(deadline, membership.demote(node, STEP));
       if (view.hasAnswered(node)) { // it would ask for that itself, but later
         await(
             deadline.anew(),
-            membership.changeHere(new PeerRequest.AddMember(node, address, millis, true)));
+            membership.changeHere(
+                new PeerRequest.AddMember(node, address, millis, true, Origin.PLACEMENT), null));
       }
     }
   }

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.client.remote;
 
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
@@ -22,6 +23,8 @@ import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.LargeReads;
 import io.kvorum.raft.internal.client.WriteLimits;
+import io.kvorum.raft.internal.group.Audit;
+import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.blob.BlobReplicator;
 import io.kvorum.raft.internal.group.blob.BlobSource;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
@@ -74,6 +77,7 @@ import org.jspecify.annotations.Nullable;
 public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   private static final Duration READ = Duration.ofSeconds(5);
+  private static final Duration AUDIT = Duration.ofSeconds(2);
   private static final Duration SESSIONS_END = Duration.ofMillis(500);
 
   private final UUID group;
@@ -267,6 +271,23 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   /** Why the nodes refuse every call of this process; empty unless the nodes have said so. */
   public Optional<KvException> denial() {
     return leaderCache.denial();
+  }
+
+  @Override
+  public CompletableFuture<@Nullable Void> audit(AuditEvent event) {
+    Audit own = new Audit(context.id(), "", scheduler);
+    own.log(event);
+    return CompletableFuture.completedFuture(event.call())
+        .thenCompose(call -> members.ask(millis -> call, scheduler.deadline(AUDIT)))
+        .handle(
+            (answered, error) -> {
+              // A node before 0.5 knows no such call.
+              if (error != null
+                  && !(CompletionCause.of(error) instanceof InvalidArgumentException)) {
+                own.warnUnreported(event, CompletionCause.reason(error));
+              }
+              return null;
+            });
   }
 
   /** Has the connections follow members that have moved; to be called every now and then. */

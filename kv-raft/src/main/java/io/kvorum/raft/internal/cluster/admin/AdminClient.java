@@ -12,6 +12,7 @@ import io.kvorum.raft.internal.client.remote.LeaderCache;
 import io.kvorum.raft.internal.client.remote.LeaderCache.MembersReply;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
 import io.kvorum.raft.internal.client.remote.TlsHint;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.raft.MembersChange;
 import io.kvorum.raft.internal.group.raft.NodeStatuses;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
@@ -297,6 +298,7 @@ public final class AdminClient implements AutoCloseable {
   private ResultProto call(CallEffect effect, CallProto.Builder call) {
     Deadline deadline = scheduler.deadline(timeout).plus(GRACE.dividedBy(2));
     String address = view().contact().node();
+    call.setCaller(Origin.here().caller());
     return Waiting.until(deadline, effect.call(view().links, address, call.build()), effect::lost);
   }
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.admin;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
@@ -22,6 +24,7 @@ import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.watch.Subscriptions;
 import io.kvorum.raft.internal.group.write.DiskReserve;
 import io.kvorum.raft.internal.group.write.WriteBudget;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.HostNames;
 import io.kvorum.raft.internal.net.rpc.Keepalive;
@@ -44,6 +47,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -360,6 +364,24 @@ public final class RemoteCluster implements AutoCloseable {
         new RemoteGroups(replica(null), first(), this::further, settings.timeout()),
         folder,
         scheduler);
+  }
+
+  /**
+   * The store of one group alone, for its state records.
+   *
+   * @param group null: the first group
+   */
+  public StoreReader store(@Nullable String group) {
+    return (group == null ? first() : further(group)).store();
+  }
+
+  /** The further groups that have routes, or a replica on the node that a command talks to. */
+  public Set<String> hostedGroups() {
+    try {
+      return replica(null).ask(CallProto.newBuilder().setMoment(false)).getFactsMap().keySet();
+    } catch (InvalidArgumentException tooOld) {
+      return Set.of(); // release 0.2 does not tell them
+    }
   }
 
   /** The longest value that is written in one piece. */

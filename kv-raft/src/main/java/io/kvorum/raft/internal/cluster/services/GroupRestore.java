@@ -12,6 +12,8 @@ import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
 import io.kvorum.raft.internal.cluster.shard.GroupForks;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.Replicas;
 import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
@@ -42,7 +44,7 @@ public final class GroupRestore {
   }
 
   /** See {@link io.kvorum.raft.KvGroups#restore}. */
-  public Commit run(String name, Path source) {
+  public Commit run(String name, Path source, Origin origin) {
     GroupFolder.checkName(name);
     ArgumentChecks.notNull(source, "source");
     first.state().lifecycle().check();
@@ -57,7 +59,16 @@ public final class GroupRestore {
             context.scheduler().deadline(context.settings().requestTimeout()));
     synchronized (restoring) {
       try {
-        return restoreLost(name, Restore.ofGroup(source, name, Lineage.of(first.state().store())));
+        Commit last =
+            restoreLost(name, Restore.ofGroup(source, name, Lineage.of(first.state().store())));
+        context
+            .audit()
+            .log(
+                AuditEvent.of("restore", origin)
+                    .with("group", name)
+                    .with("source", source)
+                    .with("commit", last.timestamp()));
+        return last;
       } catch (IOException e) {
         throw Replicas.unusable(name, e);
       }

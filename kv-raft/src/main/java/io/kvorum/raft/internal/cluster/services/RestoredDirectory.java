@@ -14,6 +14,9 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.backup.Restore;
 import io.kvorum.raft.internal.backup.RestorePoint;
 import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
+import io.kvorum.raft.internal.group.Audit;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.raft.internal.group.blob.LocalBlobs;
 import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
@@ -144,6 +147,12 @@ public final class RestoredDirectory {
       Commit first = writeGroup(blobs, RestorePoint.ofFirst(source), moment.firstTs(), true);
       last = new Commit(moment.ts(), first.position());
     }
+    new Audit(settings.self().id(), settings.cluster(), settings.node().scheduler())
+        .logFor(
+            root,
+            AuditEvent.of("restore", Origin.here())
+                .with("source", source)
+                .with("commit", last.timestamp()));
     ReplicaIdentity.write(root, settings);
     return last;
   }

@@ -8,6 +8,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.raft.internal.backup.RestorePoint;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto.KindCase;
 import io.kvorum.raft.internal.net.protocol.NodeProto.DrainProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.GroupStepProto;
@@ -43,8 +44,12 @@ final class RouteCalls {
         call -> ResultProto.newBuilder().putAllFacts(status.get()));
     dispatcher.onCall(
         KindCase.MOMENT, threads, call -> moment(groups.kept(), call.getMoment(), ticker));
-    dispatcher.onCall(KindCase.GROUP_STEP, threads, call -> take(groups, call.getGroupStep()));
-    dispatcher.onCall(KindCase.DRAIN, threads, call -> drain(groups.control(), call.getDrain()));
+    dispatcher.onAuditedCall(
+        KindCase.GROUP_STEP, threads, (call, origin) -> take(groups, call.getGroupStep(), origin));
+    dispatcher.onAuditedCall(
+        KindCase.DRAIN,
+        threads,
+        (call, origin) -> drain(groups.control(), call.getDrain(), origin));
     dispatcher.onCall(
         KindCase.PLACEMENT, threads, call -> change(groups.control(), call.getPlacement()));
     dispatcher.onCall(
@@ -84,14 +89,16 @@ final class RouteCalls {
         });
   }
 
-  private static ResultProto.Builder drain(PlacementControl control, DrainProto drain) {
+  private static ResultProto.Builder drain(
+      PlacementControl control, DrainProto drain, Origin origin) {
     if (drain.getUndo()) {
       drain.getNodesList().forEach(control::undrain);
     } else {
       control.drain(
           drain.getNodesList(),
           drain.getAllowUnknown(),
-          Duration.ofMillis(drain.getTimeoutMillis()));
+          Duration.ofMillis(drain.getTimeoutMillis()),
+          origin);
     }
     return ResultProto.newBuilder();
   }
@@ -130,14 +137,15 @@ final class RouteCalls {
     return result;
   }
 
-  private static ResultProto.Builder take(NodeServices groups, GroupStepProto step) {
+  private static ResultProto.Builder take(NodeServices groups, GroupStepProto step, Origin origin) {
     Duration timeout = Duration.ofMillis(step.getTimeoutMillis());
     switch (step.getKindCase()) {
       case SPREAD -> groups.route(Routes.all(Sharding.FIRST));
       case CREATE -> groups.control().createGroup(step.getGroup(), timeout);
       case RETIRE -> groups.retire(step.getGroup(), timeout);
       case RESTORE -> {
-        Commit last = groups.restore().run(step.getGroup(), groups.backupFolder(step.getRestore()));
+        Commit last =
+            groups.restore().run(step.getGroup(), groups.backupFolder(step.getRestore()), origin);
         return ResultProto.newBuilder().setTimestamp(last.timestamp());
       }
       case JOIN -> {

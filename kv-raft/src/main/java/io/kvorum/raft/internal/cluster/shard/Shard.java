@@ -23,6 +23,8 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One of the groups that hold the keys together.
@@ -65,9 +67,13 @@ record Shard(
   }
 
   @Override
-  public Commit stream(Mutation.Put put, InputStream value, Duration timeout) {
+  public Commit stream(
+      Mutation.Put put,
+      InputStream value,
+      @Nullable LongSupplier unchangedSince,
+      Duration timeout) {
     try {
-      return writes().stream(put, value, timeout);
+      return writes().stream(put, value, unchangedSince, timeout);
     } catch (OutcomeUnknownException e) {
       throw GroupIds.ofAll(e, this);
     }

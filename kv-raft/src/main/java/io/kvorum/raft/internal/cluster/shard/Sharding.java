@@ -231,6 +231,22 @@ public final class Sharding {
     return catalog.known().map(RouteTable::furtherGroups).orElse(List.of());
   }
 
+  /**
+   * The groups that hold a range, by the routes in a store of the first group; none without routes.
+   */
+  public static List<String> groupsOf(StoreReader first, KeyRange range) {
+    return StateReads.routes(first).stream()
+        .flatMap(
+            stored ->
+                RouteFormat.decode(stored.version(), stored.content())
+                    .routes()
+                    .parts(range)
+                    .stream())
+        .map(Routes.Part::group)
+        .distinct()
+        .toList();
+  }
+
   /** The further groups that hold keys, by the routes in a store of the first group. */
   public static List<String> groupsWithKeys(StoreReader first) {
     return StateReads.routes(first).stream()

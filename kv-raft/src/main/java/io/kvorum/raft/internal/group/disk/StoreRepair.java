@@ -17,7 +17,6 @@ import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.StoreFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -82,7 +81,7 @@ public record StoreRepair(
   }
 
   private void copyFrom(String other, Cancellation cancel) throws IOException {
-    Files.createDirectories(scratch);
+    DurableFiles.create(scratch);
     Path copy;
     try (CheckpointExport.Source source = copies.apply(other)) {
       copy = CheckpointExport.copy(source, scratch, "REPAIR", database -> new byte[0], cancel);

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.raft;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
@@ -39,10 +40,11 @@ public record MembersChange(
   /** Adds a replica; returns when it has caught up. */
   public void add(String id, String address, Duration timeout) {
     HostNames.check(address);
+    String caller = Origin.here().caller();
     // The leader cannot wait for that: a replica that joins needs its answer to go on.
     run(
         millis ->
-            attempt(new PeerRequest.AddMember(id, address, millis))
+            attempt(new PeerRequest.AddMember(id, address, millis, false, caller))
                 .thenCompose(
                     why ->
                         why.isEmpty()
@@ -78,7 +80,8 @@ public record MembersChange(
 
   /** Removes a member; returns when it does not vote any more. */
   public void remove(String id, Duration timeout) {
-    run(millis -> attempt(new PeerRequest.RemoveMember(id, millis)), timeout);
+    String caller = Origin.here().caller();
+    run(millis -> attempt(new PeerRequest.RemoveMember(id, millis, caller)), timeout);
   }
 
   /** Adds a replica, and then removes the old member. */

@@ -172,7 +172,7 @@ public final class LegacyClient {
               (in, out) -> {});
       case SPLIT -> ask(begin(Calls.SPLIT).bytes(call.getSplit().toByteArray()), (in, out) -> {});
       case BALANCE -> ask(begin(Calls.BALANCE).number(call.getBalance()), (in, out) -> {});
-      case TASK, TASK_RESULT, ARCHIVE, MOMENT, GROUP_STEP -> tooOld();
+      case AUDIT, TASK, TASK_RESULT, ARCHIVE, MOMENT, GROUP_STEP -> tooOld();
       case WRITE ->
           ask(
               begin(Calls.WRITE).bytes(call.getWrite().toByteArray()),

@@ -141,13 +141,14 @@ public sealed interface PeerRequest {
    *
    * @param timeoutMillis how long the asker will wait
    * @param asLearner whether it may stay a learner; a leader that places no replicas ignores this
+   * @param caller for the audit log; may be empty
    */
-  record AddMember(String id, String address, long timeoutMillis, boolean asLearner)
+  record AddMember(String id, String address, long timeoutMillis, boolean asLearner, String caller)
       implements Expects<PeerAnswer.Done> {
 
-    /** As a voter. */
+    /** As a voter, for an unknown caller. */
     public AddMember(String id, String address, long timeoutMillis) {
-      this(id, address, timeoutMillis, false);
+      this(id, address, timeoutMillis, false, "");
     }
   }
 
@@ -155,8 +156,16 @@ public sealed interface PeerRequest {
    * You lead: remove this replica from the group. Answered as {@link AddMember}.
    *
    * @param timeoutMillis how long the asker will wait
+   * @param caller for the audit log; may be empty
    */
-  record RemoveMember(String id, long timeoutMillis) implements Expects<PeerAnswer.Done> {}
+  record RemoveMember(String id, long timeoutMillis, String caller)
+      implements Expects<PeerAnswer.Done> {
+
+    /** For an unknown caller. */
+    public RemoveMember(String id, long timeoutMillis) {
+      this(id, timeoutMillis, "");
+    }
+  }
 
   /** What are your checksums of the applied entries, at or shortly before this index? */
   record Checksums(long upTo) implements Expects<PeerAnswer.Checksums> {}

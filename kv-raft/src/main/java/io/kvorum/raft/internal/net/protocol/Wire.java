@@ -122,12 +122,17 @@ public final class Wire {
     } else if (request instanceof PeerRequest.AddMember add) {
       proto
           .setAddMember(true)
+          .setCaller(add.caller())
           .setAsLearner(add.asLearner())
           .setMember(add.id())
           .setAddress(add.address())
           .setTimeoutMillis(add.timeoutMillis());
     } else if (request instanceof PeerRequest.RemoveMember remove) {
-      proto.setRemoveMember(true).setMember(remove.id()).setTimeoutMillis(remove.timeoutMillis());
+      proto
+          .setRemoveMember(true)
+          .setCaller(remove.caller())
+          .setMember(remove.id())
+          .setTimeoutMillis(remove.timeoutMillis());
     } else if (request instanceof PeerRequest.Checksums checksums) {
       proto.setChecksums(checksums.upTo());
     } else if (request instanceof PeerRequest.CloseTimestamp) {
@@ -186,8 +191,9 @@ public final class Wire {
       case MEMBERS -> new PeerRequest.AskMembers();
       case CONDITION -> new PeerRequest.AskNodeStatus();
       case ADD_MEMBER ->
-          new PeerRequest.AddMember(member, name(proto.getAddress()), millis, proto.getAsLearner());
-      case REMOVE_MEMBER -> new PeerRequest.RemoveMember(member, millis);
+          new PeerRequest.AddMember(
+              member, name(proto.getAddress()), millis, proto.getAsLearner(), proto.getCaller());
+      case REMOVE_MEMBER -> new PeerRequest.RemoveMember(member, millis, proto.getCaller());
       case CHECKSUMS -> new PeerRequest.Checksums(proto.getChecksums());
       case CLOSE_TIMESTAMP -> new PeerRequest.CloseTimestamp();
       case PAUSE -> new PeerRequest.Pause(millis);

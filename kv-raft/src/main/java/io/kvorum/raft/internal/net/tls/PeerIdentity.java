@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.tls;
 
+import java.net.InetSocketAddress;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
@@ -17,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param hosts the hosts for which its certificate speaks; null when the connection is in plain
  *     text, and nothing is proven
  * @param rights that it has without being a member
+ * @param address its end of the connection, {@code ip:port}; empty if that is not known
  */
-public record PeerIdentity(@Nullable CertificateNames hosts, Set<Right> rights) {
+public record PeerIdentity(@Nullable CertificateNames hosts, Set<Right> rights, String address) {
 
   /** An identity whose every claim is believed. */
   public static final PeerIdentity TRUSTED = new PeerIdentity(null, Set.of(Right.values()));
@@ -26,16 +28,26 @@ public record PeerIdentity(@Nullable CertificateNames hosts, Set<Right> rights) 
   /** The rule of the port that a connection came to. */
   static final Attributes.Key<AccessRule> RULE = Attributes.Key.create("kvorum-access-rule");
 
+  /** Without an address. */
+  public PeerIdentity(@Nullable CertificateNames hosts, Set<Right> rights) {
+    this(hosts, rights, "");
+  }
+
   /** The identity at the other end of the connection that a call came by. */
   public static PeerIdentity of(Attributes connection) {
     SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    String address =
+        connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress remote
+            ? remote.getHostString() + ":" + remote.getPort()
+            : "";
     if (session == null) {
-      return TRUSTED;
+      return new PeerIdentity(null, TRUSTED.rights, address);
     }
     try {
       Certificate shown = session.getPeerCertificates()[0];
       CertificateNames hosts = CertificateNames.of((X509Certificate) shown);
-      return new PeerIdentity(hosts, Objects.requireNonNull(connection.get(RULE)).rightsOf(hosts));
+      return new PeerIdentity(
+          hosts, Objects.requireNonNull(connection.get(RULE)).rightsOf(hosts), address);
     } catch (SSLPeerUnverifiedException e) {
       throw new IllegalStateException("the handshake has asked for a certificate", e);
     }

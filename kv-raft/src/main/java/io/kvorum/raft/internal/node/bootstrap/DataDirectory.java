@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.node.bootstrap;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.raft.internal.group.Audit;
 import io.kvorum.raft.internal.group.log.RaftLogTail;
 import io.kvorum.raft.internal.group.log.StoredMembers;
 import io.kvorum.raft.internal.group.member.PeerIncarnations;
@@ -24,6 +25,7 @@ import org.slf4j.LoggerFactory;
  * LOCK      held by the process that has it open
  * IDENTITY  the owner of the data, see {@link ReplicaIdentity}
  * PEERS     the known starts of the other replicas, see {@link PeerIncarnations}
+ * AUDIT     lines that wait for the next start, if there are any, see {@link Audit}
  * raft/     the Raft log, votes and checkpoints, as Ratis lays them out
  * store/    the replicated key space
  * local/    the node-local key space: a database of its own, so no install touches it
@@ -66,6 +68,7 @@ public final class DataDirectory implements AutoCloseable {
           opened.setAsideIfAlone(settings);
         }
         DurableFiles.create(opened.raft());
+        Audit.logWaiting(root);
         DurableFiles.sync(root);
         return opened;
       } catch (IOException | RuntimeException e) {

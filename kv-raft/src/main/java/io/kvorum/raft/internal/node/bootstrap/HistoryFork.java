@@ -17,7 +17,6 @@ import io.kvorum.raft.internal.group.member.PeerIncarnations;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,7 +123,7 @@ public final class HistoryFork {
       throws IOException {
     Path scratch = root.resolve(OLD_LOG);
     DurableFiles.deleteTree(scratch);
-    Files.createDirectory(scratch);
+    DurableFiles.createClosed(scratch);
     try (CheckpointableStore store = StoppedReplica.openStore(root, environment)) {
       StoredLog.applyAll(log, store);
       // The store holds everything now. A rename leaves no half of a log behind.
@@ -194,7 +193,7 @@ public final class HistoryFork {
   private static void beginLog(CheckpointableStore store, Path root, String cluster)
       throws IOException {
     Path group = DataDirectory.log(root, cluster).resolveSibling(".").normalize();
-    Files.createDirectories(group);
+    DurableFiles.create(group);
     NewLog.begin(group, store);
     for (Path dir = group;
         !dir.equals(root.getParent());

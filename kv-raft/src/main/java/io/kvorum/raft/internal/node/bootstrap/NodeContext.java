@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node.bootstrap;
 
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.SyncMode;
+import io.kvorum.raft.internal.group.Audit;
 import io.kvorum.raft.internal.group.blob.BlobRepair;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.raft.internal.group.blob.NodeBlobs;
@@ -143,5 +144,10 @@ public record NodeContext(
   /** The name of this replica. */
   public String id() {
     return group.self().id();
+  }
+
+  /** The audit log, with the names of this node and group. */
+  public Audit audit() {
+    return new Audit(id(), group.cluster(), scheduler());
   }
 }

@@ -5,6 +5,7 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -123,7 +124,10 @@ final class Joiner {
       String peer, String address, Deadline deadline, ObjLongConsumer<String> committedBefore) {
     findCommitted(peer, committedBefore);
     long millis = Math.max(1, deadline.remainingMillis());
-    return ask(peer, new PeerRequest.AddMember(server.self(), address, millis, asLearner), millis);
+    return ask(
+        peer,
+        new PeerRequest.AddMember(server.self(), address, millis, asLearner, Origin.NEWCOMER),
+        millis);
   }
 
   private boolean leadsWithoutSelf(String peer) {

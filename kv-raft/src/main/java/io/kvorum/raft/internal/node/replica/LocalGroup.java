@@ -12,6 +12,7 @@ import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.GroupOutcomes;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
+import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.disk.StoreUse;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.TimestampSource;
@@ -28,6 +29,12 @@ import org.jspecify.annotations.Nullable;
 
 /** A group of which this node has a replica. */
 public record LocalGroup(Replica replica) implements GroupClient {
+
+  @Override
+  public CompletableFuture<@Nullable Void> audit(AuditEvent event) {
+    replica.context().audit().log(event);
+    return CompletableFuture.completedFuture(null);
+  }
 
   @Override
   public long number() {

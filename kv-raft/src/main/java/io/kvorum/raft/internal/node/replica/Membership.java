@@ -6,6 +6,9 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.Audit;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.blob.BlobHolders;
 import io.kvorum.raft.internal.group.raft.GroupMembers;
 import io.kvorum.raft.internal.group.raft.MemberView;
@@ -18,6 +21,7 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.rpc.Peers;
+import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
@@ -53,6 +57,7 @@ public final class Membership {
   private final IntSupplier level;
   private final Peers peers;
   private final Scheduler scheduler;
+  private final Audit audit;
   private final MembersChange change;
   private final Joiner joiner;
   private final boolean keepsLearners;
@@ -75,6 +80,7 @@ public final class Membership {
       IntSupplier level,
       Peers peers,
       Scheduler scheduler,
+      Audit audit,
       boolean keepsLearners,
       Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval) {
     this.beforeRemoval = beforeRemoval;
@@ -87,6 +93,7 @@ public final class Membership {
     this.level = level;
     this.peers = peers;
     this.scheduler = scheduler;
+    this.audit = audit;
     this.change = new MembersChange(this::askLeader, this::askAt, scheduler);
     this.joiner = new Joiner(server, links, this::others, keepsLearners, scheduler);
   }
@@ -154,18 +161,44 @@ public final class Membership {
       return CompletableFuture.failedFuture(new UnavailableException("no leader is known", null));
     }
     return known.equals(server.self())
-        ? changeHere(request).thenApply(nothing -> new PeerAnswer.Done())
+        ? changeHere(request, null).thenApply(nothing -> new PeerAnswer.Done())
         : links.ask(known, request);
   }
 
-  /** Changes the members as the leader; the future fails saying why they are not changed. */
-  public CompletableFuture<Void> changeHere(PeerRequest request) {
+  /**
+   * Changes the members as the leader; the future fails saying why they are not changed.
+   *
+   * @param sender null if this process asks
+   */
+  public CompletableFuture<Void> changeHere(PeerRequest request, @Nullable PeerIdentity sender) {
     if (!server.isReadyLeader()) {
       return refused("this replica does not lead");
     }
-    return request instanceof PeerRequest.AddMember add
-        ? addHere(add)
-        : removeHere((PeerRequest.RemoveMember) request, beforeRemoval);
+    if (request instanceof PeerRequest.AddMember add) {
+      return addHere(
+          add,
+          AuditEvent.of("add-member", new Origin(add.caller(), sender))
+              .with("member", add.id())
+              .with("address", add.address()));
+    }
+    PeerRequest.RemoveMember remove = (PeerRequest.RemoveMember) request;
+    return removeHere(
+        remove,
+        beforeRemoval,
+        AuditEvent.of("remove-member", new Origin(remove.caller(), sender))
+            .with("member", remove.id()));
+  }
+
+  /* The next leader may complete a change that this one has begun, and then finds nothing to log. */
+  private CompletableFuture<Void> audited(CompletableFuture<Void> end, AuditEvent event) {
+    return end.whenComplete(
+        (nothing, error) -> {
+          if (error == null) {
+            audit.log(event);
+          } else if (!server.isReadyLeader()) {
+            audit.log(event.with("outcome", "unknown"));
+          }
+        });
   }
 
   /** As the leader, takes the vote from a member. Its node keeps its further groups. */
@@ -173,7 +206,8 @@ public final class Membership {
     return server.isReadyLeader()
         ? removeHere(
             new PeerRequest.RemoveMember(id, timeout.toMillis()),
-            remove -> CompletableFuture.completedFuture(null))
+            remove -> CompletableFuture.completedFuture(null),
+            AuditEvent.of("remove-member", new Origin(Origin.PLACEMENT, null)).with("member", id))
         : refused("this replica does not lead");
   }
 
@@ -205,7 +239,7 @@ public final class Membership {
     return addition;
   }
 
-  private CompletableFuture<Void> addHere(PeerRequest.AddMember add) {
+  private CompletableFuture<Void> addHere(PeerRequest.AddMember add, AuditEvent event) {
     SortedMap<String, String> from = members.addresses();
     boolean asLearner =
         add.asLearner() && keepsLearners && level.getAsInt() >= Request.PLACEMENT_LEVEL;
@@ -225,7 +259,7 @@ public final class Membership {
         .orTimeout(
             learner
                 .check(links, members.group(), level.getAsInt(), others, scheduler)
-                .thenCompose(nothing -> takeIn(learner, from, asLearner)),
+                .thenCompose(nothing -> takeIn(learner, from, asLearner, event)),
             add.timeoutMillis(),
             TimeUnit.MILLISECONDS)
         .exceptionally(error -> late(add.id(), error));
@@ -233,7 +267,7 @@ public final class Membership {
 
   /* A learner is added at once. A new voter may need hours, and asks again meanwhile. */
   private synchronized CompletableFuture<Void> takeIn(
-      Newcomer learner, SortedMap<String, String> from, boolean asLearner) {
+      Newcomer learner, SortedMap<String, String> from, boolean asLearner, AuditEvent event) {
     if (addition != null && !addition.end().isDone()) {
       if (addition.learner().equals(learner)) {
         return addition.end();
@@ -256,8 +290,9 @@ public final class Membership {
     } else {
       end = addVoter(learner, from);
     }
-    addition = new Addition(learner, end);
-    return end;
+    addition =
+        new Addition(learner, audited(end, event.with("role", asLearner ? "learner" : "voter")));
+    return addition.end();
   }
 
   private CompletableFuture<Void> dropLearner(String id) {
@@ -291,10 +326,11 @@ public final class Membership {
 
   private CompletableFuture<Void> removeHere(
       PeerRequest.RemoveMember remove,
-      Function<PeerRequest.RemoveMember, CompletableFuture<Void>> before) {
+      Function<PeerRequest.RemoveMember, CompletableFuture<Void>> before,
+      AuditEvent event) {
     abandonDeadNewcomer();
     if (members.learners().containsKey(remove.id())) {
-      return before.apply(remove).thenCompose(nothing -> dropLearner(remove.id()));
+      return before.apply(remove).thenCompose(nothing -> audited(dropLearner(remove.id()), event));
     }
     SortedMap<String, String> from = members.addresses();
     SortedMap<String, String> to = new TreeMap<>(from);
@@ -333,7 +369,7 @@ public final class Membership {
                     nothing ->
                         remove.id().equals(server.self())
                             ? handOver()
-                            : members.change(from, to).handle(this::settled)),
+                            : audited(members.change(from, to).handle(this::settled), event)),
             remove.timeoutMillis(),
             TimeUnit.MILLISECONDS)
         .exceptionallyCompose(

@@ -4,12 +4,15 @@ package io.kvorum.raft.internal.node.replica;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Replies;
+import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.blob.NodeBlobs;
 import io.kvorum.raft.internal.group.member.Handshake;
 import io.kvorum.raft.internal.group.member.Identities;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.ReadIndexes;
 import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.node.service.Dispatcher;
@@ -41,8 +44,19 @@ record PeerHandlers(
     dispatcher.on(PeerRequest.StoreBlob.class, blobs::answer);
     dispatcher.on(PeerRequest.FetchBlob.class, blobs::answer);
     dispatcher.on(PeerRequest.HoldsBlobs.class, groupBlobs::answer);
-    dispatcher.on(PeerRequest.AddMember.class, add -> done(membership.changeHere(add)));
-    dispatcher.on(PeerRequest.RemoveMember.class, remove -> done(membership.changeHere(remove)));
+    dispatcher.onOwned(
+        PeerRequest.AddMember.class,
+        (add, caller) -> done(membership.changeHere(add, caller.identity())));
+    dispatcher.onOwned(
+        PeerRequest.RemoveMember.class,
+        (remove, caller) -> done(membership.changeHere(remove, caller.identity())));
+    dispatcher.onAuditedCall(
+        CallProto.KindCase.AUDIT,
+        replica.context().threads().background(),
+        (call, origin) -> {
+          replica.context().audit().log(AuditEvent.reported(call.getAudit(), origin));
+          return ResultProto.newBuilder();
+        });
     dispatcher.on(
         PeerRequest.Transfer.class,
         to ->

@@ -255,6 +255,7 @@ public final class Replica {
             () -> FeatureLevel.of(state.store()),
             this::ask,
             scheduler,
+            context.audit(),
             context.group().keepsLearners(),
             owner::beforeRemoval);
     this.level =

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.node.replica;
 
 import io.kvorum.api.GroupMember;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -127,7 +128,8 @@ final class Standby {
     follow(reply);
     handle.eligibility().follows(reply.addresses().keySet()); // its log may name none of them
     PeerRequest.AddMember add =
-        new PeerRequest.AddMember(server.self(), settings.self().address(), ADD_MILLIS, true);
+        new PeerRequest.AddMember(
+            server.self(), settings.self().address(), ADD_MILLIS, true, Origin.NEWCOMER);
     return handle.links().call(leader, add, lookup.ticker(), ADD_MILLIS).thenRun(() -> {});
   }
 }

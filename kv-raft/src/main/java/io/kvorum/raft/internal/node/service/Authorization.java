@@ -89,8 +89,8 @@ record Authorization(Identities members, Identities nodes) {
           FILE,
           RANGES ->
           Right.READ;
-      case WRITE -> Right.WRITE;
       case ARCHIVE, MOMENT, DIAGNOSIS, FINDINGS, SIZES -> Right.READ;
+      case WRITE, AUDIT -> Right.WRITE;
       case TASK, TASK_RESULT, GROUP_STEP -> Right.ADMIN;
       case RELOCATE, MOVE, SPLIT, BALANCE, DRAIN, PLACEMENT, RAISE_LEVEL, KIND_NOT_SET ->
           Right.ADMIN;

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.node.service;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.member.Identities;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
@@ -101,6 +102,19 @@ public final class Dispatcher {
   public void onCall(
       CallProto.KindCase kind, Executor threads, Function<CallProto, ResultProto.Builder> handler) {
     onCall(kind, call -> CompletableFuture.supplyAsync(() -> handler.apply(call).build(), threads));
+  }
+
+  /** Sets a handler that may block, and names its caller in the audit log. */
+  public void onAuditedCall(
+      CallProto.KindCase kind,
+      Executor threads,
+      BiFunction<CallProto, Origin, ResultProto.Builder> handler) {
+    onCall(
+        kind,
+        (call, caller) ->
+            CompletableFuture.supplyAsync(
+                () -> handler.apply(call, new Origin(call.getCaller(), caller.identity())).build(),
+                threads));
   }
 
   /** See {@link Callers.Handler}. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.cli.backup;
+package io.kvorum.cli.data;
 
 import io.kvorum.cli.entries.InvalidInputException;
 import java.time.DateTimeException;
@@ -11,14 +11,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A time or an age as an argument. */
-final class Times {
+public final class Times {
 
   private static final Pattern AGE = Pattern.compile("(\\d{1,6}) ?(d|h|min)");
 
   private Times() {}
 
   /** Days, hours or minutes. A bare "m" is refused: it may be meant as months. */
-  static Duration age(String text) {
+  public static Duration age(String text) {
     Matcher age = AGE.matcher(text.strip().toLowerCase(Locale.ROOT));
     if (!age.matches()) {
       throw new InvalidInputException("\"" + text + "\" is no age; write it as 30d, 12h or 90min");
@@ -32,7 +32,7 @@ final class Times {
   }
 
   /** ISO 8601 with its zone: without a zone the text would mean another time on another host. */
-  static Instant parse(String text) {
+  public static Instant parse(String text) {
     try {
       return OffsetDateTime.parse(text.strip().replace(' ', 'T')).toInstant();
     } catch (DateTimeException e) {

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.data;
+
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A mutation that is made only while its key has an expected value.
+ *
+ * @param expects gets the key's entry, or null if there is none. It runs in a transaction, so its
+ *     own reads are checked too
+ */
+public record GuardedWrite(Mutation mutation, Predicate<@Nullable KeyValue> expects) {
+
+  private static final int FIRST_READ = 8;
+  private static final int LONGEST_READ = 128;
+  private static final long READ_BYTES = 1 << 20;
+
+  /**
+   * The end of some writes.
+   *
+   * @param commitTs 0 if nothing was written
+   */
+  public record Result(int written, long commitTs) {}
+
+  /** Makes those writes in one commit whose keys are as expected, and drops the others. */
+  public static Result commit(ReplicatedKv kv, List<GuardedWrite> writes) {
+    List<GuardedWrite> pending = new ArrayList<>(writes);
+    long[] commitTs = {0};
+    // A run that has read a dropped key writes nothing: a busy key would make each run conflict.
+    while (!pending.isEmpty() && commitTs[0] == 0) {
+      kv.transact(
+          tx -> {
+            if (!dropChanged(tx, pending)) {
+              pending.forEach(write -> write.applyTo(tx));
+              tx.onCommit(commit -> commitTs[0] = commit.timestamp());
+            }
+            return true;
+          });
+    }
+    return new Result(pending.size(), commitTs[0]);
+  }
+
+  /* The lengths of the values are not known, so a read has more keys only while they are short. */
+  private static boolean dropChanged(Transaction tx, List<GuardedWrite> pending) {
+    List<GuardedWrite> kept = new ArrayList<>();
+    for (int from = 0, count = FIRST_READ; from < pending.size(); ) {
+      List<GuardedWrite> some = pending.subList(from, Math.min(pending.size(), from + count));
+      Map<ByteBuffer, KeyValue> found = new HashMap<>();
+      long bytes = 0;
+      for (KeyValue entry : tx.getAll(some.stream().map(write -> write.mutation.key()).toList())) {
+        found.put(ByteBuffer.wrap(entry.key()), entry);
+        bytes += entry.isLarge() ? 0 : entry.valueLength();
+      }
+      some.stream()
+          .filter(write -> write.expects.test(found.get(ByteBuffer.wrap(write.mutation.key()))))
+          .forEach(kept::add);
+      from += some.size();
+      count = bytes < READ_BYTES ? Math.min(2 * count, LONGEST_READ) : Math.max(1, count / 2);
+    }
+    boolean hasDropped = kept.size() < pending.size();
+    pending.clear();
+    pending.addAll(kept);
+    return hasDropped;
+  }
+
+  private void applyTo(Transaction tx) {
+    if (!(mutation instanceof Mutation.Put put)) {
+      tx.delete(mutation.key());
+    } else if (put.timeToLiveMillis() != 0) {
+      tx.put(put.key(), put.value(), Duration.ofMillis(put.timeToLiveMillis()));
+    } else {
+      tx.put(put.key(), put.value(), put.expireAt());
+    }
+  }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.recover;
+
+import io.kvorum.api.DiskError;
+import io.kvorum.api.KvException;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.MvccStore;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.raft.Recovery;
+import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.backup.NewestKept;
+import io.kvorum.raft.internal.backup.RestorePoint;
+import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
+import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Says whether backups have commits that a surviving replica lacks. It compares log positions: the
+ * replica's log may hold more than its store has applied.
+ *
+ * @param group the further group that is recovered alone; null for the whole node
+ */
+record BackupComparison(PrintWriter out, Path dir, @Nullable String group, Recovery recovery) {
+
+  /**
+   * Compares one folder, group by group.
+   *
+   * @throws InvalidInputException if it holds no backups
+   */
+  void tell(Path folder) {
+    if (!BackupFolder.holdsBackups(folder)) {
+      throw new InvalidInputException("there is no backup in " + folder);
+    }
+    try {
+      boolean isOfAll = RestorePoint.areIn(folder);
+      boolean isNewer;
+      if (group != null) {
+        isNewer = tell(group, isOfAll ? RestorePoint.of(folder, group) : folder, recovery.last());
+      } else {
+        isNewer = tell(null, isOfAll ? RestorePoint.ofFirst(folder) : folder, recovery.last());
+        if (isOfAll) {
+          for (Map.Entry<String, LogPosition> further : recovery.groups().entrySet()) {
+            isNewer |=
+                tell(
+                    further.getKey(),
+                    RestorePoint.of(folder, further.getKey()),
+                    further.getValue());
+          }
+        }
+      }
+      if (isNewer) {
+        out.println(
+            "A recovery loses those commits. To keep them, answer no, and use "
+                + (group == null ? "kv restore." : "kv groups restore."));
+      }
+      if (isNewer && isOfAll && group == null) {
+        out.println(
+            "A restore of all groups reaches "
+                + CommitTimes.time(RestorePoint.newest(folder, MvccStore.LATEST).ts())
+                + ".");
+      }
+    } catch (IOException e) {
+      throw new KvException(
+          "the backups in " + folder + " cannot be read: " + DiskError.reason(e), e);
+    }
+  }
+
+  private boolean tell(@Nullable String further, Path folder, LogPosition last) throws IOException {
+    Optional<NewestKept> found = NewestKept.in(folder);
+    if (found.isEmpty()) {
+      return false;
+    }
+    NewestKept kept = found.get();
+    UUID history =
+        ReplicaIdentity.read(further == null ? dir : GroupFolder.of(dir, further).path()).history();
+    boolean isOther = history != null && kept.history() != null && !history.equals(kept.history());
+    boolean isNewer = !isOther && kept.last().position().isAfter(last);
+    out.printf(
+        Locale.ROOT,
+        "The backups in %s are %s: they end at entry %d of term %d, of %s.%n",
+        folder,
+        isOther
+            ? "of another history than this replica"
+            : isNewer ? "NEWER than this replica" : "not newer than this replica",
+        kept.last().position().index(),
+        kept.last().position().term(),
+        CommitTimes.time(kept.last().timestamp()));
+    return isNewer;
+  }
+}

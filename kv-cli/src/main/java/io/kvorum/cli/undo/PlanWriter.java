@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.undo;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.ConflictKind;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.WriteConflictException;
+import io.kvorum.cli.data.Expiries;
+import io.kvorum.cli.data.GuardedWrite;
+import io.kvorum.cli.text.Progress;
+import io.kvorum.raft.internal.client.KvClient;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Makes changes in a running cluster, many in a commit. One thread. */
+final class PlanWriter {
+
+  private static final int BATCH_KEYS = 1_000;
+  private static final int BATCH_BYTES = 1 << 20;
+
+  private final KvClient kv;
+  private final boolean overwrites;
+  private final LongSupplier millis;
+  private final Progress progress;
+  private final List<GuardedWrite> batch = new ArrayList<>();
+  private long batchBytes;
+  private long written;
+  private long raced;
+  private long lastCommitTs;
+
+  /**
+   * @param overwrites whether a key is written although it has changed since the comparison
+   * @param millis the cluster's clock
+   */
+  PlanWriter(KvClient kv, boolean overwrites, LongSupplier millis, Progress progress) {
+    this.kv = kv;
+    this.overwrites = overwrites;
+    this.millis = millis;
+    this.progress = progress;
+  }
+
+  /** Makes all changes of a plan; they are durable on return. */
+  void write(PlanFile plan) throws IOException {
+    plan.forEach(this::add);
+    flush();
+  }
+
+  /** Sets one key, if it has the expected version. Null stands for no value. */
+  boolean swap(byte[] key, @Nullable Version expected, @Nullable Version wanted) {
+    Mutation mutation =
+        wanted == null
+            ? Mutation.delete(key)
+            : Mutation.put(key, wanted.entry().value(), wanted.expireAt());
+    GuardedWrite.Result result =
+        GuardedWrite.commit(kv, List.of(guarded(mutation, Expected.of(expected))));
+    lastCommitTs = Math.max(lastCommitTs, result.commitTs());
+    return result.written() == 1;
+  }
+
+  private GuardedWrite guarded(Mutation mutation, Expected expected) {
+    return new GuardedWrite(mutation, entry -> expected.matches(entry, kv));
+  }
+
+  private void add(PlanFile.Change change, InputStream value) throws IOException {
+    if (change.deletes() || Expiries.isOver(change.expireAt(), millis.getAsLong())) {
+      add(Mutation.delete(change.key()), change.expected(), 0);
+    } else if (change.isLarge()) {
+      flush(); // its entries could expire while the stream is sent
+      stream(change, value);
+    } else {
+      add(
+          new Mutation.Put(
+              change.key(), value.readNBytes((int) change.length()), change.expireAt()),
+          change.expected(),
+          change.length());
+    }
+  }
+
+  private void add(Mutation mutation, Expected expected, long valueBytes) {
+    long bytes = 2L * mutation.key().length + valueBytes; // a transaction reads the key, too
+    if (batch.size() == BATCH_KEYS || batchBytes + bytes > BATCH_BYTES) {
+      flush();
+    }
+    batch.add(
+        guarded(
+            mutation instanceof Mutation.Put put
+                ? Expiries.accepted(put, millis.getAsLong())
+                : mutation,
+            expected));
+    batchBytes += bytes;
+  }
+
+  private void flush() {
+    if (batch.isEmpty()) {
+      return;
+    }
+    GuardedWrite.Result result =
+        overwrites
+            ? new GuardedWrite.Result(
+                batch.size(),
+                kv.write(batch.stream().map(GuardedWrite::mutation).toList()).timestamp())
+            : GuardedWrite.commit(kv, batch);
+    count(batch.size(), result);
+    batch.clear();
+    batchBytes = 0;
+  }
+
+  private void stream(PlanFile.Change change, InputStream value) {
+    Mutation.Put put =
+        Expiries.accepted(
+            new Mutation.Put(change.key(), new byte[0], change.expireAt()), millis.getAsLong());
+    try {
+      Commit commit;
+      if (!overwrites) {
+        commit = kv.putStreamIfUnchanged(put, value, () -> unchangedSince(change));
+      } else if (put.timeToLiveMillis() != 0) {
+        commit = kv.putStream(put.key(), value, Duration.ofMillis(put.timeToLiveMillis()));
+      } else {
+        commit = kv.putStream(put.key(), value, put.expireAt());
+      }
+      count(1, new GuardedWrite.Result(1, commit.timestamp()));
+    } catch (WriteConflictException newer) {
+      count(1, new GuardedWrite.Result(0, 0));
+    }
+  }
+
+  private long unchangedSince(PlanFile.Change change) {
+    try (MvccCursor cursor = kv.openCursor(KeyRange.only(change.key()))) {
+      if (!change.expected().matches(cursor.next() ? cursor.entry() : null, kv)) {
+        throw new WriteConflictException(ConflictKind.WRITE, change.key());
+      }
+      return cursor.readTimestamp();
+    }
+  }
+
+  private void count(int keys, GuardedWrite.Result result) {
+    written += result.written();
+    raced += keys - result.written();
+    lastCommitTs = Math.max(lastCommitTs, result.commitTs());
+    progress.reached(written + raced);
+  }
+
+  /** Counts a change that the caller has made with {@link #swap}. */
+  void countSwap() {
+    count(1, new GuardedWrite.Result(1, 0));
+  }
+
+  long written() {
+    return written;
+  }
+
+  /** How many keys had changed since the comparison, and were kept. */
+  long raced() {
+    return raced;
+  }
+
+  /** The timestamp of the last commit; 0 if there is none. */
+  long lastCommitTs() {
+    return lastCommitTs;
+  }
+}

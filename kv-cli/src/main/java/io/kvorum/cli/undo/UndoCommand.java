@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.undo;
+
+import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.cli.backup.BucketOptions;
+import io.kvorum.cli.data.AuditedRun;
+import io.kvorum.cli.data.Forms;
+import io.kvorum.cli.data.KeySpaceOptions;
+import io.kvorum.cli.data.MomentOptions;
+import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.folder.Cleanup;
+import io.kvorum.cli.folder.RunFolder;
+import io.kvorum.cli.text.Progress;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.client.KvClient;
+import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code kv undo}: shows what it would change, asks, and writes. */
+@Command(
+    name = "undo",
+    mixinStandardHelpOptions = true,
+    description = "Brings the keys of a prefix back from a past moment into a running cluster.",
+    footer = {
+      "",
+      "By default only missing keys come back. The changes are shown before anything is written. After an interruption, run the same command again.",
+      "Exit code: 0 done, 1 declined or it failed, 2 nothing was begun."
+    })
+public final class UndoCommand implements Callable<Integer> {
+
+  private static final int SHOWN_KEYS = 10;
+
+  /** Longer than an election, and than a transaction that locks a key. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
+
+  @Option(
+      names = "--prefix",
+      required = true,
+      paramLabel = "KEY",
+      description = "the keys that begin so; '' for all")
+  private String prefix = "";
+
+  @Mixin private MomentOptions moment = new MomentOptions();
+
+  @Option(
+      names = "--until",
+      paramLabel = "TIME|TS",
+      description = "the end of the mistake: revert every write up to here, and none after it")
+  private @Nullable String until;
+
+  @Option(names = "--overwrite", description = "replace and delete newer values, too")
+  private boolean overwrite;
+
+  @Option(
+      names = "--backups",
+      paramLabel = "FOLDER",
+      description =
+          "read the moment from these backups, by default their newest state, and not from the cluster's history")
+  private @Nullable String backups;
+
+  @Mixin private BucketOptions bucket = new BucketOptions();
+
+  @Option(
+      names = "--temp-dir",
+      paramLabel = "DIR",
+      description = "where the changes and the restored backups are kept meanwhile")
+  private Path tempDir = Path.of(System.getProperty("java.io.tmpdir"));
+
+  @Mixin private Forms forms = new Forms();
+
+  @Option(names = "--list", description = "show all keys that differ, not only the first")
+  private boolean list;
+
+  @Option(names = "--dry-run", description = "only show the changes")
+  private boolean dryRun;
+
+  @Option(names = "--yes", description = "do not ask")
+  private boolean yes;
+
+  @Option(names = "--json", description = "print the counts as JSON; with --yes or --dry-run")
+  private boolean json;
+
+  @Spec private @Nullable CommandSpec spec;
+
+  @Override
+  public Integer call() {
+    byte[] keys = forms.key(prefix);
+    OptionalLong named = moment.timestamp();
+    long before = named.orElse(MvccStore.LATEST);
+    long after = until == null ? 0 : MomentOptions.parse(until);
+    if (named.isEmpty() && (backups == null || until != null)) {
+      throw new InvalidInputException(
+          "name the moment before the mistake, with --time or --timestamp");
+    } else if (until != null && after < before) {
+      throw new InvalidInputException("--until is earlier than the moment to go back to");
+    } else if (Comparison.isOfLock(keys)) {
+      throw new InvalidInputException("locks are not brought back; their holders take them again");
+    } else if (json && (list || !(yes || dryRun))) {
+      throw new InvalidInputException("--json needs --yes or --dry-run, and takes no --list");
+    }
+    return backups == null
+        ? run(keys, before, after, null)
+        : bucket.in(backups, folder -> run(keys, before, after, folder));
+  }
+
+  private int run(byte[] keys, long before, long after, @Nullable Path folder) {
+    if (folder != null && !Files.exists(folder)) {
+      throw new InvalidInputException("there is no backup " + folder);
+    }
+    RunFolder scratch = RunFolder.temporaryIn(tempDir, "kv-undo");
+    try (Cleanup unused = Cleanup.ofFolder(scratch);
+        RunningMember cluster = keySpace.toRunning("kv undo")) {
+      KvClient kv = (KvClient) cluster.kv().withTimeout(TIMEOUT);
+      try (Moments moments =
+              new Moments(
+                  cluster, kv, KeyRange.prefix(keys), folder, scratch.path(), Terminal.of(spec));
+          Undo undo =
+              new Undo(
+                  keys,
+                  new Comparison(
+                      moments.before(before),
+                      until == null ? null : moments.after(after),
+                      State.of(kv, ReadOptions.linearizable()),
+                      overwrite,
+                      Comparison.SESSIONS.contains(keys),
+                      cluster::millis),
+                  scratch.path())) {
+        AuditEvent event =
+            AuditEvent.of("undo", Origin.here())
+                .with("prefix", keys)
+                .with("source", folder == null ? "history" : folder)
+                .with("moment", before == MvccStore.LATEST ? "newest" : CommitTimes.time(before))
+                .with("overwrite", overwrite);
+        return run(undo, cluster, kv, KeyRange.prefix(keys), event);
+      }
+    } catch (ReadTimestampCompactedException e) {
+      throw new KvException(
+          "the moment has left the cluster's history; run the command again with --backups FOLDER",
+          e);
+    } catch (IOException | UncheckedIOException e) {
+      throw new KvException("the undo has failed: " + DiskError.reason(e), e);
+    }
+  }
+
+  private int run(Undo undo, RunningMember cluster, KvClient kv, KeyRange range, AuditEvent event)
+      throws IOException {
+    Terminal terminal = Terminal.of(spec);
+    Preview preview = new Preview(terminal, forms, list ? Long.MAX_VALUE : SHOWN_KEYS);
+    undo.plan(preview, !dryRun);
+    if (!json) {
+      preview.print();
+    }
+    remarks(undo, preview, cluster).forEach(terminal::say);
+    if (dryRun || preview.changes() == 0) {
+      terminal.print(json ? preview.json().put("written", 0).toString() : "Nothing was changed.");
+      return 0;
+    }
+    if (preview.largeValues() > 0
+        && !overwrite
+        && FeatureLevel.of(cluster.records()) < Request.CONDITIONAL_UPLOAD_LEVEL) {
+      throw new InvalidInputException(
+          "below feature level "
+              + Request.CONDITIONAL_UPLOAD_LEVEL
+              + " a large value cannot be written without risking a newer one; raise the level, or use --overwrite");
+    } else if (!yes && !terminal.isConfirmed()) {
+      terminal.print("Nothing was changed.");
+      return 1;
+    }
+    PlanWriter writer;
+    try (AuditedRun audit = new AuditedRun(cluster, event, cluster.timestamp(range));
+        Progress progress = new Progress("writing", "keys", preview.changes())) {
+      writer = new PlanWriter(kv, overwrite, cluster::millis, progress);
+      write(undo, writer);
+      audit.done(writer.written(), writer.lastCommitTs());
+    }
+    terminal.print(
+        json
+            ? preview
+                .json()
+                .put("written", writer.written())
+                .put("changed_meanwhile", writer.raced())
+                .toString()
+            : "Done: "
+                + writer.written()
+                + " keys were changed."
+                + (writer.raced() == 0
+                    ? ""
+                    : " "
+                        + writer.raced()
+                        + " others were written meanwhile, and keep their values."));
+    return 0;
+  }
+
+  private static void write(Undo undo, PlanWriter writer) {
+    try {
+      undo.write(writer);
+    } catch (IOException
+        | UncheckedIOException
+        | KvException
+        | InvalidArgumentException
+        | InvalidInputException e) {
+      throw new KvException(
+          DiskError.reason(e)
+              + " ("
+              + writer.written()
+              + " keys were changed; run the command again to go on"
+              + (e instanceof ReadTimestampCompactedException ? ", with --backups FOLDER)" : ")"),
+          e);
+    }
+  }
+
+  private List<String> remarks(Undo undo, Preview preview, RunningMember cluster) {
+    List<String> remarks = new ArrayList<>();
+    if (preview.count(Verdict.KEEP_NEWER) > 0) {
+      remarks.add(
+          "newer values stay; "
+              + (until == null ? "--until reverts the writes up to a moment, and " : "")
+              + "--overwrite replaces them all");
+    }
+    if (preview.count(Verdict.LEFT_OUT) > 0) {
+      remarks.add("locks, announced keys and HTTP sessions are left out");
+    }
+    for (Table table : undo.tables()) {
+      remarks.add(
+          table
+              + " refuses calls until the undo has ended"
+              + (until == null ? "" : "; --until does not apply to it")
+              + (table.isQueue()
+                  ? ". Stop its workers; jobs that they have finished since will run again"
+                  : ""));
+      if (Sharding.groupsOf(cluster.records(), table.range()).size() > 1) {
+        remarks.add(
+            table
+                + " lies in several groups: a transaction that was committing at that very moment may come back in part");
+      }
+    }
+    return remarks;
+  }
+}

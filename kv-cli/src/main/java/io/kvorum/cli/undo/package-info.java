@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * {@code kv undo}: brings the keys of a prefix back from a past moment into a running cluster.
+ *
+ * <p>The command is a three-way merge. {@code Comparison} walks over the state before the mistake,
+ * the state after it if the user names that, and the present state. Each {@code State} comes from
+ * the cluster's history or from backups. The changes go into a {@code PlanFile}, so memory is
+ * bounded, and the retention may pass while the user reads the preview. {@code PlanWriter} then
+ * makes each change only if its key is still as the comparison has seen it.
+ *
+ * <p>The command keeps no state between runs. A key that was brought back compares as unchanged, so
+ * a second run does the rest.
+ *
+ * <p>Tables and queues of kv-records have rules of their own, see {@code Table}.
+ */
+@NullMarked
+package io.kvorum.cli.undo;
+
+import org.jspecify.annotations.NullMarked;

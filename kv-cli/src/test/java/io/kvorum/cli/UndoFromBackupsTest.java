@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.Commit;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.api.lock.Lease;
+import io.kvorum.raft.KvGroups;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
+import io.kvorum.raft.TlsOptions;
+import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.GeneratedValue;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code kv undo} from backups, over groups, and over TLS. */
+@Tag("slow")
+@Timeout(300)
+final class UndoFromBackupsTest {
+
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final GeneratedValue LARGE = new GeneratedValue(1, 5 << 20);
+
+  @TempDir Path folder;
+  private final String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
+
+  @Test
+  void aMomentBeyondTheRetentionComesFromTheBackups() throws IOException {
+    Path backups = folder.resolve("backups");
+    Path temp = Files.createDirectory(folder.resolve("temp"));
+    try (KvNode node = start(builder().retention(Duration.ofSeconds(1)), 4);
+        ContinuousBackup kept = node.keepBackups(backups, Duration.ofDays(1))) {
+      ReplicatedKv kv = node.kv();
+      await().atMost(PATIENCE).until(() -> kept.reached().index() >= 0);
+      kv.put(bytes("m/ttl"), bytes("t"), Duration.ofHours(1));
+      kv.putStream(bytes("m/large"), LARGE.stream());
+      var expiry = kv.expiryOf(bytes("m/ttl"));
+      Commit clear;
+      try (Lease lease = Lease.open(kv, PATIENCE)) {
+        lease.announce(kv.map("m/", Codec.utf8(), Codec.utf8()), "announced", "here");
+        clear = kv.deletePrefix(bytes("m/"));
+      }
+      await().atMost(PATIENCE).until(() -> !clear.position().isAfter(kept.reached()));
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(
+                          () -> kv.get(bytes("m/ttl"), ReadOptions.at(clear.timestamp() - 1)))
+                      .isInstanceOf(ReadTimestampCompactedException.class));
+      List<String> undo =
+          List.of(
+              "undo",
+              "--at=" + address,
+              "--prefix=m/",
+              "--yes",
+              "--temp-dir=" + temp,
+              "--timestamp=" + (clear.timestamp() - 1),
+              "--until=" + clear.timestamp());
+
+      assertThat(Run.of(words(undo)).err())
+          .contains("no longer in the cluster's history", "--backups");
+      Run run = Run.of(words(undo, "--backups=" + backups));
+
+      assertThat(run.out()).as(run.err()).contains("left out    m/announced", "Done: 2 keys");
+      assertThat(run.err()).doesNotContain("another cluster", "the backups end");
+      assertThat(kv.expiryOf(bytes("m/ttl"))).isPresent().isEqualTo(expiry);
+      assertLarge(kv, "m/large");
+      assertThat(temp).isEmptyDirectory();
+    }
+  }
+
+  @Test
+  void aPrefixOverGroupsComesBackOverTls() throws Exception {
+    Path certificate = folder.resolve("cert.pem");
+    Path key = folder.resolve("key.pem");
+    certify(certificate, key);
+    List<String> reach =
+        List.of(
+            "--at=" + address,
+            "--tls-cert=" + certificate,
+            "--tls-key=" + key,
+            "--tls-ca=" + certificate);
+    List<String> undo = List.of(words(List.of("undo", "--prefix=m/", "--yes"), words(reach)));
+    Path backups = folder.resolve("backups");
+    try (KvNode node =
+            start(
+                builder().tls(TlsOptions.pem(certificate, key, certificate).allowJoin("127.0.0.1")),
+                4);
+        AuditLines audit = new AuditLines()) {
+      ReplicatedKv kv = node.kv();
+      List.of("m/", "m/a", "m/b", "m/c").forEach(name -> kv.put(bytes(name), bytes(name)));
+      kv.putStream(bytes("m/b-large"), LARGE.stream());
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      node.cluster().createGroup("second", PATIENCE);
+      node.cluster().createGroup("apart", PATIENCE);
+      node.groups().move(KeyRange.prefix(bytes("m/b")), "second", PATIENCE);
+      node.groups().backup(backups);
+      kv.put(bytes("m/b-late"), bytes("between two restore points"));
+      var whole = kv.scan(KeyRange.all(), 100);
+      try (KvorumClient client =
+          KvorumClient.builder()
+              .seeds(address)
+              .requestTimeout(PATIENCE)
+              .tls(TlsOptions.pem(certificate, key, certificate))
+              .start()) {
+        client.kv().deletePrefixAsync(bytes("m/")).join();
+      }
+      assertThat(audit.of("delete-prefix"))
+          .singleElement()
+          .asString()
+          .contains("aPrefixOverGroupsComesBack", "certificate=127.0.0.1");
+      String[] span = audit.undoOptions("delete-prefix");
+      node.groups().backup(backups);
+
+      for (List<String> source : List.of(List.<String>of(), List.of("--backups=" + backups))) {
+        Run run = Run.of(words(undo, words(source, span)));
+        assertThat(run.out()).as(run.err()).contains("Done: 6 keys");
+        assertThat(kv.scan(KeyRange.all(), 100)).isEqualTo(whole);
+        assertLarge(kv, "m/b-large");
+        kv.deletePrefix(bytes("m/"));
+      }
+
+      List<String> export = List.of(words(List.of("export"), words(reach)));
+      assertThat(Run.of(words(export, folder + "/all")).err())
+          .contains("[apart] have no routes and are not read");
+      assertThat(Run.of(words(export, "--group=second", folder + "/part")).err())
+          .contains("other groups hold");
+    }
+    assertThat(
+            Run.of("export", "--dir=" + folder.resolve("node"), "--prefix=x", folder + "/dir")
+                .err())
+        .contains("[apart] have no routes");
+  }
+
+  @Test
+  void belowLevelFourALargeValueNeedsOverwrite() throws IOException {
+    try (KvNode node = start(builder().holdFeatureLevel(3), 3)) {
+      node.kv().putStream(bytes("m/large"), LARGE.stream());
+      Path one = node.backup(folder.resolve("backups")).path();
+      node.kv().delete(bytes("m/large"));
+      List<String> undo =
+          List.of("undo", "--at=" + address, "--prefix=m/", "--yes", "--backups=" + one);
+
+      Run refused = Run.of(words(undo));
+      assertThat(refused.err()).contains("below feature level 4");
+      assertThat(refused.code()).isEqualTo(2);
+      assertThat(Run.of(words(undo, "--overwrite")).code()).isZero();
+      assertLarge(node.kv(), "m/large");
+    }
+  }
+
+  private static void certify(Path certificate, Path key) throws InterruptedException {
+    String words =
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj /CN=n1 -addext subjectAltName=IP:127.0.0.1";
+    try {
+      Process openssl =
+          new ProcessBuilder(
+                  words(
+                      List.of(words.split(" ", -1)),
+                      "-keyout",
+                      key.toString(),
+                      "-out",
+                      certificate.toString()))
+              .start();
+      assertThat(openssl.waitFor()).isZero();
+    } catch (IOException e) {
+      assumeTrue(false, "openssl is not installed");
+    }
+  }
+
+  private KvNode.Builder builder() {
+    return KvNode.builder()
+        .dataDir(folder.resolve("node"))
+        .peer("n1", address)
+        .seeds(address)
+        .replicas(1)
+        .requestTimeout(PATIENCE);
+  }
+
+  private static KvNode start(KvNode.Builder builder, int level) {
+    KvNode node = builder.start();
+    await().atMost(PATIENCE).until(() -> node.featureLevel() >= level);
+    return node;
+  }
+
+  private static void assertLarge(ReplicatedKv kv, String key) throws IOException {
+    try (LargeValue value = Objects.requireNonNull(kv.openStream(bytes(key)))) {
+      LARGE.check(value);
+    }
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+
+  private static String[] words(List<String> first, String... rest) {
+    return Stream.concat(first.stream(), Stream.of(rest)).toArray(String[]::new);
+  }
+}
