@@ -6,10 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.internal.ratis.CachedEntries;
+import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,11 +36,12 @@ final class DamagedLogTest {
         all.get(0).kv().put(KEY, new byte[1_000_000]);
       }
       all.get(0).kv().put(KEY, KEY);
-      for (KvNode node : all.subList(0, 2)) { // either may lead
+      for (int number : List.of(1, 2)) { // either may lead
+        KvNode node = all.get(number - 1);
         assertThat(node.kv().get(KEY)).isEqualTo(KEY);
+        CachedEntries.evict(node.groups().first().server());
         try (RandomAccessFile file =
-            new RandomAccessFile(
-                CachedEntries.evictLongest(node.groups().first().server()), "rw")) {
+            new RandomAccessFile(longestClosedLogFile(nodes.dir(number)), "rw")) {
           file.seek(500_000);
           file.write(1);
         }
@@ -46,6 +51,16 @@ final class DamagedLogTest {
 
       assertThat(returned.kv().get(KEY)).isEqualTo(KEY);
       assertThat(returned.groups().first().state().machine().getLatestSnapshot()).isNotNull();
+    }
+  }
+
+  private static File longestClosedLogFile(Path dir) throws IOException {
+    try (Stream<Path> files = Files.walk(dir.resolve("raft"))) {
+      return files
+          .map(Path::toFile)
+          .filter(file -> file.getName().matches("log_\\d+-\\d+"))
+          .max(Comparator.comparingLong(File::length))
+          .orElseThrow();
     }
   }
 

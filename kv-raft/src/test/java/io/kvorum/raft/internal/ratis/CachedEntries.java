@@ -2,9 +2,6 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.group.raft.RaftGroup;
-import java.io.File;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.concurrent.Executor;
 
 /** Gives tests of other packages access to a log's cache. */
@@ -17,14 +14,9 @@ public final class CachedEntries {
     return new LogCache(((RatisGroup) group).division(), () -> -1).bytes();
   }
 
-  /** Takes the longest closed segment off the heap, and returns its file. */
-  public static File evictLongest(RaftGroup group) {
-    RatisInternals.CachedSegment longest =
-        Collections.max(
-            RatisInternals.cachedSegments(((RatisGroup) group).log()),
-            Comparator.comparingLong(RatisInternals.CachedSegment::bytes));
-    longest.evict().run();
-    return longest.file();
+  /** Takes the closed segments off the heap, unless the log has done so already. */
+  public static void evict(RaftGroup group) {
+    RatisInternals.cachedSegments(((RatisGroup) group).log()).forEach(each -> each.evict().run());
   }
 
   /** Gives a log other threads for evicting its cache. */
