@@ -37,7 +37,8 @@ final class DrainCommandTest {
   @Test
   void a_host_is_replaced_with_one_command() {
     builder(0).init();
-    try (KvNode old = builder(0).start()) {
+    try (KvNode old = builder(0).start();
+        AuditLines audit = new AuditLines()) {
       old.cluster().createGroup("a", PATIENCE);
 
       Run unknown = Run.of("drain", "kv-0", "kv-9", "--at", at.get(0));
@@ -63,6 +64,13 @@ final class DrainCommandTest {
                         .anyMatch(ClusterStatus.Node::isDrained));
 
         next.cluster().pause();
+        assertThat(audit.of("drain"))
+            .hasSize(2)
+            .last()
+            .asString()
+            .contains("members=kv-0", "DrainCommand", "from=");
+        assertThat(audit.of("remove-member"))
+            .anyMatch(line -> line.contains("member=kv-0 caller=placement"));
         assertThat(Run.of("drain", "--undo", "kv-0", "--at", at.get(1)).code()).isZero();
         assertThat(next.cluster().status().nodes()).noneMatch(ClusterStatus.Node::isDrained);
       }
