@@ -81,7 +81,10 @@ final class IncidentsTest {
         growingMap(client.kv());
         stuckLock(client.kv());
         bucket.close();
-        assertNamed("Backups fail on n\\d.*s3://", 1, () -> put(client.kv(), "one", 1));
+        assertNamed(
+            "Backups fail on n\\d.*s3://.*the newest full backup \\d",
+            1,
+            () -> put(client.kv(), "one", 1));
       }
 
       Instant killed = Instant.now();

@@ -44,14 +44,7 @@ record BackupFindings(Map<String, FindingsProto.Backups> nodes) {
       List<String> keepers = select(FindingsProto.Backups::getKeeps);
       facts.put("backup_keeper", keepers.isEmpty() ? "none" : String.join(" ", keepers));
       facts.put("backup_age", Amounts.time(age()));
-      facts.put(
-          "backup_full_age",
-          nodes.values().stream()
-              .filter(FindingsProto.Backups::hasFullAgeMillis)
-              .map(node -> Duration.ofMillis(node.getFullAgeMillis()))
-              .min(Comparator.naturalOrder())
-              .map(Amounts::time)
-              .orElse("unknown"));
+      facts.put("backup_full_age", fullAge().orElse("unknown"));
     }
     return facts;
   }
@@ -68,10 +61,13 @@ record BackupFindings(Map<String, FindingsProto.Backups> nodes) {
               .getProblem();
       return Optional.of(
           Topic.BACKUPS.finding(
-              "Backups fail on %s: %s. The newest state that can be restored is %s old. Check the"
+              "Backups fail on %s: %s. The newest state that can be restored is %s old%s. Check the"
                   + " folder or bucket, its space and its access rights; the nodes retry by"
                   + " themselves.",
-              String.join(", ", failing), reason, Amounts.time(age())));
+              String.join(", ", failing),
+              reason,
+              Amounts.time(age()),
+              fullAge().map(age -> ", the newest full backup " + age).orElse("")));
     }
     return nodes.isEmpty() || age().compareTo(OLD) < 0
         ? Optional.empty()
@@ -80,6 +76,14 @@ record BackupFindings(Map<String, FindingsProto.Backups> nodes) {
                 "Backups are behind: the newest state that can be restored is %s old. Read the log"
                     + " of the keeper; only a ready node becomes one.",
                 Amounts.time(age())));
+  }
+
+  private Optional<String> fullAge() {
+    return nodes.values().stream()
+        .filter(FindingsProto.Backups::hasFullAgeMillis)
+        .map(node -> Duration.ofMillis(node.getFullAgeMillis()))
+        .min(Comparator.naturalOrder())
+        .map(Amounts::time);
   }
 
   /* A node on a new disk counts from its start until it has read the folder. */

@@ -34,8 +34,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * How a prefix has grown between two timestamps. Values that expire within a day do not count.
  *
  * @param prefix empty for the keys of too many different prefixes
+ * @param isPart whether there were too many commits, so that the later ones do not count
  */
-record Growth(ByteString prefix, long keys, long bytes) {
+record Growth(ByteString prefix, long keys, long bytes, boolean isPart) {
 
   private static final int MAX_CHANGES = 200_000;
   private static final int MAX_PREFIXES = 64;
@@ -48,7 +49,7 @@ record Growth(ByteString prefix, long keys, long bytes) {
   private static final int MIN_KEYS = 20;
 
   /**
-   * The prefixes that have grown, the fastest first. Of very many commits only the first count.
+   * The prefixes that have grown, the fastest first.
    *
    * @throws UnavailableException at the deadline
    */
@@ -60,6 +61,7 @@ record Growth(ByteString prefix, long keys, long bytes) {
         .filter(sample -> !changes.cleared.contains(sample.getKey()))
         .map(sample -> estimate(sample.getKey(), sample.getValue(), store, from, read, deadline))
         .filter(growth -> growth.keys() >= MIN_KEYS && growth.bytes() > 0)
+        .map(part -> new Growth(part.prefix, part.keys, part.bytes, changes.count >= MAX_CHANGES))
         .sorted(Comparator.comparingLong(Growth::bytes).reversed())
         .toList();
   }
@@ -83,12 +85,12 @@ record Growth(ByteString prefix, long keys, long bytes) {
       squares += Math.pow((double) (after - before), 2);
     }
     if (sample.size() < SAMPLE_KEYS) {
-      return new Growth(prefix, keys, bytes);
+      return new Growth(prefix, keys, bytes, false);
     }
     double share = (double) sample.lastKey() / Long.MAX_VALUE;
     return bytes < STANDARD_ERRORS * Math.sqrt(squares * (1 - share))
-        ? new Growth(prefix, 0, 0)
-        : new Growth(prefix, Math.round(keys / share), Math.round(bytes / share));
+        ? new Growth(prefix, 0, 0, false)
+        : new Growth(prefix, Math.round(keys / share), Math.round(bytes / share), false);
   }
 
   private static long size(StoreReader store, byte[] key, long ts) {

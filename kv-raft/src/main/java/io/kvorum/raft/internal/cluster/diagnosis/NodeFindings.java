@@ -229,11 +229,12 @@ public final class NodeFindings {
     }
     return Optional.of(
         Topic.GROWTH.finding(
-            "%s%s grows fast: by about %s keys and %s in the last %s, to %s keys and %s. That makes"
+            "%s%s grows fast: by %s %s keys and %s in the last %s, to %s keys and %s. That makes"
                 + " %s a day, and %s has %s free. Check that old entries are deleted or expire;"
                 + " kv sizes shows all prefixes.",
             prefix.length == 0 ? "The store" : "The prefix " + KeyText.of(prefix),
             where(group),
+            growth.isPart() ? "at least" : "about",
             Amounts.count(Math.min(growth.keys(), size.getKeys())),
             Amounts.bytes(bytes),
             Amounts.time(window),
