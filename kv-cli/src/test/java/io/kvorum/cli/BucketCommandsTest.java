@@ -64,6 +64,9 @@ class BucketCommandsTest {
       assertThat(run(s3, "restore", FOLDER, copy).code()).isZero();
       assertThat(Run.of("get", "--dir", copy, "k").out().strip()).isEqualTo("two");
 
+      assertThat(run(s3, "check", "--s3-ca=missing.pem", FOLDER).err()).contains("does not exist");
+      assertThat(run(s3, "check", "--s3-encryption-key=a b", FOLDER).err()).contains("KMS key");
+
       Run refused =
           run(options(server, Files.writeString(dir.resolve("key"), "wrong")), "check", FOLDER);
       assertThat(refused.code()).isEqualTo(2);

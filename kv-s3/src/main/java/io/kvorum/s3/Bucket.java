@@ -3,10 +3,14 @@ package io.kvorum.s3;
 
 import io.kvorum.api.CancelledException;
 import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
@@ -15,24 +19,33 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import javax.xml.stream.XMLStreamException;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.ResponseInputStream;
+import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CommonPrefix;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
  * The requests to one bucket. Each has a time limit, and throws {@link UnavailableException} if it
- * fails. That exception repeats no text of the server, which may quote the access key. Thread-safe.
+ * fails. That exception repeats no text of the server, which may quote the access key. A read waits
+ * out an outage; a change leaves that to its caller, which must check its leases again.
+ * Thread-safe.
  */
 final class Bucket implements AutoCloseable {
 
@@ -42,13 +55,35 @@ final class Bucket implements AutoCloseable {
   private static final long SLOWEST_BYTES_PER_SECOND = 128 << 10;
   private static final String SHA256 = "sha256";
 
+  static final int MOST_KEYS = 1_000;
+
+  /** The name of the encryption with keys that the server manages. */
+  static final String SERVER_KEYS = "AES256";
+
   private final S3Client client;
   private final String name;
-  private volatile boolean isClosed;
+  private final @Nullable String encryption;
+  private final @Nullable String kmsKey;
+  private final Outages outages;
 
-  Bucket(S3Client client, String name) {
+  private volatile boolean isClosed;
+  private volatile boolean hasAnswered;
+  private volatile boolean dropsQuotes;
+  private volatile boolean knowsEtagForm;
+
+  /**
+   * @param encryptionKey a key of the server's key service, {@link #SERVER_KEYS}, or null
+   */
+  Bucket(S3Client client, String name, @Nullable String encryptionKey, Outages outages) {
     this.client = client;
     this.name = name;
+    this.kmsKey = SERVER_KEYS.equals(encryptionKey) ? null : encryptionKey;
+    this.encryption = kmsKey == null ? encryptionKey : "aws:kms";
+    this.outages = outages;
+  }
+
+  Outages outages() {
+    return outages;
   }
 
   /**
@@ -64,7 +99,7 @@ final class Bucket implements AutoCloseable {
 
   /** Empty if there is no such object, or no such bucket. */
   Optional<Head> head(String key) {
-    return request("read", key, () -> client.headObject(head -> head.bucket(name).key(key)))
+    return read("read", key, () -> client.headObject(head -> head.bucket(name).key(key)))
         .map(Bucket::head);
   }
 
@@ -80,8 +115,40 @@ final class Bucket implements AutoCloseable {
 
   /** Empty if there is no such object. */
   Optional<Download> get(String key) {
-    return request("read", key, () -> client.getObject(get -> get.bucket(name).key(key)))
+    return read("read", key, () -> client.getObject(get -> get.bucket(name).key(key)))
         .map(in -> new Download(key, in));
+  }
+
+  /** A short object that others replace, so that a broken download begins again. */
+  record Note(byte[] content, String etag, Supplier<Duration> age) {}
+
+  /** Empty if there is no such object. Does not wait out an outage. */
+  Optional<Note> note(String key) throws IOException {
+    Optional<ResponseInputStream<GetObjectResponse>> found =
+        request("read", key, () -> client.getObject(get -> get.bucket(name).key(key)));
+    if (found.isEmpty()) {
+      return Optional.empty();
+    }
+    GetObjectResponse about = found.get().response();
+    try (Download in = new Download(key, found.get())) {
+      ByteArrayOutputStream content = new ByteArrayOutputStream();
+      byte[] buffer = new byte[1 << 13];
+      for (int count = 0; count >= 0; count = in.readOn(buffer, 0, buffer.length)) {
+        content.write(buffer, 0, count);
+      }
+      return Optional.of(new Note(content.toByteArray(), about.eTag(), () -> age(key, about)));
+    }
+  }
+
+  /* The time since the object was written, by the server's clock, in whole seconds. */
+  private Duration age(String key, GetObjectResponse found) {
+    String now =
+        found
+            .sdkHttpResponse()
+            .firstMatchingHeader("Date")
+            .orElseThrow(() -> failed("read", key, "the server does not tell its time", null));
+    return Duration.between(
+        found.lastModified(), DateTimeFormatter.RFC_1123_DATE_TIME.parse(now, Instant::from));
   }
 
   /** Any one object whose key begins with the prefix. */
@@ -89,28 +156,42 @@ final class Bucket implements AutoCloseable {
     return page(listing(prefix).maxKeys(1)).contents().stream().findFirst();
   }
 
-  /** The keys that begin with a prefix. */
-  List<String> keys(String prefix) {
-    return list(listing(prefix));
+  /** Visits the keys that begin with a prefix, one page at a time. */
+  <E extends Exception> void keys(String prefix, Visitor<E> visitor) throws E {
+    list(listing(prefix), visitor);
   }
 
   /** As {@link #keys}, but each key only up to its next slash, with that slash. */
+  <E extends Exception> void children(String prefix, Visitor<E> visitor) throws E {
+    list(listing(prefix).delimiter("/"), visitor);
+  }
+
   List<String> children(String prefix) {
-    return list(listing(prefix).delimiter("/"));
+    List<String> keys = new ArrayList<>();
+    children(prefix, keys::add);
+    return keys;
+  }
+
+  interface Visitor<E extends Exception> {
+    void visit(String key) throws E;
   }
 
   private ListObjectsV2Request.Builder listing(String prefix) {
     return ListObjectsV2Request.builder().bucket(name).prefix(prefix);
   }
 
-  private List<String> list(ListObjectsV2Request.Builder listing) {
-    List<String> keys = new ArrayList<>();
+  private <E extends Exception> void list(ListObjectsV2Request.Builder listing, Visitor<E> visitor)
+      throws E {
     while (true) {
       ListObjectsV2Response page = page(listing);
-      page.contents().forEach(object -> keys.add(object.key()));
-      page.commonPrefixes().forEach(common -> keys.add(common.prefix()));
+      for (S3Object object : page.contents()) {
+        visitor.visit(object.key());
+      }
+      for (CommonPrefix common : page.commonPrefixes()) {
+        visitor.visit(common.prefix());
+      }
       if (!Boolean.TRUE.equals(page.isTruncated())) {
-        return keys;
+        return;
       }
       listing.continuationToken(Objects.requireNonNull(page.nextContinuationToken()));
     }
@@ -118,8 +199,16 @@ final class Bucket implements AutoCloseable {
 
   private ListObjectsV2Response page(ListObjectsV2Request.Builder listing) {
     ListObjectsV2Request request = listing.build();
-    return request("listed", request.prefix(), () -> client.listObjectsV2(request))
+    return read("listed", request.prefix(), () -> whole(client.listObjectsV2(request)))
         .orElseThrow(() -> failed("listed", request.prefix(), "the server has no such list", null));
+  }
+
+  /* The SDK takes an answer that was cut after its headers for an empty list. */
+  private static ListObjectsV2Response whole(ListObjectsV2Response page) {
+    if (page.isTruncated() == null && page.name() == null) {
+      throw SdkClientException.create("no list", new EOFException("the answer has ended early"));
+    }
+    return page;
   }
 
   /**
@@ -129,6 +218,40 @@ final class Bucket implements AutoCloseable {
    * @return the new ETag; empty if the condition does not hold
    */
   Optional<String> put(String key, RequestBody body, Digests digests, @Nullable String etag) {
+    boolean isBare = dropsQuotes;
+    Optional<String> written = send(key, body, digests, form(etag, isBare));
+    if (etag == null || knowsEtagForm) {
+      return written;
+    }
+    // Some servers match an ETag only without the quotes with which they have sent it.
+    if (written.isEmpty() && head(key).filter(now -> now.etag().equals(etag)).isPresent()) {
+      written = send(key, body, digests, form(etag, !isBare));
+      if (written.isPresent()) {
+        dropsQuotes = !isBare;
+      } else if (head(key).filter(now -> now.etag().equals(etag)).isPresent()) {
+        throw new InvalidArgumentException(
+            "the server of s3://"
+                + name
+                + " refuses a write whose If-Match holds, with quotes and without");
+      }
+    }
+    if (written.isPresent()) {
+      knowsEtagForm = true;
+    }
+    return written;
+  }
+
+  /** Whether a write with If-Match has succeeded. */
+  boolean knowsEtagForm() {
+    return knowsEtagForm;
+  }
+
+  private static @Nullable String form(@Nullable String etag, boolean isBare) {
+    return etag != null && isBare ? etag.replace("\"", "") : etag;
+  }
+
+  private Optional<String> send(
+      String key, RequestBody body, Digests digests, @Nullable String etag) {
     long bytes = body.optionalContentLength().orElseThrow();
     return request(
         "written",
@@ -142,6 +265,8 @@ final class Bucket implements AutoCloseable {
                             .ifMatch(etag)
                             .ifNoneMatch(etag == null ? "*" : null)
                             .contentMD5(digests.md5())
+                            .serverSideEncryption(encryption)
+                            .ssekmsKeyId(kmsKey)
                             .metadata(Map.of(SHA256, digests.sha256()))
                             .overrideConfiguration(timeFor(bytes)),
                     body)
@@ -150,6 +275,69 @@ final class Bucket implements AutoCloseable {
 
   Optional<String> put(String key, byte[] content, @Nullable String etag) {
     return put(key, RequestBody.fromBytes(content), Digests.of(content), etag);
+  }
+
+  /** Begins a multipart upload, and returns its id; empty if the server has none. */
+  Optional<String> beginParts(String key, String sha256) {
+    return request(
+            "written",
+            key,
+            () ->
+                client.createMultipartUpload(
+                    begin ->
+                        begin
+                            .bucket(name)
+                            .key(key)
+                            .metadata(Map.of(SHA256, sha256))
+                            .serverSideEncryption(encryption)
+                            .ssekmsKeyId(kmsKey)))
+        .map(begun -> begun.uploadId());
+  }
+
+  CompletedPart putPart(String key, String upload, int number, RequestBody body, String md5) {
+    return request(
+            "written",
+            key,
+            () ->
+                client.uploadPart(
+                    part ->
+                        part.bucket(name)
+                            .key(key)
+                            .uploadId(upload)
+                            .partNumber(number)
+                            .contentMD5(md5)
+                            .overrideConfiguration(
+                                timeFor(body.optionalContentLength().orElseThrow())),
+                    body))
+        .map(part -> CompletedPart.builder().partNumber(number).eTag(part.eTag()).build())
+        .orElseThrow(() -> failed("written", key, "the server has dropped the upload", null));
+  }
+
+  /** Joins the parts, on the condition of {@link #put}. */
+  Optional<String> joinParts(
+      String key, String upload, List<CompletedPart> parts, long bytes, @Nullable String etag) {
+    return request(
+            "written",
+            key,
+            () ->
+                client.completeMultipartUpload(
+                    join ->
+                        join.bucket(name)
+                            .key(key)
+                            .uploadId(upload)
+                            .multipartUpload(all -> all.parts(parts))
+                            .ifMatch(form(etag, dropsQuotes))
+                            .ifNoneMatch(etag == null ? "*" : null)
+                            .overrideConfiguration(timeFor(bytes))))
+        .map(joined -> joined.eTag());
+  }
+
+  void dropParts(String key, String upload) {
+    Optional<?> unused =
+        request(
+            "deleted",
+            key,
+            () -> client.abortMultipartUpload(drop -> drop.bucket(name).key(key).uploadId(upload)));
   }
 
   /** Lets the server copy an object to a new key; false if either has changed meanwhile. */
@@ -166,13 +354,40 @@ final class Bucket implements AutoCloseable {
                             .destinationBucket(name)
                             .destinationKey(to)
                             .ifNoneMatch("*")
+                            .serverSideEncryption(encryption)
+                            .ssekmsKeyId(kmsKey)
                             .overrideConfiguration(timeFor(source.bytes()))))
+        .map(copied -> copied.copyObjectResult()) // the status comes before the copy is done
+        .map(result -> result.eTag())
         .isPresent();
   }
 
   void delete(String key) {
     Optional<?> unused =
         request("deleted", key, () -> client.deleteObject(delete -> delete.bucket(name).key(key)));
+  }
+
+  /** Deletes up to {@link #MOST_KEYS} objects with one request; false if some may be left. */
+  boolean delete(List<String> keys) {
+    List<ObjectIdentifier> objects =
+        keys.stream().map(key -> ObjectIdentifier.builder().key(key).build()).toList();
+    return request(
+            "deleted",
+            keys.get(0),
+            () ->
+                client.deleteObjects(
+                    delete ->
+                        delete
+                            .bucket(name)
+                            .delete(all -> all.objects(objects).quiet(true))
+                            .overrideConfiguration(
+                                time -> time.apiCallAttemptTimeout(TIMEOUT.multipliedBy(6)))))
+        .filter(result -> result.errors().isEmpty())
+        .isPresent();
+  }
+
+  private <T> Optional<T> read(String done, String key, Supplier<T> request) {
+    return outages.waitOut(() -> request(done, key, request));
   }
 
   private static Consumer<AwsRequestOverrideConfiguration.Builder> timeFor(long bytes) {
@@ -186,8 +401,11 @@ final class Bucket implements AutoCloseable {
       throw failed(done, key, "its S3Folder is closed", null);
     }
     try {
-      return Optional.of(request.get());
+      T answer = request.get();
+      hasAnswered = true;
+      return Optional.of(answer);
     } catch (S3Exception e) {
+      hasAnswered = true;
       String code = e.awsErrorDetails() == null ? null : e.awsErrorDetails().errorCode();
       if ("NoSuchBucket".equals(code)) {
         throw failed(done, key, "there is no such bucket", null);
@@ -203,18 +421,36 @@ final class Bucket implements AutoCloseable {
               + e.statusCode()
               + (code != null && code.matches("[A-Za-z]{1,64}") ? " " + code : "")
               + (e.statusCode() == 403 ? "; check the keys, their rights and the region" : ""),
-          e.statusCode() == 403 || "KMS.DisabledException".equals(code)
-              ? new AccessDeniedException(key)
-              : null);
+          cause(key, e.statusCode(), String.valueOf(code)));
     } catch (SdkException e) {
       Throwable root = e;
       while (root.getCause() != null && !(root instanceof CancelledException)) {
         root = root.getCause();
       }
-      throw root instanceof CancelledException cancelled
-          ? cancelled
-          : failed(done, key, DiskError.reason(root), root);
+      if (root instanceof CancelledException cancelled) {
+        throw cancelled;
+      }
+      // A server that has never answered is more likely misnamed than away.
+      boolean mayPass = hasAnswered && isOfNetwork(e);
+      throw failed(done, key, DiskError.reason(root), mayPass ? new Outages.Outage(root) : root);
     }
+  }
+
+  private static boolean isOfNetwork(@Nullable Throwable failure) {
+    return failure != null
+        && (failure instanceof IOException
+            || failure instanceof XMLStreamException // an answer was cut
+            || failure instanceof ApiCallAttemptTimeoutException
+            || isOfNetwork(failure.getCause()));
+  }
+
+  private static @Nullable IOException cause(String key, int status, String code) {
+    if (status == 403 || code.equals("KMS.DisabledException")) {
+      return new AccessDeniedException(key);
+    }
+    boolean mayPass =
+        Set.of(408, 429, 500, 502, 503, 504).contains(status) || code.equals("RequestTimeout");
+    return mayPass ? new Outages.Outage(null) : null;
   }
 
   private UnavailableException failed(
@@ -233,54 +469,68 @@ final class Bucket implements AutoCloseable {
     client.close();
   }
 
-  /** The content of an object. A connection that ends early is an outage, not a short file. */
+  /** The content of an object. When its connection breaks, it goes on at the same offset. */
   final class Download extends InputStream {
 
     private final String key;
-    private final ResponseInputStream<GetObjectResponse> in;
-    private long missing;
+    private final String etag;
+    private final long bytes;
+
+    private ResponseInputStream<GetObjectResponse> in;
+    private boolean isBroken;
+    private long offset;
 
     private Download(String key, ResponseInputStream<GetObjectResponse> in) {
       this.key = key;
       this.in = in;
-      this.missing = Objects.requireNonNullElse(in.response().contentLength(), 0L);
-    }
-
-    String etag() {
-      return in.response().eTag();
-    }
-
-    /** The time since the object was written, by the server's clock, in whole seconds. */
-    Duration age() {
-      String now =
-          in.response()
-              .sdkHttpResponse()
-              .firstMatchingHeader("Date")
-              .orElseThrow(() -> failed("read", key, "the server does not tell its time", null));
-      return Duration.between(
-          in.response().lastModified(),
-          DateTimeFormatter.RFC_1123_DATE_TIME.parse(now, Instant::from));
+      this.etag = String.valueOf(in.response().eTag());
+      this.bytes = Objects.requireNonNullElse(in.response().contentLength(), 0L);
     }
 
     @Override
-    public int read() {
+    public int read() throws IOException {
       byte[] one = new byte[1];
       return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
     }
 
     @Override
-    public int read(byte[] target, int offset, int length) {
+    public int read(byte[] target, int at, int length) throws IOException {
+      return outages.waitOut(() -> readOn(target, at, length));
+    }
+
+    private int readOn(byte[] target, int at, int length) throws IOException {
+      long known = isBroken ? reopen() : 0;
+      isBroken = true;
       int count;
       try {
-        count = in.read(target, offset, length);
+        in.skipNBytes(known);
+        count = in.read(target, at, length);
       } catch (IOException | SdkException e) {
-        throw failed("read", key, DiskError.reason(e), e);
+        throw failed("read", key, DiskError.reason(e), new Outages.Outage(e));
       }
-      if (count < 0 && missing > 0) {
-        throw failed("read", key, "the connection has ended " + missing + " bytes early", null);
+      if (count < 0 && offset < bytes) {
+        String why = "the connection has ended " + (bytes - offset) + " bytes early";
+        throw failed("read", key, why, new Outages.Outage(null));
       }
-      missing -= Math.max(count, 0);
+      isBroken = false;
+      offset += Math.max(count, 0);
       return count;
+    }
+
+    /* Returns how many bytes of the new answer were read before: a server may ignore the range. */
+    private long reopen() throws IOException {
+      in.abort();
+      String range = offset > 0 && offset < bytes ? "bytes=" + offset + "-" : null;
+      in =
+          request(
+                  "read",
+                  key,
+                  () -> client.getObject(get -> get.bucket(name).key(key).range(range)))
+              .orElseThrow(() -> new NoSuchFileException("s3://" + name + "/" + key));
+      if (!etag.equals(String.valueOf(in.response().eTag()))) {
+        throw failed("read", key, "it was replaced meanwhile", null);
+      }
+      return in.response().contentRange() == null ? offset : 0;
     }
 
     @Override
@@ -288,7 +538,7 @@ final class Bucket implements AutoCloseable {
       try {
         in.close();
       } catch (IOException e) {
-        throw failed("read", key, DiskError.reason(e), e);
+        in.abort(); // the bytes that were read are sound
       }
     }
   }

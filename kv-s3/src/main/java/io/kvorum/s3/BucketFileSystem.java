@@ -2,20 +2,13 @@
 package io.kvorum.s3;
 
 import io.kvorum.api.Cancellation;
-import io.kvorum.api.CancelledException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.backup.ObjectStorage;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import java.io.ByteArrayOutputStream;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.PathMatcher;
@@ -24,6 +17,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.nio.file.spi.FileSystemProvider;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -33,35 +27,36 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.core.sync.RequestBody;
 
 /**
  * Folders of backups in one bucket. A directory exists while there are objects below it.
  * Thread-safe.
- *
- * <p>Invariant: a write first learns the ETag of its object, then checks the leases, and is then
- * conditional on that ETag. A successor writes only after the check. So however long a request is
- * delayed, it replaces nothing that a successor has written.
  */
 final class BucketFileSystem extends FileSystem implements ObjectStorage {
 
+  // The marks beside a backup; the package specifies them.
   private static final String UNFINISHED = "unfinished-";
-  private static final String BACKUP = "checkpoint-";
-
-  /** An append sends the whole object again. A file is full once it has cost this much. */
-  private static final long SENT_BYTES = 4 << 20;
+  private static final String BEGUN = "begun-";
+  private static final String FINISHED = "finished-";
 
   private final Bucket bucket;
-
+  private final Duration commitInterval;
   private final Scheduler scheduler;
   private final Set<BucketLease> leases = ConcurrentHashMap.newKeySet();
+  private final BucketWrites writes;
 
   private volatile boolean hasConditions;
 
-  BucketFileSystem(Bucket bucket, Scheduler scheduler) {
+  BucketFileSystem(Bucket bucket, Duration commitInterval, Scheduler scheduler) {
     this.bucket = bucket;
-
+    this.commitInterval = commitInterval;
     this.scheduler = scheduler;
+    this.writes = new BucketWrites(bucket, leases);
+  }
+
+  @Override
+  public Duration commitInterval() {
+    return commitInterval;
   }
 
   String name() {
@@ -93,45 +88,86 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
         .orElseThrow(() -> new NoSuchFileException(path.toString()));
   }
 
-  /** The files and directories in a directory, without unfinished backups. */
-  List<Path> entries(Path directory) {
-    Set<Path> all = new LinkedHashSet<>(paths(bucket.children(prefix(directory))));
-    all.remove(directory);
-    return all.stream().filter(entry -> !all.contains(marker(entry))).toList();
+  @Override
+  public byte[] read(Path file) throws IOException {
+    return bucket
+        .outages()
+        .waitOut(() -> bucket.note(key(file)))
+        .orElseThrow(() -> new NoSuchFileException(file.toString()))
+        .content();
   }
 
   @Override
-  public List<Path> files(Path directory) {
-    return paths(bucket.keys(prefix(directory)));
+  public Reader reader() {
+    return new ReadAhead(bucket, scheduler);
   }
 
-  private List<Path> paths(List<String> keys) {
-    return keys.stream().map(key -> getPath("/" + key)).toList();
+  /** The files and directories in a directory, without unfinished backups. */
+  List<Path> entries(Path directory) {
+    Set<Path> all = children(directory);
+    return all.stream().filter(entry -> !isUnfinished(entry, all)).toList();
   }
 
-  private static Path marker(Path backup) {
-    return backup.resolveSibling(UNFINISHED + backup.getFileName());
+  private Set<Path> children(Path directory) {
+    Set<Path> all = new LinkedHashSet<>();
+    bucket.children(prefix(directory), key -> all.add(path(key)));
+    all.remove(directory);
+    return all;
+  }
+
+  private static boolean isUnfinished(Path backup, Set<Path> beside) {
+    return beside.contains(mark(UNFINISHED, backup))
+        || (beside.contains(mark(BEGUN, backup)) && !beside.contains(mark(FINISHED, backup)));
+  }
+
+  private static Path mark(String kind, Path backup) {
+    return backup.resolveSibling(kind + backup.getFileName());
+  }
+
+  private Path path(String key) {
+    return getPath("/" + key);
+  }
+
+  @Override
+  public void names(Path directory, String start, NameVisitor visitor) throws IOException {
+    String above = prefix(directory);
+    bucket.children(
+        above + start, key -> visitor.visit(key.substring(above.length()).replace("/", "")));
+  }
+
+  @Override
+  public List<Path> files(Path directory, String infix) {
+    List<Path> files = new ArrayList<>();
+    bucket.keys(
+        prefix(directory),
+        key -> {
+          if (key.contains(infix) && !key.endsWith("/")) {
+            files.add(path(key));
+          }
+        });
+    return files;
   }
 
   @Override
   public Lock lock(Path directory) throws IOException {
     BucketLease lease = new BucketLease(bucket, BucketPath.of(directory), scheduler, leases);
-    lease.take();
     try {
-      if (!hasConditions) {
-        lease.checkConditions();
-        hasConditions = true;
-      }
-      return lease;
-    } catch (RuntimeException e) {
+      return bucket
+          .outages()
+          .waitOut(
+              () -> {
+                if (!leases.contains(lease)) {
+                  lease.take();
+                }
+                if (!hasConditions) {
+                  lease.checkConditions();
+                  hasConditions = true;
+                }
+                return lease;
+              });
+    } catch (IOException | RuntimeException e) {
       lease.close();
       throw e;
-    }
-  }
-
-  private void checkLeases() throws IOException {
-    for (BucketLease lease : leases) {
-      lease.check();
     }
   }
 
@@ -141,93 +177,33 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
   @Override
   public void sync(Path path) {}
 
-  private @Nullable String etag(Path file) {
-    return bucket.head(key(file)).map(Bucket.Head::etag).orElse(null);
-  }
-
-  /* Returns the new ETag. */
-  private String write(Path file, RequestBody body, Digests digests, @Nullable String etag)
-      throws IOException {
-    checkLeases();
-    Optional<String> written = bucket.put(key(file), body, digests, etag);
-    if (written.isPresent()) {
-      return written.get();
-    }
-    return bucket
-        .head(key(file)) // an earlier attempt may have lost only its answer
-        .filter(head -> digests.sha256().equals(head.sha256()))
-        .orElseThrow(() -> new IOException(file + " was changed or deleted by another writer"))
-        .etag();
+  @Override
+  public boolean add(Path file, byte[] content) throws IOException {
+    return writes.add(key(file), content);
   }
 
   @Override
   public void replace(Path file, byte[] content) throws IOException {
-    String unused = write(file, RequestBody.fromBytes(content), Digests.of(content), etag(file));
+    writes.replace(key(file), content);
   }
 
   @Override
   public void upload(Path local, Path file, String sha256, Cancellation cancel) throws IOException {
-    try {
-      Digests digests;
-      try (InputStream in = cancellable(local, cancel)) {
-        digests = Digests.of(in);
-      }
-      if (!digests.sha256().equals(sha256)) {
-        throw new IOException(local + " is damaged: its SHA-256 is not that of the manifest");
-      }
-      List<InputStream> opened = new ArrayList<>(); // one for each attempt and signature
-      try {
-        RequestBody body =
-            RequestBody.fromContentProvider(
-                () -> {
-                  opened.add(cancellable(local, cancel));
-                  return opened.get(opened.size() - 1);
-                },
-                Files.size(local),
-                "application/octet-stream");
-        String unused = write(file, body, digests, etag(file));
-      } finally {
-        for (InputStream in : opened) {
-          in.close();
-        }
-      }
-    } catch (UncheckedIOException e) {
-      throw Objects.requireNonNull(e.getCause());
-    }
-  }
-
-  private static InputStream cancellable(Path local, Cancellation cancel) {
-    try {
-      return new FilterInputStream(Files.newInputStream(local)) {
-        @Override
-        public int read(byte[] target, int offset, int length) throws IOException {
-          if (cancel.isCancelled()) {
-            throw new CancelledException("a backup was broken off");
-          }
-          return in.read(target, offset, length);
-        }
-      };
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  @Override
-  public Appender append(Path file, long keptBytes) throws IOException {
-    if (keptBytes == 0) {
-      return new ObjectEnd(file, new byte[0], etag(file));
-    }
-    try (Bucket.Download in =
-        bucket.get(key(file)).orElseThrow(() -> new NoSuchFileException(file.toString()))) {
-      return new ObjectEnd(file, in.readNBytes(Math.toIntExact(keptBytes)), in.etag());
-    }
+    writes.upload(local, key(file), sha256, cancel);
   }
 
   /* The server has compared the content with its MD5, and a later write drops the SHA-256. */
   private Optional<Bucket.Head> intact(Path file, long bytes, String sha256) {
-    return bucket
-        .head(key(file))
-        .filter(head -> head.bytes() == bytes && sha256.equals(head.sha256()));
+    try {
+      return bucket
+          .head(key(file))
+          .filter(head -> head.bytes() == bytes && sha256.equals(head.sha256()));
+    } catch (UnavailableException e) {
+      if (!ObjectStorage.isDenied(e)) {
+        throw e;
+      }
+      return Optional.empty();
+    }
   }
 
   @Override
@@ -237,10 +213,46 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
 
   @Override
   public boolean share(Path file, Path copy, long bytes, String sha256) throws IOException {
+    Optional<Bucket.Head> source = intact(file, bytes, sha256);
+    return source.isPresent() && writes.copy(key(file), source.get(), key(copy));
+  }
+
+  /* Some servers have real directories, and list an empty one until it is deleted too. */
+  @Override
+  public void delete(Path path) throws IOException {
+    List<String> objects = new ArrayList<>();
+    for (String key : bucket.children(prefix(path))) {
+      if (key.endsWith("/") && !path(key).equals(path)) {
+        delete(path(key));
+      } else {
+        objects.add(key);
+      }
+    }
+    writes.delete(objects);
+    writes.delete(key(path));
+  }
+
+  @Override
+  public void deleteFiles(List<Path> files) throws IOException {
+    writes.delete(files.stream().map(BucketFileSystem::key).toList());
+  }
+
+  @Override
+  public void retire(Path backup) throws IOException {
+    tryDeleting(backup); // or the backup would be hidden, and stay
+    replace(mark(UNFINISHED, backup), new byte[0]);
+  }
+
+  /* No object has this name. */
+  private void tryDeleting(Path backup) throws IOException {
+    writes.delete(key(backup.resolve("NOTHING")));
+  }
+
+  @Override
+  public boolean mayDelete(Path backup) throws IOException {
     try {
-      Optional<Bucket.Head> source = intact(file, bytes, sha256);
-      checkLeases();
-      return source.isPresent() && bucket.copy(key(file), source.get(), key(copy));
+      tryDeleting(backup);
+      return true;
     } catch (UnavailableException e) {
       if (!ObjectStorage.isDenied(e)) {
         throw e;
@@ -249,42 +261,46 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
     }
   }
 
-  /* Some servers have real directories, and list an empty one until it is deleted too. */
   @Override
-  public void delete(Path path) throws IOException {
-    for (String key : bucket.children(prefix(path))) {
-      if (key.endsWith("/") && !getPath("/" + key).equals(path)) {
-        delete(getPath("/" + key));
-      } else {
-        deleteObject(key);
-      }
-    }
-    deleteObject(key(path));
-  }
-
-  private void deleteObject(String key) throws IOException {
-    checkLeases();
-    bucket.delete(key);
-  }
-
-  @Override
-  public void retire(Path backup) throws IOException {
-    replace(marker(backup), new byte[0]);
+  public void begin(Path backup, boolean mayDelete) throws IOException {
+    replace(mark(mayDelete ? UNFINISHED : BEGUN, backup), new byte[0]);
   }
 
   @Override
   public void publish(Path backup) throws IOException {
-    deleteObject(key(marker(backup)));
+    Set<Path> beside = children(Objects.requireNonNull(backup.getParent()));
+    if (beside.contains(mark(BEGUN, backup))) {
+      replace(mark(FINISHED, backup), new byte[0]);
+    }
+    if (beside.contains(mark(UNFINISHED, backup))) {
+      writes.delete(key(mark(UNFINISHED, backup)));
+    }
+  }
+
+  @Override
+  public List<Path> unfinished(Path folder) {
+    Set<Path> all = children(folder);
+    return all.stream()
+        .map(entry -> String.valueOf(entry.getFileName()))
+        .filter(name -> name.matches("(unfinished|begun)-checkpoint-\\d+_-?\\d+"))
+        .map(name -> folder.resolve(name.substring(name.indexOf('-') + 1)))
+        .distinct()
+        .filter(backup -> isUnfinished(backup, all))
+        .toList();
+  }
+
+  @Override
+  public void discard(Path backup) throws IOException {
+    delete(backup);
+    for (String kind : List.of(BEGUN, FINISHED, UNFINISHED)) {
+      writes.delete(key(mark(kind, backup)));
+    }
   }
 
   @Override
   public void deleteUnfinished(Path folder) throws IOException {
-    String markers = prefix(folder) + UNFINISHED;
-    for (String marker : bucket.children(markers + BACKUP)) {
-      if (!marker.endsWith("/")) {
-        delete(folder.resolve(marker.substring(markers.length())));
-        deleteObject(marker);
-      }
+    for (Path backup : unfinished(folder)) {
+      discard(backup);
     }
   }
 
@@ -347,51 +363,6 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
   public void close() {
     bucket.close(); // first: a writer that is still at work must not go on without its lease
     leases.forEach(BucketLease::close);
-  }
-
-  private final class ObjectEnd implements Appender {
-
-    private final Path file;
-    private final ByteArrayOutputStream content = new ByteArrayOutputStream();
-    private @Nullable String etag;
-    private long syncedBytes = -1;
-    private long sentBytes;
-
-    ObjectEnd(Path file, byte[] kept, @Nullable String etag) {
-      this.file = file;
-      this.etag = etag;
-      content.writeBytes(kept);
-    }
-
-    @Override
-    public void add(ByteBuffer... buffers) throws IOException {
-      for (ByteBuffer buffer : buffers) {
-        int unused = Channels.newChannel(content).write(buffer);
-      }
-    }
-
-    @Override
-    public void sync() throws IOException {
-      if (content.size() != syncedBytes) {
-        byte[] all = content.toByteArray();
-        etag = write(file, RequestBody.fromBytes(all), Digests.of(all), etag);
-        syncedBytes = all.length;
-        sentBytes += all.length;
-      }
-    }
-
-    @Override
-    public boolean isFull() {
-      return sentBytes + content.size() >= SENT_BYTES;
-    }
-
-    @Override
-    public boolean isInPlace() {
-      return Objects.equals(etag, etag(file));
-    }
-
-    @Override
-    public void close() {}
   }
 
   private record Attributes(boolean isDirectory, long size, Instant modified)

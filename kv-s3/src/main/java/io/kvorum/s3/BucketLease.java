@@ -67,36 +67,32 @@ final class BucketLease implements BackupStorage.Lock {
     this.renewer = scheduler.worker("kvorum-s3-lease", this::keepRenewing);
   }
 
-  private record Found(String content, String etag, Duration age) {}
-
-  private Optional<Found> read() throws IOException {
-    Optional<Bucket.Download> download = bucket.get(key);
-    if (download.isEmpty()) {
-      return Optional.empty();
-    }
-    try (Bucket.Download in = download.get()) {
-      return Optional.of(new Found(new String(in.readNBytes(256), US_ASCII), in.etag(), in.age()));
-    }
+  private static boolean isHeldBy(String holder, Bucket.Note lock) {
+    return new String(lock.content(), US_ASCII).startsWith(holder);
   }
 
-  /** Throws StoreLockedException if another writer holds the lease. */
+  /** Throws StoreLockedException if another writer holds the lease. May be repeated if it fails. */
   synchronized void take() throws IOException {
-    Optional<Found> old = read();
-    if (old.filter(lock -> lock.content().startsWith("held "))
-        .filter(lock -> lock.age().compareTo(TERM) <= 0)
+    Optional<Bucket.Note> old = bucket.note(key);
+    if (old.filter(lock -> isHeldBy("held ", lock) && !isHeldBy(holder, lock))
+        .filter(lock -> lock.age().get().compareTo(TERM) <= 0)
         .isPresent()) {
       throw inUse();
     }
     renewedNanos = scheduler.nanos();
-    etag = write(this::nextContent, old.map(Found::etag)).orElseThrow(this::inUse);
+    etag = write(this::nextContent, old.map(Bucket.Note::etag)).orElseThrow(this::inUse);
     answeredNanos = scheduler.nanos();
 
     held.add(this);
     renewer.start();
   }
 
-  /** Refuses a server that would let two writers hold this lease. */
-  synchronized void checkConditions() {
+  /** Refuses a server that would let two writers hold this lease, or nobody renew it. */
+  synchronized void checkConditions() throws IOException {
+    if (!bucket.knowsEtagForm()) {
+      renew();
+    }
+    check();
     for (String wrong : new String[] {null, '"' + "0".repeat(32) + '"'}) {
       Optional<String> written = bucket.put(key, nextContent(), wrong);
       if (written.isPresent()) {
@@ -121,8 +117,9 @@ final class BucketLease implements BackupStorage.Lock {
     if (written.isPresent()) {
       return written;
     }
-    return read()
-        .filter(lock -> lock.content().startsWith(holder))
+    return bucket
+        .note(key)
+        .filter(lock -> isHeldBy(holder, lock))
         .flatMap(lock -> bucket.put(key, content.get(), lock.etag()));
   }
 
@@ -143,7 +140,7 @@ final class BucketLease implements BackupStorage.Lock {
 
   private void keepRenewing() {
     while (!isLost && !renewer.isStopping()) {
-      renewer.rest(TERM.toNanos() / 4, TimeUnit.NANOSECONDS);
+      renewer.rest(TERM.toNanos() / 3, TimeUnit.NANOSECONDS);
       try {
         renew();
       } catch (IOException | UnavailableException e) {

@@ -2,14 +2,18 @@
 package io.kvorum.s3;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.net.tls.Authorities;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
@@ -30,8 +34,9 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
  * A folder of backups in an S3-compatible bucket. Each call that writes, lists, verifies, prunes or
  * restores backups takes its {@link #path} as it takes a folder on a disk.
  *
- * <p>The bucket must exist, and its server must honour conditional writes. A request that fails
- * throws {@link io.kvorum.api.UnavailableException}. No message contains a key. Thread-safe.
+ * <p>The bucket must exist, and its server must honour conditional writes. Once the server has
+ * answered, each request waits out an outage of up to 30 seconds. A request that fails throws
+ * {@link io.kvorum.api.UnavailableException}. No message contains a key. Thread-safe.
  */
 public final class S3Folder implements AutoCloseable {
 
@@ -89,10 +94,14 @@ public final class S3Folder implements AutoCloseable {
     private @Nullable URI endpoint;
     private @Nullable Region region;
     private @Nullable AwsBasicCredentials keys;
+    private @Nullable String encryptionKey;
+    private TrustManager @Nullable [] trusted;
+    private Duration commitInterval = Duration.ofSeconds(2);
 
     // For tests.
 
     List<ExecutionInterceptor> interceptors = List.of();
+    Duration patience = Outages.PATIENCE;
 
     private Builder(String bucket, String prefix) {
       this.bucket = bucket;
@@ -144,23 +153,77 @@ public final class S3Folder implements AutoCloseable {
     }
 
     /**
+     * Has the server encrypt each object that is written. Without this, the bucket's default
+     * applies. Reading needs no setting.
+     *
+     * @param key the id, ARN or alias of a key in the server's key service (SSE-KMS), or {@code
+     *     AES256} for keys that the server manages (SSE-S3)
+     */
+    public Builder encryptionKey(String key) {
+      if (!isKey(key)) {
+        throw new InvalidArgumentException(
+            "the encryption key of a bucket is AES256, or the id, ARN or alias of a KMS key");
+      }
+      encryptionKey =
+          key.strip().equalsIgnoreCase(Bucket.SERVER_KEYS) ? Bucket.SERVER_KEYS : key.strip();
+      return this;
+    }
+
+    /**
+     * Trusts the certificate authorities in a PEM file for this server, in place of those of the
+     * JVM. The file is read now.
+     *
+     * @throws InvalidArgumentException if it cannot be read, or holds no certificate
+     */
+    public Builder ca(Path certificates) {
+      if (certificates == null) {
+        throw new InvalidArgumentException("the CA file of a bucket is null");
+      }
+      trusted = new TrustManager[] {Authorities.read(certificates, "the bucket's CA file")};
+      return this;
+    }
+
+    /**
+     * The shortest time between two objects with commits, from 1 second to 1 minute; 2 seconds by
+     * default. A longer interval saves requests, and loses more commits if all nodes are lost.
+     */
+    public Builder commitInterval(Duration interval) {
+      if (interval == null
+          || interval.compareTo(Duration.ofSeconds(1)) < 0
+          || interval.compareTo(Duration.ofMinutes(1)) > 0) {
+        throw new InvalidArgumentException(
+            "the commit interval of a bucket is " + interval + ", it must be 1 second to 1 minute");
+      }
+      commitInterval = interval;
+      return this;
+    }
+
+    /**
      * Opens the folder. This sends no request to the bucket.
      *
      * @throws InvalidArgumentException if no region is named or found
      */
     public S3Folder open() {
-      BucketFileSystem files = new BucketFileSystem(new Bucket(client(), bucket), Scheduler.SYSTEM);
+      Scheduler scheduler = Scheduler.SYSTEM;
+      Bucket requests =
+          new Bucket(client(), bucket, encryptionKey, new Outages(patience, scheduler));
+      BucketFileSystem files = new BucketFileSystem(requests, commitInterval, scheduler);
       return new S3Folder(BucketPath.parse(files, "/" + prefix));
     }
 
     /* Many servers know neither the SDK's newer checksums nor its chunks. */
     private S3Client client() {
+      UrlConnectionHttpClient.Builder http =
+          UrlConnectionHttpClient.builder()
+              .connectionTimeout(Bucket.TIMEOUT)
+              .socketTimeout(Bucket.TIMEOUT.multipliedBy(6));
+      TrustManager[] authorities = trusted;
+      if (authorities != null) {
+        http.tlsTrustManagersProvider(() -> authorities);
+      }
       S3ClientBuilder client =
           S3Client.builder()
-              .httpClientBuilder(
-                  UrlConnectionHttpClient.builder()
-                      .connectionTimeout(Bucket.TIMEOUT)
-                      .socketTimeout(Bucket.TIMEOUT.multipliedBy(6)))
+              .httpClientBuilder(http)
               .defaultsMode(DefaultsMode.STANDARD)
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
               .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
@@ -169,6 +232,8 @@ public final class S3Folder implements AutoCloseable {
               .overrideConfiguration(this::configure);
       if (endpoint != null) {
         client.endpointOverride(endpoint).forcePathStyle(true);
+      } else if (hasEndpointSetting()) {
+        client.forcePathStyle(true);
       }
       if (region != null) {
         client.region(region);
@@ -182,6 +247,15 @@ public final class S3Folder implements AutoCloseable {
         throw new InvalidArgumentException(
             "s3://" + bucket + " cannot be opened; name its region. " + e.getMessage());
       }
+    }
+
+    private static boolean hasEndpointSetting() {
+      return Stream.of(
+              System.getenv("AWS_ENDPOINT_URL"),
+              System.getenv("AWS_ENDPOINT_URL_S3"),
+              System.getProperty("aws.endpointUrl"),
+              System.getProperty("aws.endpointUrlS3"))
+          .anyMatch(url -> url != null && !url.isBlank());
     }
 
     private void configure(ClientOverrideConfiguration.Builder client) {

@@ -9,6 +9,8 @@
  * <pre>
  *   LOCK                        "held " uuid " " renewals "\n" | "free\n"
  *   unfinished-checkpoint-NAME  empty; hides checkpoint-NAME/ while that is written or deleted
+ *   begun-checkpoint-NAME       empty; from a writer that may not delete. It hides the backup
+ *   finished-checkpoint-NAME    empty; until this mark is there too
  *   metadata "sha256"           of each object: the hash of its content, in hexadecimal
  * </pre>
  */

@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.s3;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.kvorum.s3.Nodes.DAY;
+import static io.kvorum.s3.Nodes.KEY;
+import static io.kvorum.s3.Nodes.PATIENCE;
+import static io.kvorum.s3.Nodes.bytes;
+import static io.kvorum.s3.Nodes.kept;
+import static io.kvorum.s3.Nodes.open;
+import static io.kvorum.s3.Nodes.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -39,9 +45,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -63,9 +67,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class BucketBackupTest {
 
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
-  private static final Duration DAY = Duration.ofDays(1);
-  private static final byte[] KEY = bytes("key");
   private static final byte[] LARGE = bytes("large");
 
   private @Nullable S3Server started;
@@ -86,29 +87,8 @@ class BucketBackupTest {
     return Objects.requireNonNull(started);
   }
 
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
-  }
-
   private static byte[] large(int seed) {
-    byte[] value = new byte[5 << 20];
-    new Random(seed).nextBytes(value);
-    return value;
-  }
-
-  private static void until(Callable<Boolean> condition) {
-    await().atMost(PATIENCE).until(condition);
-  }
-
-  private static KvNode open(Path dir) {
-    KvNode node = KvNode.open(dir);
-    node.awaitLeader(PATIENCE);
-    return node;
-  }
-
-  private static Commit kept(ContinuousBackup backup, Commit commit) {
-    until(() -> backup.reached().index() >= commit.position().index());
-    return commit;
+    return Nodes.random(5 << 20, seed);
   }
 
   private static Commit restore(Path folder, long upTo, Path dir) {
@@ -262,6 +242,26 @@ class BucketBackupTest {
       requests.isCut = true;
       assertThatThrownBy(() -> BackupFolder.verify(folder))
           .isInstanceOf(UnavailableException.class);
+    }
+  }
+
+  @Test
+  void aLongTableFileIsSentInParts(@TempDir Path dir) throws IOException {
+    Requests requests = new Requests();
+    try (S3Folder bucket = requests.open(server().folder("long"));
+        KvNode node = open(dir.resolve("node"))) {
+      for (int i = 0; i < 100; i++) {
+        Commit unused = node.kv().put(bytes("filler" + i), Nodes.random(100_000, i));
+      }
+      Backup first = node.backup(bucket.path());
+      Commit last = node.kv().put(KEY, KEY);
+      Backup second = node.backup(bucket.path());
+      assertThat(requests.joined)
+          .singleElement()
+          .asString()
+          .contains(first.path().getFileName() + "/");
+      assertThat(requests.sent).doesNotContainAnyElementsOf(requests.joined);
+      assertRestores(bucket.path(), second.last(), last);
     }
   }
 

@@ -17,6 +17,7 @@ import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.SdkHttpResponse;
+import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadRequest;
 import software.amazon.awssdk.services.s3.model.CopyObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
@@ -27,6 +28,9 @@ final class Requests implements ExecutionInterceptor {
 
   /** The keys whose content was sent. */
   final List<String> sent = new CopyOnWriteArrayList<>();
+
+  /** The keys whose parts were joined. */
+  final List<String> joined = new CopyOnWriteArrayList<>();
 
   volatile boolean isCut;
 
@@ -75,7 +79,9 @@ final class Requests implements ExecutionInterceptor {
             && isArchived.test(copy.getValueForField("CopySource", String.class).orElseThrow()))) {
       throw S3Exception.builder().statusCode(403).build();
     }
-    if (context.request() instanceof PutObjectRequest put) {
+    if (context.request() instanceof CompleteMultipartUploadRequest join) {
+      joined.add(join.key());
+    } else if (context.request() instanceof PutObjectRequest put) {
       sent.add(put.key());
       Delay delay = next.get();
       if (delay != null && delay.key().test(put.key()) && next.compareAndSet(delay, null)) {

@@ -21,6 +21,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,9 @@ import org.junit.jupiter.api.Test;
 class S3FolderTest {
 
   private static S3Folder open(String url, int port) {
-    return S3Folder.builder(url)
+    S3Folder.Builder folder = S3Folder.builder(url);
+    folder.patience = Duration.ZERO;
+    return folder
         .endpoint("http://127.0.0.1:" + port)
         .region(REGION)
         .keys(ACCESS_KEY, SECRET_KEY)
@@ -65,6 +68,9 @@ class S3FolderTest {
             () -> builder.endpoint("http:// " + keys),
             () -> builder.endpoint("127.0.0.1:9000"),
             () -> builder.region(keys),
+            () -> builder.encryptionKey(" "),
+            () -> builder.ca(Path.of("missing.pem")),
+            () -> builder.commitInterval(Duration.ofMillis(999)),
             () -> builder.keys(ACCESS_KEY, " "),
             () -> builder.keys(ACCESS_KEY + "\n" + SECRET_KEY, SECRET_KEY));
     for (ThrowingCallable call : calls) {

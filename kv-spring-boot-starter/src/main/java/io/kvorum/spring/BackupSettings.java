@@ -18,7 +18,13 @@ final class BackupSettings implements AutoCloseable {
 
   private static final List<String> OF_BUCKET =
       List.of(
-          "backup.s3.endpoint", "backup.s3.region", "backup.s3.access-key", "backup.s3.secret-key");
+          "backup.s3.endpoint",
+          "backup.s3.region",
+          "backup.s3.access-key",
+          "backup.s3.secret-key",
+          "backup.s3.ca",
+          "backup.s3.encryption-key",
+          "backup.s3.commit-interval");
   private static final List<String> OF_ANY_FOLDER =
       List.of("backup.every", "backup.prune.keep", "backup.prune.older-than");
 
@@ -123,10 +129,16 @@ final class BackupSettings implements AutoCloseable {
       }
       String endpoint = confidential(values, "backup.s3.endpoint");
       String region = confidential(values, "backup.s3.region");
+      String ca = values.path("backup.s3.ca");
+      String encryptionKey = confidential(values, "backup.s3.encryption-key");
+      Duration commitInterval = values.duration("backup.s3.commit-interval");
       try {
         S3Folder.Builder builder = S3Folder.builder(url);
         set(endpoint, builder::endpoint);
         set(region, builder::region);
+        set(ca, file -> builder.ca(Path.of(file)));
+        set(encryptionKey, builder::encryptionKey);
+        set(commitInterval, builder::commitInterval);
         if (accessKey != null && secretKey != null) {
           builder.keys(accessKey, secretKey);
         }
@@ -137,7 +149,7 @@ final class BackupSettings implements AutoCloseable {
       }
     }
 
-    private static void set(@Nullable String value, Consumer<String> setting) {
+    private static <T> void set(@Nullable T value, Consumer<T> setting) {
       if (value != null) {
         setting.accept(value);
       }

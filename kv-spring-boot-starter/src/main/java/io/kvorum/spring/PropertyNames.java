@@ -69,6 +69,9 @@ final class PropertyNames {
           "backup.s3.region",
           "backup.s3.access-key",
           "backup.s3.secret-key",
+          "backup.s3.ca",
+          "backup.s3.encryption-key",
+          "backup.s3.commit-interval",
           "session.save-mode",
           "session.flush-mode");
 

@@ -145,6 +145,9 @@ class BackupSettingsTest {
     "folder, backups, needs kvorum.backup.folder=s3://",
     "folder, s3://ACCESS:SECRET@backups, without keys",
     "s3.secret-key, SECRET$(REST), placeholder",
+    "s3.ca, missing.pem, does not exist",
+    "s3.encryption-key, two words, KMS key",
+    "s3.commit-interval, 2m, 1 second to 1 minute",
     "s3.secret-key, SECRET KEY, one word"
   })
   void aBadValueIsRefusedBeforeTheStart(String name, String value, String reason)

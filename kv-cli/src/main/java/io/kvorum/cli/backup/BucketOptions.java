@@ -9,7 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -40,10 +42,23 @@ public final class BucketOptions {
       description = "a file with the secret key that belongs to --s3-access-key")
   private @Nullable Path secretKeyFile;
 
+  @Option(
+      names = "--s3-ca",
+      paramLabel = "FILE",
+      description = "a PEM file with the private certificate authorities of its server")
+  private @Nullable Path ca;
+
+  @Option(
+      names = "--s3-encryption-key",
+      paramLabel = "KEY",
+      description = "the KMS key with which the server encrypts new objects, or AES256")
+  private @Nullable String encryptionKey;
+
   /** Gives a command the folder that the user has typed, and returns its exit code. */
   public int in(String folder, ToIntFunction<Path> command) {
     if (!folder.regionMatches(true, 0, "s3:", 0, 3)) {
-      if (endpoint != null || region != null || accessKey != null || secretKeyFile != null) {
+      if (Stream.of(endpoint, region, accessKey, secretKeyFile, ca, encryptionKey)
+          .anyMatch(Objects::nonNull)) {
         throw new InvalidInputException("the options --s3-* are for a folder s3://BUCKET/PREFIX");
       }
       return command.applyAsInt(onDisk(folder));
@@ -72,6 +87,12 @@ public final class BucketOptions {
       }
       if (region != null) {
         builder.region(region);
+      }
+      if (ca != null) {
+        builder.ca(ca);
+      }
+      if (encryptionKey != null) {
+        builder.encryptionKey(encryptionKey);
       }
       if (accessKey != null && secretKeyFile != null) {
         builder.keys(accessKey, Files.readString(secretKeyFile, StandardCharsets.ISO_8859_1));

@@ -40,7 +40,7 @@ record BackupComparison(PrintWriter out, Path dir, @Nullable String group, Recov
       throw new InvalidInputException("there is no backup in " + folder);
     }
     try {
-      boolean isOfAll = RestorePoint.areIn(folder);
+      boolean isOfAll = RestorePoint.restoresAll(folder, MvccStore.LATEST);
       boolean isNewer;
       if (group != null) {
         isNewer = tell(group, isOfAll ? RestorePoint.of(folder, group) : folder, recovery.last());

@@ -6,12 +6,13 @@ import io.kvorum.api.LogPosition;
 import java.util.Optional;
 
 /**
- * Copies every commit into a folder of backups, about a second after this replica has applied it.
- * So the store can be restored to any point in time. Copying continues where an earlier continuous
- * backup has ended, if the replica's log still reaches that far; otherwise it begins with a new
- * full backup. After an error, such as a full disk, copying is retried every few seconds. The
- * replica itself is not disturbed. A folder of another group is left as it is, and {@link #problem}
- * says so.
+ * Copies every commit into a folder of backups, about a second after this replica has applied it,
+ * or in a bucket at that bucket's commit interval. So the store can be restored to any point in
+ * time. Copying continues where an earlier continuous backup has ended, if the replica's log still
+ * reaches that far; otherwise it begins with a new full backup. After an error, such as a full
+ * disk, copying is retried every few seconds; a full backup that keeps failing is retried after
+ * longer pauses. The replica itself is not disturbed. A folder of another group is left as it is,
+ * and {@link #problem} says so.
  *
  * <p>Thread-safe.
  */

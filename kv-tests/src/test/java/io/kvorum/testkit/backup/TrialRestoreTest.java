@@ -11,16 +11,21 @@ import static io.kvorum.testkit.backup.Folders.start;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreLockedException;
+import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -128,6 +133,51 @@ final class TrialRestoreTest {
   private Instant writeAll(KvNode node, String value) {
     node.groups().sharded().put(new byte[] {1}, value.getBytes(UTF_8));
     return node.groups().backup(backups());
+  }
+
+  @Test
+  void aFolderOfAllGroupsGoesBackToAnUnshardedOriginal() throws IOException {
+    String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
+    try (KvNode production = start(in("production"))) {
+      write(production, "both");
+      in("trial").peer("n1", address).restore(backups());
+      Instant ofTrial;
+      try (KvNode trial = start(in("trial").peer("n1", address))) {
+        trial.groups().add("a", "n1=" + address).awaitLeader(PATIENCE);
+        trial.groups().route(Routes.all(KvGroups.FIRST));
+        trial.groups().move(KeyRange.prefix(new byte[] {1}), "a", PATIENCE);
+        try (ClusterBackup keeper = trial.keepClusterBackups(backups(), Folders.SELDOM)) {
+          await().atMost(PATIENCE).until(() -> Files.exists(backups().resolve("NEWEST")));
+        }
+        ofTrial = writeAll(trial, "trial");
+        assertThatThrownBy(() -> production.backup(backups()))
+            .hasMessageContaining("kv backups assign " + backups() + " " + history("production"));
+
+        BackupFolder.assign(backups(), history("production"));
+        assertThatThrownBy(() -> writeAll(trial, "refused")).hasMessageContaining("given back");
+      }
+      write(production, "back");
+      assertAllRestore("back");
+      for (long ts : kept.keySet()) {
+        assertThat(in("at " + ts).restore(backups(), ts).timestamp()).isEqualTo(ts);
+      }
+      in("newest").restore(backups());
+      in("of trial").restore(backups(), ofTrial);
+      try (KvNode newest = start(in("newest"));
+          KvNode trial = start(in("of trial"))) {
+        assertThat(newest.kv().get("number".getBytes(UTF_8))).asString(UTF_8).isEqualTo("back");
+        assertThat(trial.kv().get(new byte[] {1})).asString(UTF_8).isEqualTo("trial");
+      }
+
+      assertThat(BackupFolder.prune(backups(), 1, Duration.ofDays(1))).isEmpty();
+      production.backup(backups());
+      BackupFolder.prune(backups(), 1, Duration.ZERO);
+      assertThat(BackupFolder.list(backups())).hasSize(1);
+      assertThat(backups().resolve("first")).doesNotExist();
+      kept.clear();
+      write(production, "pruned");
+      assertAllRestore("pruned");
+    }
   }
 
   @Test

@@ -47,6 +47,8 @@ public final class BackupArchiver extends ClusterBackup {
   // A keeper resigns after so long without being ready, or with a problem, and then sits out.
   private static final long UNREADY_NANOS = TimeUnit.SECONDS.toNanos(20);
   private static final long FAILING_NANOS = TimeUnit.MINUTES.toNanos(5);
+  // The next keeper has other table files, and sends all of them.
+  private static final long FAILING_FULL_NANOS = TimeUnit.HOURS.toNanos(1);
   private static final long SITTING_OUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long PRUNE_NANOS = TimeUnit.HOURS.toNanos(1);
@@ -54,7 +56,9 @@ public final class BackupArchiver extends ClusterBackup {
   private record Archiver(
       boolean isOfAll,
       BooleanSupplier hasBegun,
+      BooleanSupplier isBackupDue,
       Supplier<Optional<KvException>> problem,
+      Supplier<Optional<KvException>> commitsProblem,
       Supplier<BackupStatus> status,
       Runnable close) {}
 
@@ -69,6 +73,8 @@ public final class BackupArchiver extends ClusterBackup {
 
   private volatile @Nullable Archiver archiver;
   private volatile @Nullable KvException problem;
+  // Why this node has resigned. It stays until all is kept again, or another node is the keeper.
+  private volatile @Nullable KvException lastingProblem;
   private volatile @Nullable KvException pruningProblem;
   private volatile @Nullable Worker pruning; // the newest
 
@@ -76,9 +82,11 @@ public final class BackupArchiver extends ClusterBackup {
   private BackupStorage.@Nullable Lock lock;
   private long readyNanos;
   private long soundNanos;
+  private long committingNanos;
   private long candidateNanos;
   private long pruneNanos;
   private long seenMoment;
+  private boolean isStandingBy;
 
   /**
    * Checks the arguments, and asks no bucket.
@@ -133,6 +141,7 @@ public final class BackupArchiver extends ClusterBackup {
   public Optional<KvException> problem() {
     return Optional.ofNullable(problem)
         .or(() -> Optional.ofNullable(archiver).flatMap(running -> running.problem().get()))
+        .or(() -> Optional.ofNullable(lastingProblem))
         .or(() -> Optional.ofNullable(pruningProblem));
   }
 
@@ -145,6 +154,7 @@ public final class BackupArchiver extends ClusterBackup {
 
   private void run() {
     while (!worker.isStopping()) {
+      isStandingBy = false;
       try {
         round();
       } catch (IOException | RuntimeException e) {
@@ -153,7 +163,8 @@ public final class BackupArchiver extends ClusterBackup {
         }
         problem = known(e);
       }
-      worker.rest(ROUND_SECONDS, TimeUnit.SECONDS);
+      boolean savesRequests = isStandingBy && BackupStorage.isBucket(folder);
+      worker.rest(savesRequests ? 2 * ROUND_SECONDS : ROUND_SECONDS, TimeUnit.SECONDS);
     }
     resign("it stops");
   }
@@ -177,7 +188,8 @@ public final class BackupArchiver extends ClusterBackup {
       observe(isOfAll, isReady);
     } else if (now - readyNanos > UNREADY_NANOS) {
       resign("it is not ready");
-    } else if (now - soundNanos > FAILING_NANOS) {
+    } else if (now - committingNanos > FAILING_NANOS || now - soundNanos > FAILING_FULL_NANOS) {
+      lastingProblem = problem().orElse(null);
       resign("its backups keep failing");
     } else if (isStillHeld(held)) {
       keep(isOfAll);
@@ -191,9 +203,12 @@ public final class BackupArchiver extends ClusterBackup {
     try {
       lock = storage.lock(directory);
     } catch (StoreLockedException e) {
-      return; // another node is the keeper
+      lastingProblem = null; // another node is the keeper
+      isStandingBy = true;
+      return;
     }
     soundNanos = scheduler.nanos();
+    committingNanos = soundNanos;
     pruneNanos = soundNanos;
   }
 
@@ -216,9 +231,16 @@ public final class BackupArchiver extends ClusterBackup {
         resign("it cannot begin"); // a node of another cluster must not keep the owner out
         throw e;
       }
-    } else if (running.problem().get().isEmpty()) {
-      soundNanos = scheduler.nanos();
-      if (running.hasBegun().getAsBoolean()) {
+    } else if (running.commitsProblem().get().isEmpty()) {
+      committingNanos = scheduler.nanos();
+      boolean hasBegun = running.hasBegun().getAsBoolean();
+      if (running.problem().get().isEmpty()) {
+        soundNanos = committingNanos;
+        if (hasBegun && !running.isBackupDue().getAsBoolean()) {
+          lastingProblem = null;
+        }
+      }
+      if (hasBegun) {
         pruneIfDue();
       }
     }
@@ -228,25 +250,34 @@ public final class BackupArchiver extends ClusterBackup {
   /* A store that gets routes goes on in its folder, beside the backups of its first group. */
   private void archive(boolean isOfAll) throws IOException {
     closeArchiver();
-    boolean holdsAll = RestorePoint.areIn(folder);
+    boolean holdsAll = RestorePoint.areIn(folder) && (isOfAll || !Moments.areSetAside(folder));
     FolderOwner.checkKind(folder, isOfAll && holdsAll);
     BackupSource source = first.source();
     FolderOwner.checkHistory(
-        new RestorePlan(holdsAll ? RestorePoint.ofFirst(folder) : folder),
+        new RestorePlan(
+            holdsAll ? RestorePoint.ofFirst(folder) : folder, HistoryName.of(source.lineage())),
         source.lineage(),
         source.applied());
     if (isOfAll) {
       GroupsArchiver all = GroupsArchiver.ofKeeper(node, groups.get(), folder, every, scheduler);
       archiver =
           new Archiver(
-              true, () -> all.reached().isPresent(), all::problem, all::status, all::close);
+              true,
+              () -> all.reached().isPresent(),
+              all::isBackupDue,
+              all::problem,
+              all::commitsProblem,
+              all::status,
+              all::close);
     } else {
       LogArchiver one = first.keepUntilSpread(folder, every);
       archiver =
           new Archiver(
               false,
               () -> !one.reached().equals(LogPosition.NONE),
+              one::isBackupDue,
               one::problem,
+              one::commitsProblem,
               one::status,
               one::close);
     }
@@ -301,12 +332,15 @@ public final class BackupArchiver extends ClusterBackup {
 
   private void prune(Retention limits) {
     try {
-      Folders.prune(folder, limits.keep(), limits.olderThan(), scheduler)
-          .forEach(backup -> LOG.info("{}: has deleted the old backup {}", node, backup));
+      long since = Folders.since(limits.olderThan(), scheduler);
+      if (pruningProblem != null || Pruning.isDue(folder, limits.keep(), since)) {
+        Folders.prune(folder, limits.keep(), limits.olderThan(), scheduler)
+            .forEach(backup -> LOG.info("{}: has deleted the old backup {}", node, backup));
+      }
       pruningProblem = null;
     } catch (StoreLockedException e) {
       LOG.debug("{}: {} is pruned after the backup that is being written", node, folder);
-    } catch (RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       if (isKeeper()) {
         LOG.warn("{}: {} was not pruned: {}", node, folder, DiskError.reason(e));
         pruningProblem = known(e);

@@ -33,7 +33,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  */
 public final class BackupBlobs {
 
-  private static final String DIRECTORY = "parts";
+  static final String DIRECTORY = "parts";
 
   /** The ratio of pause to work in a copy to a disk, whose fsyncs delay those of the log. */
   private static final int PAUSES = 4;
@@ -160,7 +160,7 @@ public final class BackupBlobs {
     for (Path backup : CheckpointExport.copies(folder)) {
       found.add(0, directory(backup)); // the newest first
     }
-    for (LogFile log : LogFile.in(folder)) {
+    for (LogFile log : new LogListing(folder)) {
       found.add(directory(log));
     }
     found.removeIf(directory -> !Files.isDirectory(directory));
@@ -175,6 +175,11 @@ public final class BackupBlobs {
   /** Where the blobs are that the commits in a log file refer to; missing if there are none. */
   static Path directory(LogFile log) {
     return log.path().resolveSibling(log.path().getFileName() + "." + DIRECTORY);
+  }
+
+  /** Where a log file has these blobs. */
+  static List<Path> files(LogFile log, Set<Blob> blobs) {
+    return blobs.stream().map(blob -> directory(log).resolve(blob.sha256())).toList();
   }
 
   /** The bytes of a blob, from the first directory that has an intact copy. */

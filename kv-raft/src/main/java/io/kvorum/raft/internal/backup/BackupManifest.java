@@ -294,7 +294,7 @@ public record BackupManifest(
       Predicate<Path> exists = Files::exists;
       if (BackupStorage.of(path()) instanceof ObjectStorage bucket && blobs.isPresent()) {
         files.addAll(listedBlobs());
-        exists = new HashSet<>(bucket.files(path()))::contains;
+        exists = new HashSet<>(bucket.files(path(), ""))::contains;
       } else {
         blobFiles()
             .forEach(blob -> files.add(BackupBlobs.directory(path()).resolve(blob.sha256())));

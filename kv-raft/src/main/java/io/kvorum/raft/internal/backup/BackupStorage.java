@@ -3,8 +3,10 @@ package io.kvorum.raft.internal.backup;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Changes a folder of backups, on a disk or in a bucket. Readers use {@link java.nio.file.Files}
@@ -30,20 +32,35 @@ public interface BackupStorage {
     default void check() throws IOException {}
   }
 
-  /** The end of a file. One thread. */
-  interface Appender extends Closeable {
+  /** Opens files that are read one after the other. One thread. */
+  interface Reader extends Closeable {
+    /**
+     * Opens a file.
+     *
+     * @param later the files that will probably be read next
+     */
+    InputStream open(Path file, Stream<Path> later) throws IOException;
 
-    /** Adds the remaining bytes of the buffers; not yet durable. */
-    void add(ByteBuffer... buffers) throws IOException;
-
-    void sync() throws IOException;
-
-    /** Whether further bytes should go into a new file. */
-    boolean isFull();
-
-    /** Whether the path still leads to this file, with all bytes that were written. */
-    boolean isInPlace() throws IOException;
+    @Override
+    default void close() {}
   }
+
+  /** Takes the name of a file or a directory. */
+  interface NameVisitor {
+    void visit(String name) throws IOException;
+  }
+
+  Reader reader();
+
+  /**
+   * The content of a short file that a writer may replace meanwhile; NoSuchFileException if none.
+   */
+  byte[] read(Path file) throws IOException;
+
+  /**
+   * Visits the names in a directory that have this start, in any order, without holding them all.
+   */
+  void names(Path directory, String start, NameVisitor visitor) throws IOException;
 
   /**
    * Locks a directory that was {@link #create created}.
@@ -61,9 +78,6 @@ public interface BackupStorage {
   /** Writes a file in place of any old one, as a whole or not at all. */
   void replace(Path file, byte[] content) throws IOException;
 
-  /** Continues a file after its first bytes, and cuts off the rest. Makes a missing file. */
-  Appender append(Path file, long keptBytes) throws IOException;
-
   /** Whether a file is there with this content. */
   boolean holds(Path file, long bytes, String sha256) throws IOException;
 
@@ -76,6 +90,13 @@ public interface BackupStorage {
 
   /** Deletes a file, or a directory with all it holds. */
   void delete(Path path) throws IOException;
+
+  /** Deletes files that are no directories. */
+  default void deleteFiles(List<Path> files) throws IOException {
+    for (Path file : files) {
+      delete(file);
+    }
+  }
 
   /** Takes a backup out of its folder at once; {@link #deleteUnfinished} deletes its files. */
   void retire(Path backup) throws IOException;

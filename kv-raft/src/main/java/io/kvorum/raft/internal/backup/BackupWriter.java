@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
-import io.kvorum.api.CancelledException;
 import io.kvorum.api.Commit;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
@@ -19,7 +18,6 @@ import io.kvorum.store.rocks.StoredRecords;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -82,33 +80,18 @@ final class BackupWriter implements CheckpointExport.Note {
     }
   }
 
-  /* A bucket cannot rename, so the backup is written under its own name while it is retired. */
+  /* A bucket cannot rename, so the backup is written under its own name while it is hidden. */
   private Path upload(ObjectStorage bucket, Path local) throws IOException {
     Path backup = folder.resolve(String.valueOf(local.getFileName()));
     try (StoredRecords records = StoredRecords.openDatabase(local.resolve(BackupManifest.STORE))) {
       HistoryName history = inspect(records);
-      bucket.deleteUnfinished(folder);
-      if (CheckpointExport.copies(folder).contains(backup)) {
-        if (sound(backup).isPresent()) {
-          return backup;
-        }
-        bucket.retire(backup);
-        bucket.deleteUnfinished(folder);
+      if (CheckpointExport.copies(folder).contains(backup) && sound(backup).isPresent()) {
+        return backup;
       }
-      Map<String, Path> tables = CheckpointExport.newestTables(folder);
-      bucket.retire(backup);
-      for (CheckpointExport.Listed file : CheckpointExport.listed(local)) {
-        if (cancel.isCancelled()) {
-          throw new CancelledException("a backup was broken off");
-        }
-        Path same = tables.get(file.sha256());
-        Path target = backup.resolve(file.path());
-        if (!file.path().equals(BackupManifest.FILE)
-            && (same == null || !bucket.share(same, target, file.bytes(), file.sha256()))) {
-          bucket.upload(local.resolve(file.path()), target, file.sha256(), cancel);
-        }
-      }
+      BucketBackup files = new BucketBackup(bucket, local, backup, cancel);
+      files.share();
       byte[] note = addBlobs(records, history, backup);
+      files.upload();
       bucket.replace(backup.resolve(BackupManifest.FILE), note);
       bucket.replace(
           CheckpointExport.manifest(backup),
@@ -134,7 +117,8 @@ final class BackupWriter implements CheckpointExport.Note {
     LogPosition position =
         applied == null ? LogPosition.NONE : StoreRecords.decodePosition(applied);
     Lineage lineage = BackupManifest.lineage(records);
-    FolderOwner.checkHistory(new RestorePlan(folder), lineage, new Commit(timestamp, position));
+    FolderOwner.checkHistory(
+        new RestorePlan(folder, HistoryName.of(lineage)), lineage, new Commit(timestamp, position));
     return HistoryName.of(lineage);
   }
 

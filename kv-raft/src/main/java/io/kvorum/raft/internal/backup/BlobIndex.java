@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,10 +20,23 @@ import org.jspecify.annotations.Nullable;
 final class BlobIndex {
 
   private final Path folder;
+  private final boolean isWhole;
   private @Nullable Map<String, List<Path>> directories; // by hash
 
   BlobIndex(Path folder) {
+    this(folder, true);
+  }
+
+  private BlobIndex(Path folder, boolean isWhole) {
     this.folder = folder;
+    this.isWhole = isWhole;
+  }
+
+  /**
+   * In a bucket, leaves out all but the newest backup: commits must not wait for a long listing.
+   */
+  static BlobIndex ofNewest(Path folder) {
+    return new BlobIndex(folder, false);
   }
 
   List<Path> directories(Blob blob) throws IOException {
@@ -47,7 +61,10 @@ final class BlobIndex {
 
   private List<Path> files() throws IOException {
     if (BackupStorage.of(folder) instanceof ObjectStorage bucket) {
-      return bucket.files(folder); // one listing, not one for each log file
+      Optional<Path> listed =
+          isWhole ? Optional.of(folder) : RestorePlan.listing(folder).stream().findFirst();
+      // One listing, not one for each log file.
+      return listed.isEmpty() ? List.of() : bucket.files(listed.get(), BackupBlobs.DIRECTORY + "/");
     }
     List<Path> files = new ArrayList<>();
     for (Path directory : BackupBlobs.in(folder)) {

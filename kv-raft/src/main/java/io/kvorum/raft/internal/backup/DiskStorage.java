@@ -8,6 +8,8 @@ import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -42,7 +44,37 @@ final class DiskStorage implements BackupStorage {
   }
 
   @Override
-  public Appender append(Path file, long keptBytes) throws IOException {
+  public Reader reader() {
+    return (file, later) -> Files.newInputStream(file);
+  }
+
+  @Override
+  public byte[] read(Path file) throws IOException {
+    if (!Files.exists(file)) {
+      throw new NoSuchFileException(file.toString()); // also below a file that is no directory
+    }
+    return Files.readAllBytes(file);
+  }
+
+  @Override
+  public void names(Path directory, String start, NameVisitor visitor) throws IOException {
+    if (Files.notExists(directory)) {
+      return;
+    }
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+      for (Path entry : entries) {
+        String name = String.valueOf(entry.getFileName());
+        if (name.startsWith(start)) {
+          visitor.visit(name);
+        }
+      }
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
+    }
+  }
+
+  /** Continues a file after its first bytes, and cuts off the rest. Makes a missing file. */
+  static Appender append(Path file, long keptBytes) throws IOException {
     FileChannel channel =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     try {

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Blob;
@@ -113,12 +114,21 @@ final class FolderCheck {
    * commits were archived. */
   private Commit commits(RestorePlan plan, BackupManifest base, @Nullable BackupManifest next)
       throws IOException {
-    RestorePlan.Walk walk =
-        plan.walk(
-            base,
-            (file, entry) ->
-                (next == null || !Positions.isBehind(next.position(), entry.position()))
-                    && hasBlobs(file, entry));
+    RestorePlan.Walk walk;
+    try {
+      walk =
+          plan.walk(
+              base,
+              (file, entry) ->
+                  (next == null || !Positions.isBehind(next.position(), entry.position()))
+                      && hasBlobs(file, entry));
+    } catch (UnavailableException e) {
+      if (next == null || !ObjectStorage.isDenied(e)) {
+        throw e;
+      }
+      problem(plan.folder(), String.valueOf(e.getMessage())); // later times do not need that file
+      return base.backup().last();
+    }
     boolean isLast =
         next == null
             || (plan.histories().isSetAside(next.position())

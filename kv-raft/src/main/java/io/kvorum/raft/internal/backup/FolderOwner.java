@@ -11,9 +11,12 @@ import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Decides whether a group may write into a backup folder. The package gives the rules. */
 final class FolderOwner {
@@ -29,10 +32,34 @@ final class FolderOwner {
   static void checkKind(Path folder, boolean ofAll) {
     checkNoDataDirectory(folder);
     if (!ofAll && RestorePoint.areIn(folder)) {
-      throw refusal(folder, "holds backups of all groups of a store");
+      try {
+        checkGivenBack(folder);
+      } catch (IOException e) {
+        throw Folders.unreadable(folder, e);
+      }
     } else if (ofAll && !RestorePoint.areIn(folder) && Folders.holdsBackups(folder)) {
       throw refusal(folder, "holds backups of one group");
     }
+  }
+
+  private static void checkGivenBack(Path folder) throws IOException {
+    if (!Moments.areSetAside(folder)) {
+      String found = "holds backups of all groups of a store";
+      throw neverSharded(folder).stream()
+          .reduce((earlier, later) -> later)
+          .map(history -> unassigned(folder, history, found))
+          .orElseGet(() -> refusal(folder, found));
+    }
+  }
+
+  /* The histories in a folder of all groups that have only backups of one group there. */
+  private static List<HistoryName> neverSharded(Path store) throws IOException {
+    Histories sharded = new RestorePlan(RestorePoint.ofFirst(store)).histories();
+    return new RestorePlan(store)
+        .histories().points().stream()
+            .map(Point::history)
+            .filter(history -> !history.isNone() && sharded.last(history.id()).isEmpty())
+            .toList();
   }
 
   static void checkNoDataDirectory(Path folder) {
@@ -70,6 +97,8 @@ final class FolderOwner {
           "holds the backups of another group, up to "
               + CommitTimes.time(newest.commit().timestamp())
               + ". If this group has lost its data, restore it from there");
+    } else if (isGivenBack(plan) && !plan.histories().isAssignedTo(writer)) {
+      throw unassigned(plan.folder(), writer, "was given back to a store of one group");
     } else if (owner.equals(writer)) {
       if (!owner.isNone() && !areOfOneLog(newest.commit(), state)) {
         throw refusal(plan.folder(), "holds commits that this group has lost or never had");
@@ -77,6 +106,11 @@ final class FolderOwner {
     } else if (!owner.isNone()) {
       checkSuccessor(plan, owner, new Point(writer, state));
     }
+  }
+
+  private static boolean isGivenBack(RestorePlan plan) throws IOException {
+    Path store = storeOf(plan.folder());
+    return plan.folder().equals(RestorePoint.ofFirst(store)) && Moments.areSetAside(store);
   }
 
   private static void checkSuccessor(RestorePlan plan, HistoryName owner, Point writer)
@@ -119,7 +153,11 @@ final class FolderOwner {
     Path folder = plan.folder();
     Path store = storeOf(folder);
     List<Point> points = plan.histories().points();
-    long own = points.stream().mapToLong(point -> point.commit().timestamp()).max().orElse(0);
+    long own =
+        Stream.concat(points.stream().map(Point::commit), plan.keptRuns().stream().map(LogRun::end))
+            .mapToLong(Commit::timestamp)
+            .max()
+            .orElse(0);
     if (folder.equals(store)) {
       return own;
     } else if (folder.equals(RestorePoint.ofFirst(store))) {
@@ -151,24 +189,42 @@ final class FolderOwner {
       if (isOfAll) {
         assignFurther(store, plan, history, ticker);
       }
+      if (isOfAll && Moments.hasEarlierBackups(store)) {
+        assignKind(store, plan, history, ticker);
+      }
       Assignment.write(group, plan.histories().assignedTo(history));
+    }
+  }
+
+  /* A copy may have turned the folder of an unsharded store into one of all groups. */
+  private static void assignKind(Path store, RestorePlan first, UUID history, Ticker ticker)
+      throws IOException {
+    BackupStorage.of(store).create(LogFile.directory(store));
+    try (BackupStorage.Lock log = Folders.awaitLock(LogFile.directory(store), ticker);
+        BackupStorage.Lock backups = Folders.awaitLock(store, ticker)) {
+      if (first.histories().last(history).isPresent()) {
+        Moments.setAside(store, false);
+      } else if (Moments.areSetAside(store)
+          || neverSharded(store).stream().anyMatch(each -> each.id().equals(history))) {
+        Assignment.write(store, new RestorePlan(store).histories().assignedTo(history));
+        Moments.setAside(store, true);
+      }
     }
   }
 
   /* Each further group goes back to the history that it had at the cluster's last moment. */
   private static void assignFurther(Path store, RestorePlan first, UUID history, Ticker ticker)
       throws IOException {
-    RestorePoint last =
-        new Moments(store)
-            .all().stream()
-                .filter(
-                    moment ->
-                        first
-                            .keptBy(moment.firstTs())
-                            .filter(keeper -> keeper.id().equals(history))
-                            .isPresent())
-                .reduce((earlier, later) -> later)
-                .orElse(null);
+    List<RestorePoint> moments = new Moments(store).all();
+    Set<Long> asked = new HashSet<>();
+    RestorePoint last = null;
+    for (int i = moments.size() - 1; i >= 0 && last == null; i--) {
+      long ts = moments.get(i).firstTs();
+      if (asked.add(ts)
+          && first.keptBy(ts).filter(keeper -> keeper.id().equals(history)).isPresent()) {
+        last = moments.get(i);
+      }
+    }
     if (last == null) {
       return;
     }
@@ -194,9 +250,11 @@ final class FolderOwner {
             + writer.id());
   }
 
-  /* False for a group that went on from an older copy of its data directories. */
+  /* False for a group that went on from an older copy of its data directories. Only whole
+   * milliseconds count, because the end of a run may be an estimate. */
   private static boolean areOfOneLog(Commit one, Commit other) {
-    int byTime = Long.compare(one.timestamp(), other.timestamp());
+    int byTime =
+        Long.compare(LogTime.millisOf(one.timestamp()), LogTime.millisOf(other.timestamp()));
     return byTime == 0 || byTime == Long.compare(one.position().index(), other.position().index());
   }
 

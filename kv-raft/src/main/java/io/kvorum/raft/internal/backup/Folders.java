@@ -5,6 +5,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
+import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.LogTime;
@@ -19,9 +20,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,6 +34,7 @@ public final class Folders {
 
   private static final Logger LOG = LoggerFactory.getLogger(Folders.class);
   private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(10);
+  private static final int MOST_REPEATS = 3;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private Folders() {}
@@ -41,7 +46,7 @@ public final class Folders {
           && (BackupManifest.isBackup(dir)
               || RestorePoint.areIn(dir)
               || !CheckpointExport.copies(dir).isEmpty()
-              || (Files.isDirectory(LogFile.directory(dir)) && !LogFile.in(dir).isEmpty()));
+              || (Files.isDirectory(LogFile.directory(dir)) && !new LogListing(dir).isEmpty()));
     } catch (IOException e) {
       throw unreadable(dir, e);
     }
@@ -51,9 +56,7 @@ public final class Folders {
     ArgumentChecks.notNull(folder, "folder");
     try {
       List<Backup> backups = new ArrayList<>();
-      List<Path> groups = new ArrayList<>(List.of(folder));
-      groups.addAll(RestorePoint.areIn(folder) ? Moments.folders(folder) : List.of());
-      for (Path group : groups) {
+      for (Path group : groups(folder)) {
         RestorePlan plan = new RestorePlan(group);
         plan.backups().forEach(note -> backups.add(note.backup()));
         plan.damaged().values().forEach(why -> LOG.warn("not listed: {}", why));
@@ -64,12 +67,50 @@ public final class Folders {
     }
   }
 
+  private static List<Path> groups(Path folder) throws IOException {
+    List<Path> groups = new ArrayList<>(List.of(folder));
+    groups.addAll(RestorePoint.areIn(folder) ? Moments.folders(folder) : List.of());
+    return groups;
+  }
+
+  private static Set<Path> listing(Path folder) throws IOException {
+    Set<Path> backups = new HashSet<>();
+    for (Path group : groups(folder)) {
+      backups.addAll(CheckpointExport.copies(group));
+    }
+    return backups;
+  }
+
+  /** Reads a folder without a lock. */
+  interface Reading<T> {
+    T run() throws IOException;
+  }
+
+  /** Repeats a reading that has missed files while backups were pruned: that is no damage. */
+  static <T> T despitePruning(Path folder, Reading<T> reading, Predicate<T> isSound)
+      throws IOException {
+    for (int repeats = 0; repeats < MOST_REPEATS; repeats++) {
+      Set<Path> before = listing(folder);
+      try {
+        T result = reading.run();
+        if (isSound.test(result) || listing(folder).containsAll(before)) {
+          return result;
+        }
+      } catch (IOException | StoreCorruptException e) {
+        if (listing(folder).containsAll(before)) {
+          throw e;
+        }
+      }
+    }
+    return reading.run();
+  }
+
   public static BackupReport verify(Path dir) {
     if (!holdsBackups(dir)) {
       throw new InvalidArgumentException("there is no backup in " + dir);
     }
     try {
-      return new FolderCheck().run(dir);
+      return despitePruning(dir, () -> new FolderCheck().run(dir), BackupReport::isSound);
     } catch (IOException e) {
       throw unreadable(dir, e);
     }
@@ -84,17 +125,18 @@ public final class Folders {
     ArgumentChecks.notNull(folder, "folder");
     checkLimits(keep, olderThan);
     checkFolder(folder);
-    long since =
-        olderThan.isZero()
-            ? MvccStore.LATEST
-            : LogTime.ofMillis(ticker.epochMillis() - TimeUnit.MILLISECONDS.convert(olderThan));
     try {
-      return RestorePoint.areIn(folder)
-          ? Pruning.ofAllGroups(folder, keep, since, ticker)
-          : Pruning.ofGroup(folder, keep, since, ticker);
+      return Pruning.run(folder, keep, since(olderThan, ticker), ticker);
     } catch (IOException e) {
       throw new KvException(folder + " was not pruned to the end: " + DiskError.reason(e), e);
     }
+  }
+
+  /** The oldest timestamp that a prune keeps. */
+  static long since(Duration olderThan, Ticker ticker) {
+    return olderThan.isZero()
+        ? MvccStore.LATEST
+        : LogTime.ofMillis(ticker.epochMillis() - TimeUnit.MILLISECONDS.convert(olderThan));
   }
 
   public static void assign(Path folder, UUID history, Ticker ticker) {

@@ -177,6 +177,22 @@ public final class GroupsArchiver extends GroupsBackup {
         .orElseThrow();
   }
 
+  /** The {@link #problem}, unless it concerns only the regular full backups. */
+  Optional<KvException> commitsProblem() {
+    return Optional.ofNullable(problem)
+        .or(progress::stall)
+        .or(
+            () ->
+                kept.values().stream()
+                    .flatMap(group -> group.commitsProblem().stream())
+                    .findFirst());
+  }
+
+  /** Whether a group should have another full backup by now. */
+  boolean isBackupDue() {
+    return kept.values().stream().anyMatch(LogArchiver::isBackupDue);
+  }
+
   private void run() {
     long pause = 0;
     while (!rested(pause)) {
@@ -306,7 +322,10 @@ public final class GroupsArchiver extends GroupsBackup {
     findOmitted(moment);
     progress.step();
     try {
-      Moments.add(folder, moment, omitted, scheduler);
+      boolean mayPage =
+          groups.first() instanceof Backups own
+              && own.source().featureLevel() >= Moments.PAGES_LEVEL;
+      Moments.add(folder, moment, omitted, mayPage, scheduler);
     } finally {
       progress.pause();
     }
@@ -335,11 +354,9 @@ public final class GroupsArchiver extends GroupsBackup {
     }
   }
 
-  /* Terms come first: a group that was recovered or restored goes back in its indexes. */
   private void await(String name, LogPosition position, Cancellation cancel) {
     LogArchiver group = Objects.requireNonNull(kept.get(name));
-    while (group.reached().equals(LogPosition.NONE)
-        || Positions.ORDER.compare(group.reached(), position) < 0) {
+    while (!group.hasNoted(position)) {
       pause(group.commitsFailure(), group.isClosed() || cancel.isCancelled(), scheduler);
     }
   }

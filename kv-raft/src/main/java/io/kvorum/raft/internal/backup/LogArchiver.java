@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -42,10 +43,10 @@ public final class LogArchiver extends ContinuousBackup {
   private static final int CLOSE_SECONDS = 30;
   private static final long ROUND_MILLIS = 500;
   private static final long AGAIN_MILLIS = 5_000;
+  private static final int MOST_DOUBLINGS = 4;
 
   // Each request to a bucket costs money.
-  private static final long BUCKET_ROUND_MILLIS = 1_000;
-  private static final long BUCKET_POLL_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long BUCKET_POLL_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private final String replica;
   private final LogSource source;
@@ -57,8 +58,11 @@ public final class LogArchiver extends ContinuousBackup {
   private final Consumer<LogArchiver> whenClosed;
   private final Worker worker;
   private final Scheduler scheduler;
+  private final long intervalNanos;
+  private final AtomicBoolean isAwaited = new AtomicBoolean();
 
   private volatile LogPosition reached = LogPosition.NONE;
+  private volatile LogPosition noted = LogPosition.NONE;
   private volatile long sinceTs; // set before a position of its run is reached
   private volatile @Nullable KvException problem;
   private volatile boolean isAbandoned;
@@ -66,6 +70,9 @@ public final class LogArchiver extends ContinuousBackup {
   // Confined to the archiver's thread.
   private BackupStorage.@Nullable Lock lock;
   private long polledNanos;
+  private long committedNanos;
+  private boolean hasLostFile;
+  private int failedBackups;
   private @Nullable ArchiveWriter log;
   private LogSource.@Nullable Hold held;
 
@@ -84,6 +91,11 @@ public final class LogArchiver extends ContinuousBackup {
     this.scheduler = scheduler;
     this.regular = new RegularBackups(replica, source, folder, every, this::isBrokenOff, scheduler);
     this.progress = new Progress(folder, scheduler);
+    this.intervalNanos =
+        BackupStorage.of(folder) instanceof ObjectStorage bucket
+            ? bucket.commitInterval().toNanos()
+            : 0;
+    this.committedNanos = scheduler.nanos() - intervalNanos;
     this.check = check;
     this.whenKept = whenKept;
     this.whenClosed = whenClosed;
@@ -111,10 +123,23 @@ public final class LogArchiver extends ContinuousBackup {
 
   @Override
   public Optional<KvException> problem() {
-    return Optional.ofNullable(problem)
-        .or(progress::stall)
-        .or(regular::problem)
-        .or(regular.progress()::stall);
+    return commitsProblem().or(regular::problem).or(regular.progress()::stall);
+  }
+
+  /** The {@link #problem}, unless it concerns only the regular full backups. */
+  Optional<KvException> commitsProblem() {
+    return Optional.ofNullable(problem).or(progress::stall);
+  }
+
+  /** Whether the noted end has reached a position. If not, the next round waits for no interval. */
+  boolean hasNoted(LogPosition position) {
+    // Terms come first: a group that was recovered or restored goes back in its indexes.
+    boolean has =
+        !reached.equals(LogPosition.NONE) && Positions.ORDER.compare(noted, position) >= 0;
+    if (!has) {
+      isAwaited.set(true);
+    }
+    return has;
   }
 
   BackupStatus status() {
@@ -152,7 +177,8 @@ public final class LogArchiver extends ContinuousBackup {
 
   private void run() {
     while (!isClosed()) {
-      long pause = BackupStorage.isBucket(folder) ? BUCKET_ROUND_MILLIS : ROUND_MILLIS;
+      long pause = ROUND_MILLIS;
+      int failedBefore = failedBackups;
       try {
         follow();
         if (problem != null) {
@@ -164,7 +190,10 @@ public final class LogArchiver extends ContinuousBackup {
           tell(e);
         }
         letGo();
-        pause = AGAIN_MILLIS;
+        // A full backup that fails again has sent files; but no commit is kept during the pause.
+        pause =
+            AGAIN_MILLIS
+                << (failedBackups > failedBefore ? Math.min(failedBackups, MOST_DOUBLINGS) : 0);
       }
       progress.pause();
       worker.rest(pause, TimeUnit.MILLISECONDS);
@@ -184,10 +213,33 @@ public final class LogArchiver extends ContinuousBackup {
   private void follow() throws IOException {
     check.run();
     ArchiveWriter current = open();
+    boolean isUrgent = isAwaited.getAndSet(false) || isClosed();
+    if (isUrgent || scheduler.nanos() - committedNanos >= intervalNanos) {
+      current = copy(current);
+    }
+    LogPosition end = current.run().end().position();
+    current.note(isUrgent);
+    noted = current.noted().end().position();
+    reached = end;
+    LogSource.Hold behind = held;
+    if (behind != null) {
+      behind.reached(end.index());
+    }
+    if (!isClosed()) {
+      regular.follow();
+    }
+  }
+
+  /* Returns the writer, which is a new one after a gap. */
+  private ArchiveWriter copy(ArchiveWriter open) throws IOException {
+    ArchiveWriter current = open;
     Instant now = scheduler.now();
     boolean isCurrent = source.isReady();
     Commit applied = source.applied();
     check.run(); // again: keys may have left the group during a full backup
+    if (current.last().index() < applied.position().index()) {
+      committedNanos = scheduler.nanos();
+    }
     while (current.last().index() < applied.position().index()) {
       progress.step();
       LogReplay.Entry entry = source.entry(current.last().index() + 1);
@@ -208,16 +260,8 @@ public final class LogArchiver extends ContinuousBackup {
     if (current.last().index() == applied.position().index()) {
       current.commit(applied.timestamp(), history);
     }
-    Commit end = current.run().end();
-    whenKept.accept(isCurrent ? now : CommitTimes.time(end.timestamp()));
-    reached = end.position();
-    LogSource.Hold behind = held;
-    if (behind != null) {
-      behind.reached(end.position().index());
-    }
-    if (!isClosed()) {
-      regular.follow();
-    }
+    whenKept.accept(isCurrent ? now : CommitTimes.time(current.run().end().timestamp()));
+    return current;
   }
 
   private boolean isKept(LogReplay.Entry entry, ArchiveWriter current) throws IOException {
@@ -266,7 +310,9 @@ public final class LogArchiver extends ContinuousBackup {
         }
         LOG.warn("{}: {} was deleted, and the kept commits need it", replica, lost.get());
         reached = LogPosition.NONE;
+        hasLostFile = true;
       }
+      current.note(true);
       closeLog();
     }
     if (lock == null) {
@@ -279,19 +325,23 @@ public final class LogArchiver extends ContinuousBackup {
     if (held == null) {
       held = source.hold(); // before checking how far the log reaches
     }
-    return begin();
+    ArchiveWriter begun = begin();
+    hasLostFile = false;
+    failedBackups = 0;
+    return begun;
   }
 
   /* Resumes at the end of the log files if the log continues there; otherwise takes a full backup.
    * */
   private ArchiveWriter begin() throws IOException {
-    RestorePlan plan = new RestorePlan(folder);
-    FolderOwner.checkHistory(plan, source.lineage(), source.applied());
     HistoryName history = HistoryName.of(source.lineage());
+    boolean readsAll = hasLostFile || !BackupStorage.isBucket(folder);
+    RestorePlan plan = readsAll ? new RestorePlan(folder) : new RestorePlan(folder, history);
+    FolderOwner.checkHistory(plan, source.lineage(), source.applied());
     Predicate<LogRun> isOwn =
         run -> history.isNone() || run.history().isNone() || run.history().equals(history);
-    Optional<ArchiveWriter.Tip> tip =
-        ArchiveWriter.tip(plan, stepping(() -> isAbandoned))
+    Optional<ArchiveTip> tip =
+        (readsAll ? ArchiveTip.read(plan, stepping(() -> isAbandoned)) : ArchiveTip.near(plan))
             .filter(found -> isOwn.test(found.run()));
     if (tip.isPresent() && goesOnAt(tip.get())) {
       BackupManifest newest = plan.current().get(plan.current().size() - 1);
@@ -303,7 +353,7 @@ public final class LogArchiver extends ContinuousBackup {
     }
     LogPosition applied = source.applied().position();
     if (Stream.concat(
-            tip.stream().map(found -> found.end().last()),
+            tip.stream().map(ArchiveTip::last),
             plan.runs().stream().filter(isOwn).map(run -> run.end().position()))
         .anyMatch(end -> Positions.isBehind(applied, end))) {
       throw new UnavailableException(
@@ -313,14 +363,14 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   /* Positions alone do not prove one log: a group without an id, or a copied one, has the same. */
-  private boolean goesOnAt(ArchiveWriter.Tip tip) throws IOException {
+  private boolean goesOnAt(ArchiveTip tip) throws IOException {
     if (tip.lastCommand().isPresent()) {
       LogReplay.Entry kept = tip.lastCommand().get();
       if (source.holds(kept.position()) && !kept.equals(source.entry(kept.position().index()))) {
         return false;
       }
     }
-    return source.holds(tip.end().last());
+    return source.holds(tip.last());
   }
 
   /* A replica that restarts more often than the backup interval still gets its backups. */
@@ -330,12 +380,22 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   private ArchiveWriter beginAnew() throws IOException {
+    if (log != null) {
+      log.note(true);
+    }
     closeLog();
     regular.breakOff();
     progress.pause();
     CheckpointExport.Source checkpoint = source.open(this::holdInstead);
     progress.step();
-    Backup backup = Backups.write(checkpoint, folder, stepping(this::isBrokenOff), scheduler);
+    Backup backup;
+    try {
+      backup = Backups.write(checkpoint, folder, stepping(this::isBrokenOff), scheduler);
+    } catch (KvException e) {
+      failedBackups += BackupStorage.isBucket(folder) && RegularBackups.isCostly(e) ? 1 : 0;
+      throw e;
+    }
+    failedBackups = 0;
     regular.found(0);
     BackupManifest base = BackupManifest.read(backup.path());
     sinceTs = base.timestamp();

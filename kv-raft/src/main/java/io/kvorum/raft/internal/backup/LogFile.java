@@ -5,16 +5,14 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.apply.LogReplay;
-import io.kvorum.store.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -35,10 +33,12 @@ record LogFile(Path path, LogPosition begin) {
 
   static final Comparator<LogFile> ORDER = Comparator.comparing(LogFile::begin, Positions.ORDER);
 
+  static final String PREFIX = "log-";
+
   private static final Pattern NAME = Pattern.compile("log-(\\d{1,18})_(-1|\\d{1,18})");
   private static final int VERSION_AT = 6;
   private static final int CRC_BYTES = Integer.BYTES;
-  private static final int HEAD_BYTES = 8 + 2 * Long.BYTES + CRC_BYTES;
+  static final int HEAD_BYTES = 8 + 2 * Long.BYTES + CRC_BYTES;
   private static final int START_BYTES = Integer.BYTES + 2 * Long.BYTES;
   private static final int MAX_COMMAND_BYTES = 1 << 30;
 
@@ -49,21 +49,15 @@ record LogFile(Path path, LogPosition begin) {
 
   static LogFile at(Path folder, LogPosition begin) {
     return new LogFile(
-        directory(folder).resolve("log-" + begin.term() + "_" + begin.index()), begin);
+        directory(folder).resolve(PREFIX + begin.term() + "_" + begin.index()), begin);
   }
 
-  /** All log files of a folder of backups, the oldest first. */
-  static List<LogFile> in(Path folder) throws IOException {
-    List<LogFile> files = new ArrayList<>();
-    for (Path file : DurableFiles.list(directory(folder))) {
-      Matcher name = NAME.matcher(file.getFileName().toString());
-      if (name.matches()) {
-        long term = Long.parseLong(name.group(1));
-        files.add(new LogFile(file, new LogPosition(term, Long.parseLong(name.group(2)))));
-      }
-    }
-    files.sort(ORDER);
-    return files;
+  /** Where the file of this name begins; empty if it is no log file. */
+  static Optional<LogPosition> begin(String fileName) {
+    Matcher name = NAME.matcher(fileName);
+    return name.matches()
+        ? Optional.of(new LogPosition(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))))
+        : Optional.empty();
   }
 
   /** Takes an entry; false ends the reading before it. */
@@ -83,7 +77,12 @@ record LogFile(Path path, LogPosition begin) {
 
   /** Reads the entries in order, as far as they verify. */
   End read(Visitor visitor) throws IOException {
-    try (InputStream in = new BufferedInputStream(Files.newInputStream(path), 1 << 16)) {
+    return read(Files.newInputStream(path), visitor);
+  }
+
+  /** As {@link #read(Visitor)}, from the opened file, which it closes. */
+  End read(InputStream content, Visitor visitor) throws IOException {
+    try (InputStream in = new BufferedInputStream(content, 1 << 16)) {
       byte[] head = in.readNBytes(HEAD_BYTES);
       if (head.length < HEAD_BYTES) {
         return new End(0, begin, 0, false);
@@ -168,12 +167,22 @@ record LogFile(Path path, LogPosition begin) {
     return (int) crc.getValue();
   }
 
-  /** Begins the file, durably on return. It replaces only a file without a whole entry. */
-  Writer create(int version) throws IOException {
+  /** Only a file without a whole entry may be replaced. */
+  void checkEmpty() throws IOException {
     if (Files.exists(path) && !read((file, entry) -> true).last().equals(begin)) {
       throw new IOException(path + " holds other commits, and is not overwritten");
     }
-    Writer writer = new Writer(this, version, 0);
+  }
+
+  /** Begins the file: on a disk durably on return, in a bucket with its first entries. */
+  Writer create(int version) throws IOException {
+    Writer writer;
+    if (BackupStorage.of(path) instanceof ObjectStorage bucket) {
+      writer = new Writer(this, version, 0, new LogObject(bucket, this));
+    } else {
+      checkEmpty();
+      writer = new Writer(this, version, 0);
+    }
     try {
       writer.append(head(version));
       writer.sync();
@@ -190,15 +199,19 @@ record LogFile(Path path, LogPosition begin) {
 
     private final LogFile file;
     private final int version;
-    private final BackupStorage.Appender end;
+    private final Appender end;
     private long bytes;
 
-    /** Continues after the last whole entry, which ends at this offset, and cuts off the rest. */
+    /** Continues a file on a disk after its last whole entry, which ends at this offset. */
     Writer(LogFile file, int version, long bytes) throws IOException {
+      this(file, version, bytes, DiskStorage.append(file.path(), bytes));
+    }
+
+    private Writer(LogFile file, int version, long bytes, Appender end) {
       this.file = file;
       this.version = version;
       this.bytes = bytes;
-      this.end = BackupStorage.of(file.path()).append(file.path(), bytes);
+      this.end = end;
     }
 
     void add(LogReplay.Entry entry) throws IOException {

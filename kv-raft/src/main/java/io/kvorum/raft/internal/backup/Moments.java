@@ -15,10 +15,16 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -32,6 +38,10 @@ import java.util.stream.Stream;
 /** The moments that a folder of all groups notes. The package specifies the bytes. One thread. */
 final class Moments {
 
+  /** Release 0.4 knows no pages, and would prune the backups that their moments need. */
+  static final int PAGES_LEVEL = 4;
+
+  private static final int PAGE_LINES = 30;
   private static final String HEAD = "kvorum-moments 1\n";
   private static final String NO_GROUPS = "-";
   private static final int STEP_BYTES = 4096;
@@ -43,6 +53,9 @@ final class Moments {
 
   /** Each damage, by the number of sound moments before it. */
   private final SortedMap<Integer, String> damage = new TreeMap<>();
+
+  /** The pages, the oldest first, each with the number of moments up to its end. */
+  private final Map<Path, Integer> pages = new LinkedHashMap<>();
 
   private String omitted = "";
 
@@ -57,7 +70,22 @@ final class Moments {
       noteDamage = e.getMessage();
     }
     Path file = file(folder);
-    parse(Files.exists(file) ? Files.readString(file, ISO_8859_1) : "");
+    String last = NoteFile.text(file).orElse(""); // before the pages, to which its lines may move
+    Set<RestorePoint> seen = new HashSet<>();
+    List<Path> listed = pagesIn(folder);
+    try (BackupStorage.Reader reader = BackupStorage.of(folder).reader()) {
+      for (Path page : listed) {
+        try (InputStream in = reader.open(page, listed.stream().skip(pages.size() + 1L))) {
+          parse(page, new String(in.readAllBytes(), ISO_8859_1), seen);
+        } catch (NoSuchFileException e) {
+          all.clear(); // it was pruned meanwhile, after all earlier ones
+          damage.clear();
+          pages.replaceAll((earlier, end) -> 0);
+        }
+        pages.put(page, all.size());
+      }
+    }
+    parse(file, last, seen);
     if (noteDamage != null) {
       damage.putIfAbsent(all.size(), noteDamage);
     }
@@ -70,22 +98,41 @@ final class Moments {
     }
   }
 
-  private void parse(String text) {
+  static Path pages(Path folder) {
+    return folder.resolve("earlier-moments");
+  }
+
+  private static List<Path> pagesIn(Path folder) throws IOException {
+    return DurableFiles.list(pages(folder)).stream()
+        .filter(page -> String.valueOf(page.getFileName()).matches("\\d{19}"))
+        .toList();
+  }
+
+  /* Each file begins with a moment of the one before, so a lost page shows. */
+  private void parse(Path file, String text, Set<RestorePoint> seen) {
+    boolean mustRepeat = !all.isEmpty();
     int wholeBytes = text.lastIndexOf('\n') + 1; // in a line without an end its writer was stopped
     List<String> lines = text.substring(0, wholeBytes).lines().toList();
     for (int i = text.startsWith(HEAD) ? 1 : 0; i < lines.size(); i++) {
       Matcher line = LINE.matcher(lines.get(i));
       if (line.matches() && line.group(5).equals(NoteFile.checksum(line.group(1)))) {
-        all.add(
+        RestorePoint moment =
             new RestorePoint(
                 Long.parseLong(line.group(2)),
                 Long.parseLong(line.group(3)),
                 new TreeSet<>(
                     line.group(4).equals(NO_GROUPS)
                         ? List.of()
-                        : List.of(line.group(4).split(",")))));
+                        : List.of(line.group(4).split(","))));
+        if (seen.add(moment)) {
+          if (mustRepeat) {
+            damage.putIfAbsent(all.size(), "the moments before those in " + file + " are lost");
+          }
+          all.add(moment);
+        }
+        mustRepeat = false;
       } else {
-        damage.putIfAbsent(all.size(), file(folder) + " was changed in line " + (i + 1));
+        damage.putIfAbsent(all.size(), file + " was changed in line " + (i + 1));
       }
     }
   }
@@ -101,6 +148,38 @@ final class Moments {
   /** The timestamp of the last moment that was noted; 0 if there is none. */
   static long newestTimestamp(Path folder) throws IOException {
     return note(folder).read(Newest::decode).stream().mapToLong(Newest::ts).max().orElse(0);
+  }
+
+  private static NoteFile asideNote(Path folder) {
+    return new NoteFile(folder.resolve("UNSHARDED"), "kvorum-unsharded 1");
+  }
+
+  /** Whether the folder was given back to a store of one group, and has got no moment since. */
+  static boolean areSetAside(Path folder) throws IOException {
+    List<Long> noted = asideNote(folder).read(Long::valueOf);
+    return !noted.isEmpty() && newestTimestamp(folder) <= noted.get(0);
+  }
+
+  /** Changes {@link #areSetAside}, durably on return. */
+  static void setAside(Path folder, boolean isAside) throws IOException {
+    if (isAside != areSetAside(folder)) {
+      asideNote(folder)
+          .write(isAside ? List.of(Long.toString(newestTimestamp(folder))) : List.of());
+    }
+  }
+
+  /** Deletes moments that are set aside, with their groups. The note goes last. */
+  static void deleteSetAside(Path folder) throws IOException {
+    for (Path path :
+        List.of(
+            file(folder),
+            note(folder).path(),
+            pages(folder),
+            folder.resolve("groups"),
+            RestorePoint.ofFirst(folder),
+            asideNote(folder).path())) {
+      BackupStorage.of(folder).delete(path);
+    }
   }
 
   /** The folders of backups of the groups, as far as they are there. */
@@ -155,21 +234,46 @@ final class Moments {
     return all.get(count - 1);
   }
 
-  /** Adds a moment, durably on return. */
-  static void add(Path folder, RestorePoint moment, SortedSet<String> omitted, Ticker ticker)
+  /**
+   * Adds a moment, durably on return.
+   *
+   * @param mayPage whether the store has reached {@link #PAGES_LEVEL}
+   */
+  static void add(
+      Path folder, RestorePoint moment, SortedSet<String> omitted, boolean mayPage, Ticker ticker)
       throws IOException {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
       refuseLaterFormat(folder);
-      long end = wholeBytes(file(folder));
-      ByteBuffer rest = ByteBuffer.wrap(((end == 0 ? HEAD : "") + line(moment)).getBytes(US_ASCII));
-      BackupStorage storage = BackupStorage.of(folder);
-      try (BackupStorage.Appender file = storage.append(file(folder), end)) {
-        file.add(rest);
-        file.sync();
+      if (BackupStorage.isBucket(folder)) {
+        addInBucket(folder, moment, mayPage);
+      } else {
+        append(folder, moment);
       }
-      storage.sync(folder);
       note(folder).write(List.of(moment.ts() + " " + String.join(",", omitted)));
     }
+  }
+
+  private static void append(Path folder, RestorePoint moment) throws IOException {
+    long end = wholeBytes(file(folder));
+    try (Appender file = DiskStorage.append(file(folder), end)) {
+      file.add(ByteBuffer.wrap(((end == 0 ? HEAD : "") + line(moment)).getBytes(US_ASCII)));
+      file.sync();
+    }
+    BackupStorage.of(folder).sync(folder);
+  }
+
+  /* An object is replaced as a whole, so its older lines move to a page. */
+  private static void addInBucket(Path folder, RestorePoint moment, boolean mayPage)
+      throws IOException {
+    BackupStorage storage = BackupStorage.of(folder);
+    String found = NoteFile.text(file(folder)).orElse("");
+    String text = found.contains("\n") ? found.substring(0, found.lastIndexOf('\n') + 1) : HEAD;
+    if (mayPage && text.lines().count() > PAGE_LINES) {
+      Path page = pages(folder).resolve(String.format(Locale.ROOT, "%019d", moment.ts()));
+      storage.replace(page, text.getBytes(ISO_8859_1));
+      text = HEAD + text.substring(text.lastIndexOf('\n', text.length() - 2) + 1);
+    }
+    storage.replace(file(folder), (text + line(moment)).getBytes(ISO_8859_1));
   }
 
   private static void refuseLaterFormat(Path folder) throws IOException {
@@ -199,12 +303,19 @@ final class Moments {
     }
   }
 
-  /** Keeps only some of the moments, durably on return. */
+  /** Drops the moments that need not stay, durably on return. A page goes only as a whole. */
   static void retain(Path folder, Predicate<RestorePoint> stays, Ticker ticker) throws IOException {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
+      Moments moments = new Moments(folder);
+      long given = moments.all.stream().takeWhile(stays.negate()).count();
+      for (Map.Entry<Path, Integer> page : moments.pages.entrySet()) {
+        if (page.getValue() > given) {
+          return;
+        }
+        BackupStorage.of(folder).deleteFiles(List.of(page.getKey()));
+      }
       String lines =
-          new Moments(folder)
-              .all.stream().filter(stays).map(Moments::line).collect(Collectors.joining());
+          moments.all.stream().filter(stays).map(Moments::line).collect(Collectors.joining());
       BackupStorage.of(folder).replace(file(folder), (HEAD + lines).getBytes(US_ASCII));
     }
   }

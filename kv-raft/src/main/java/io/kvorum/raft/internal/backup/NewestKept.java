@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last commit that the backups of one group have kept, by their notes.
+ * The last commit that the backups of one group have kept.
  *
  * @param history the id of its history; null if the group had none
  */
@@ -28,7 +28,7 @@ public record NewestKept(Commit last, @Nullable UUID history) {
     RestorePlan plan = new RestorePlan(source);
     return Stream.concat(
             plan.backups().stream().map(NewestKept::of),
-            plan.runs().stream().map(run -> of(run.end(), run.history())))
+            plan.keptRuns().stream().map(run -> of(run.end(), run.history())))
         .filter(kept -> !plan.histories().isSetAside(kept.last().position()))
         .max(Comparator.comparing(kept -> kept.last().position(), Positions.ORDER));
   }

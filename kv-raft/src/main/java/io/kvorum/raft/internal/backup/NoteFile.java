@@ -6,9 +6,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.zip.CRC32C;
 
@@ -26,10 +27,10 @@ record NoteFile(Path path, String head) {
    * @throws StoreFailedException if a later release has written it
    */
   <T> List<T> read(Function<String, T> decoder) throws IOException {
-    if (!Files.exists(path)) {
+    String text = text(path).orElse(null);
+    if (text == null) {
       return List.of();
     }
-    String text = Files.readString(path, ISO_8859_1);
     String body = text.substring(0, text.lastIndexOf('\n', text.length() - 2) + 1);
     if (body.isEmpty() || !text.equals(body + checksum(body) + "\n")) {
       throw new StoreCorruptException(path + " was cut or changed", null);
@@ -40,6 +41,15 @@ record NoteFile(Path path, String head) {
       return body.lines().skip(1).map(decoder).toList();
     } catch (IllegalArgumentException e) {
       throw new StoreCorruptException(path + " is damaged: " + e.getMessage(), e);
+    }
+  }
+
+  /** The content of a file that is replaced as a whole; empty if it is missing. */
+  static Optional<String> text(Path file) throws IOException {
+    try {
+      return Optional.of(new String(BackupStorage.of(file).read(file), ISO_8859_1));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
     }
   }
 

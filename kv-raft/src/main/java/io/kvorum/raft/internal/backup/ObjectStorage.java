@@ -6,6 +6,7 @@ import io.kvorum.api.UnavailableException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -26,6 +27,12 @@ public interface ObjectStorage extends BackupStorage {
     return failure.getCause() instanceof AccessDeniedException;
   }
 
+  /** The shortest time between two objects with commits. */
+  Duration commitInterval();
+
+  /** Writes a new file; false, without a change, if there is one with other content. */
+  boolean add(Path file, byte[] content) throws IOException;
+
   /**
    * Sends a file of this host.
    *
@@ -33,9 +40,21 @@ public interface ObjectStorage extends BackupStorage {
    */
   void upload(Path local, Path file, String sha256, Cancellation cancel) throws IOException;
 
-  /** Shows a backup in its folder that was written while it was {@link #retire retired}. */
+  /** Whether this client has the right to delete the files of a backup. */
+  boolean mayDelete(Path backup) throws IOException;
+
+  /** Hides a backup that is about to be written. */
+  void begin(Path backup, boolean mayDelete) throws IOException;
+
+  /** Shows a backup that was {@link #begin begun}. */
   void publish(Path backup) throws IOException;
 
-  /** All files below a directory, at any depth. */
-  List<Path> files(Path directory) throws IOException;
+  /** The backups that are begun or retired. */
+  List<Path> unfinished(Path folder) throws IOException;
+
+  /** Deletes one of the {@link #unfinished} backups. */
+  void discard(Path backup) throws IOException;
+
+  /** The files below a directory, at any depth, whose paths contain a text. */
+  List<Path> files(Path directory, String infix) throws IOException;
 }

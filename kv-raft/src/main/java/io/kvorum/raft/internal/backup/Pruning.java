@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -25,12 +26,72 @@ import java.util.stream.IntStream;
  */
 final class Pruning {
 
+  private static final int FILES_AT_ONCE = 1_000;
+
   private Pruning() {}
+
+  /** Whether there may be a backup to delete. Reads neither the log nor the moments. */
+  static boolean isDue(Path folder, int keep, long since) throws IOException {
+    RestorePlan plan = new RestorePlan(folder);
+    if (!holdsAll(folder)) {
+      int first = firstKept(plan, keep, since);
+      return first > 0 || (first == 0 && !plan.damaged().isEmpty());
+    }
+    for (Path group : Moments.folders(folder)) {
+      if (isDue(group, keep, since)) {
+        return true;
+      }
+    }
+    return !plan.listing().isEmpty() && endsBy(plan, since);
+  }
+
+  private static boolean holdsAll(Path folder) throws IOException {
+    return RestorePoint.areIn(folder) && !Moments.areSetAside(folder);
+  }
+
+  private static boolean endsBy(RestorePlan plan, long ts) {
+    return plan.histories().points().stream().allMatch(point -> point.commit().timestamp() <= ts);
+  }
+
+  /**
+   * Keeps the given number of backups, and each moment since a timestamp. Returns the deleted
+   * backups.
+   */
+  static List<Path> run(Path folder, int keep, long since, Ticker ticker) throws IOException {
+    if (holdsAll(folder)) {
+      return ofAllGroups(folder, keep, since, ticker);
+    }
+    List<Path> deleted = new ArrayList<>(ofGroup(folder, keep, since, ticker));
+    if (Moments.areSetAside(folder)) {
+      deleted.addAll(deleteSetAside(folder, since, ticker));
+    }
+    return deleted;
+  }
+
+  /* The groups of a copy go once its last moment is older than the oldest backup that stays. */
+  private static List<Path> deleteSetAside(Path folder, long since, Ticker ticker)
+      throws IOException {
+    try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
+      long last = Moments.newestTimestamp(folder);
+      List<BackupManifest> kept = new RestorePlan(folder).current();
+      List<Path> backups = new ArrayList<>();
+      if (Moments.areSetAside(folder)
+          && last <= since
+          && !kept.isEmpty()
+          && last < kept.get(0).timestamp()) {
+        for (Path group : Moments.folders(folder)) {
+          backups.addAll(CheckpointExport.copies(group));
+        }
+        Moments.deleteSetAside(folder);
+      }
+      return backups;
+    }
+  }
 
   /**
    * Prunes each group as far as the moments since a timestamp allow. Returns the deleted backups.
    */
-  static List<Path> ofAllGroups(Path folder, int keep, long since, Ticker ticker)
+  private static List<Path> ofAllGroups(Path folder, int keep, long since, Ticker ticker)
       throws IOException {
     Moments moments = new Moments(folder);
     RestorePoint unused = moments.newest(MvccStore.LATEST); // refuses a folder whose end is lost
@@ -54,6 +115,7 @@ final class Pruning {
     RestorePlan first = new RestorePlan(RestorePoint.ofFirst(folder));
     if (Moments.hasEarlierBackups(folder)
         && moments.all().get(0).ts() <= since
+        && endsBy(new RestorePlan(folder), since)
         && first.backups().size() >= keep
         && areSound(folder, moments.newest(since))) {
       deleted.addAll(deleteEarlier(folder, ticker));
@@ -93,16 +155,13 @@ final class Pruning {
     }
   }
 
-  /**
-   * Keeps the given number of backups, and each moment since a timestamp. Returns the deleted
-   * backups.
-   */
-  static List<Path> ofGroup(Path folder, int keep, long since, Ticker ticker) throws IOException {
+  private static List<Path> ofGroup(Path folder, int keep, long since, Ticker ticker)
+      throws IOException {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
       BackupStorage.of(folder).deleteUnfinished(folder);
       RestorePlan plan = new RestorePlan(folder);
       List<BackupManifest> backups = plan.current();
-      int first = Math.min(backups.size() - keep, firstNeeded(plan, since));
+      int first = firstKept(plan, keep, since);
       if (first == 0 && !hasOlderFiles(plan, backups.get(0))) {
         return List.of(); // spares reading a whole backup
       }
@@ -111,6 +170,10 @@ final class Pruning {
       }
       return first < 0 ? List.of() : deleteBefore(plan, backups.subList(first, backups.size()));
     }
+  }
+
+  private static int firstKept(RestorePlan plan, int keep, long since) {
+    return Math.min(plan.current().size() - keep, firstNeeded(plan, since));
   }
 
   /* The index in the current backups; -1 if none is old enough. Histories may overlap in time. */
@@ -129,11 +192,12 @@ final class Pruning {
         .orElse(-1);
   }
 
-  private static boolean hasOlderFiles(RestorePlan plan, BackupManifest oldest) {
+  private static boolean hasOlderFiles(RestorePlan plan, BackupManifest oldest) throws IOException {
+    Optional<LogFile> needed = plan.files().after(oldest.position());
     return !plan.damaged().isEmpty()
         || plan.files().stream()
-            .filter(file -> Positions.ORDER.compare(file.begin(), oldest.position()) < 0)
-            .anyMatch(file -> !plan.fileAfter(oldest.position()).equals(Optional.of(file)));
+            .takeWhile(file -> Positions.ORDER.compare(file.begin(), oldest.position()) < 0)
+            .anyMatch(file -> !needed.equals(Optional.of(file)));
   }
 
   private static List<Path> deleteBefore(RestorePlan plan, List<BackupManifest> kept)
@@ -147,10 +211,11 @@ final class Pruning {
         histories.points().stream()
             .filter(point -> histories.isSetAside(point.commit().position()))
             .allMatch(point -> point.commit().timestamp() < kept.get(0).timestamp());
-    for (LogFile file : plan.files()) {
-      if (endsAside && histories.isSetAside(file.begin())) {
-        delete(file);
-      }
+    LogListing files = plan.files();
+    if (endsAside
+        && !files.isEmpty()
+        && histories.isSetAside(files.get(files.size() - 1).begin())) {
+      deleteLogs(plan.folder(), histories::isSetAside);
     }
     for (Path backup : CheckpointExport.copies(plan.folder())) {
       LogPosition position = CheckpointExport.position(backup).orElseThrow();
@@ -161,19 +226,37 @@ final class Pruning {
       }
     }
     storage.deleteUnfinished(plan.folder());
-    Set<LogFile> needed = new HashSet<>();
-    kept.forEach(backup -> plan.fileAfter(backup.position()).ifPresent(needed::add));
-    for (LogFile file : plan.files()) {
-      if (Positions.ORDER.compare(file.begin(), oldest) < 0 && !needed.contains(file)) {
-        delete(file);
-      }
-    }
+    Set<LogPosition> needed = new HashSet<>();
+    kept.forEach(
+        backup -> files.after(backup.position()).map(LogFile::begin).ifPresent(needed::add));
+    deleteLogs(
+        plan.folder(),
+        begin -> Positions.ORDER.compare(begin, oldest) < 0 && !needed.contains(begin));
     return deleted;
   }
 
-  private static void delete(LogFile file) throws IOException {
-    BackupStorage storage = BackupStorage.of(file.path());
-    storage.delete(BackupBlobs.directory(file));
-    storage.delete(file.path());
+  /* Deletes log files by where they begin, and their blobs, also those of a file never written. */
+  private static void deleteLogs(Path folder, Predicate<LogPosition> goes) throws IOException {
+    BackupStorage storage = BackupStorage.of(folder);
+    Path directory = LogFile.directory(folder);
+    String ofBlobs = "." + BackupBlobs.DIRECTORY;
+    List<Path> files = new ArrayList<>();
+    storage.names(
+        directory,
+        LogFile.PREFIX,
+        name -> {
+          if (LogFile.begin(name.replace(ofBlobs, "")).filter(goes).isEmpty()) {
+            return;
+          } else if (name.endsWith(ofBlobs)) {
+            storage.delete(directory.resolve(name));
+          } else {
+            files.add(directory.resolve(name));
+          }
+          if (files.size() == FILES_AT_ONCE) {
+            storage.deleteFiles(files);
+            files.clear();
+          }
+        });
+    storage.deleteFiles(files);
   }
 }

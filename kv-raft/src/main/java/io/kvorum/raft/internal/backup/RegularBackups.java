@@ -4,20 +4,23 @@ package io.kvorum.raft.internal.backup;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
+import io.kvorum.api.StoreLockedException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Adds a full backup to a folder from time to time. Each backup has its own thread, because it may
- * take hours and commits are archived meanwhile. A failed backup is retried every few seconds.
+ * take hours and commits are archived meanwhile. A failed backup is retried after a pause that
+ * doubles.
  *
  * <p>One thread begins and ends the backups; any thread may ask.
  */
@@ -25,7 +28,8 @@ final class RegularBackups {
 
   private static final Logger LOG = LoggerFactory.getLogger(RegularBackups.class);
 
-  private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final Duration FIRST_PAUSE = Duration.ofSeconds(5);
+  private static final Duration LONGEST_PAUSE = Duration.ofMinutes(15);
 
   private final String replica;
   private final LogSource source;
@@ -38,6 +42,7 @@ final class RegularBackups {
   private volatile long lastNanos;
   private volatile boolean hasBackup;
   private volatile long failedNanos;
+  private volatile int failures; // one writer at a time
   private volatile boolean isBrokenOff;
   private volatile @Nullable KvException problem;
 
@@ -64,7 +69,20 @@ final class RegularBackups {
   void found(long ageNanos) {
     lastNanos = scheduler.nanos() - ageNanos;
     hasBackup = true;
-    problem = null;
+    if (!isDue()) {
+      problem = null;
+      failures = 0;
+    }
+  }
+
+  /** Whether a backup that has failed so may have sent files. */
+  static boolean isCostly(RuntimeException failure) {
+    return !(failure instanceof StoreLockedException);
+  }
+
+  private Duration pause() {
+    Duration doubled = FIRST_PAUSE.multipliedBy(1L << Math.min(failures, Short.SIZE));
+    return Collections.min(List.of(doubled, LONGEST_PAUSE, Duration.ofNanos(everyNanos)));
   }
 
   /** The age of the newest backup in the folder; empty until it is known. */
@@ -95,7 +113,7 @@ final class RegularBackups {
   /** Begins a backup if one is due and none is in progress. */
   void follow() {
     boolean isWriting = writer != null && writer.isAlive();
-    boolean rests = problem != null && scheduler.nanos() - failedNanos < AGAIN_NANOS;
+    boolean rests = problem != null && scheduler.nanos() - failedNanos < pause().toNanos();
     if (isDue() && !isWriting && !rests) {
       Thread next = scheduler.thread("kvorum-" + replica + "-backup-all", this::write);
       next.start();
@@ -108,8 +126,7 @@ final class RegularBackups {
       CheckpointExport.Source checkpoint = source.open();
       progress.step();
       Backup unused = Backups.write(checkpoint, folder, this::isCancelled, scheduler);
-      lastNanos = scheduler.nanos();
-      problem = null;
+      found(0);
     } catch (RuntimeException e) {
       if (!isCancelled()) {
         tell(e);
@@ -126,9 +143,11 @@ final class RegularBackups {
 
   private void tell(RuntimeException e) {
     String what = "no backup of everything was added to " + folder + ": " + DiskError.reason(e);
-    if (problem == null) {
+    if (problem == null || isCostly(e)) {
       LOG.warn("{}: {}", replica, what);
     }
+    int before = failures;
+    failures = isCostly(e) ? before + 1 : before;
     failedNanos = scheduler.nanos();
     problem = e instanceof KvException known ? known : new KvException(what, e);
   }

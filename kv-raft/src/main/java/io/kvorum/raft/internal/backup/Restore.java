@@ -134,29 +134,43 @@ public final class Restore {
       boolean isOfAll,
       Path scratch) {
     try {
-      RestorePlan plan = new RestorePlan(folder);
-      BackupManifest base;
-      try (Scratch copy = new Scratch(scratch)) {
-        base = plan.base(upTo, backup -> backup.copyStore(scratch)).orElseThrow(() -> noBase(plan));
-        store.installCheckpoint(scratch);
-      }
-      RestorePlan.Walk walk;
-      try (LogReplay replay = new LogReplay(store, upTo)) {
-        walk = plan.walk(base, (file, entry) -> replay.add(entry));
-        replay.finish();
-      }
-      if (!walk.isStopped() && store.lastCommitTs() != upTo) {
-        Optional<String> missing =
-            isOfAll ? Optional.of(beforeMoment(walk, upTo)) : gapBefore(walk, upTo);
-        if (missing.isPresent()) {
-          throw refusal(plan, missing.get());
-        }
-      }
-      fillBlobs(store, blobs, folder, base);
-      plan.damaged().values().forEach(damage -> LOG.warn("restored in spite of this: {}", damage));
+      Commit unused =
+          Folders.despitePruning(
+              folder, () -> replay(store, blobs, folder, upTo, isOfAll, scratch), any -> true);
     } catch (IOException e) {
       throw Folders.unreadable(folder, e);
     }
+  }
+
+  private static Commit replay(
+      CheckpointableStore store,
+      LocalBlobs blobs,
+      Path folder,
+      long upTo,
+      boolean isOfAll,
+      Path scratch)
+      throws IOException {
+    RestorePlan plan = new RestorePlan(folder);
+    BackupManifest base;
+    try (Scratch copy = new Scratch(scratch)) {
+      base = plan.base(upTo, backup -> backup.copyStore(scratch)).orElseThrow(() -> noBase(plan));
+      store.installCheckpoint(scratch);
+    }
+    RestorePlan.Walk walk;
+    try (LogReplay replay = new LogReplay(store, upTo)) {
+      walk = plan.walk(base, (file, entry) -> replay.add(entry));
+      replay.finish();
+    }
+    if (!walk.isStopped() && store.lastCommitTs() != upTo) {
+      Optional<String> missing =
+          isOfAll ? Optional.of(beforeMoment(walk, upTo)) : gapBefore(walk, upTo);
+      if (missing.isPresent()) {
+        throw refusal(plan, missing.get());
+      }
+    }
+    fillBlobs(store, blobs, folder, base);
+    plan.damaged().values().forEach(damage -> LOG.warn("restored in spite of this: {}", damage));
+    return walk.end();
   }
 
   private static String beforeMoment(RestorePlan.Walk walk, long moment) {

@@ -3,17 +3,20 @@ package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +24,9 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -40,22 +45,44 @@ final class RestorePlan {
   private final List<BackupManifest> backups = new ArrayList<>();
   private final SortedMap<Path, String> damaged = new TreeMap<>();
   private final List<LogRun> runs = new ArrayList<>();
-  private final List<LogFile> files;
+  private final List<Path> listing;
   private final Histories histories;
 
-  /** Reads the names and notes of a folder. The end comes first: a writer notes it last. */
+  // Read at the first question.
+  private @Nullable LogListing files;
+  private @Nullable List<LogRun> keptRuns;
+
+  /** Reads the names and notes of a folder. */
   RestorePlan(Path folder) throws IOException {
+    this(folder, HistoryName.NONE);
+  }
+
+  /**
+   * A plan for a writer. If that has a backup in the folder, the plan may lack the backups before
+   * its newest one: they cannot change the owner or the newest state.
+   */
+  RestorePlan(Path folder, HistoryName writer) throws IOException {
     this.folder = folder;
-    NoteFile end = LogRun.file(folder);
+    NoteFile end = LogRun.file(folder); // first: a writer notes it last
     try {
       runs.addAll(end.read(LogRun::decode));
     } catch (StoreCorruptException e) {
       damaged.put(end.path(), String.valueOf(e.getMessage()));
     }
     Map<Path, UnavailableException> denied = new TreeMap<>();
-    for (Path path : CheckpointExport.copies(folder)) {
+    List<Assignment> assignments = Assignment.read(folder);
+    boolean mayStop =
+        !writer.isNone()
+            && (assignments.isEmpty()
+                || assignments.get(assignments.size() - 1).history().equals(writer.id()));
+    listing = listing(folder);
+    for (Path path : listing) {
       try {
-        backups.add(BackupManifest.read(path));
+        BackupManifest backup = BackupManifest.read(path);
+        backups.add(backup);
+        if (mayStop && backup.history().equals(writer)) {
+          break;
+        }
       } catch (StoreCorruptException e) {
         damaged.put(path, String.valueOf(e.getMessage()));
       } catch (UnavailableException e) {
@@ -69,14 +96,30 @@ final class RestorePlan {
         Comparator.comparingLong((BackupManifest backup) -> backup.history().beginTs())
             .thenComparingLong(BackupManifest::timestamp)
             .thenComparing(BackupManifest::position, Positions.ORDER));
-    files = LogFile.in(folder);
-    histories = new Histories(backups, runs, Assignment.read(folder));
+    histories = new Histories(backups, runs, assignments);
     denied.forEach(this::passOver);
+  }
+
+  /** The directories of the backups in a folder, sound or not, the highest position first. */
+  static List<Path> listing(Path folder) throws IOException {
+    return CheckpointExport.copies(folder).stream()
+        .sorted(Comparator.comparing(RestorePlan::position, Positions.ORDER.reversed()))
+        .toList();
+  }
+
+  /** The position of a backup, by its name. */
+  static LogPosition position(Path backup) {
+    return CheckpointExport.position(backup).orElseThrow();
+  }
+
+  /** The {@link #listing(Path)} from which this plan was made. */
+  List<Path> listing() {
+    return listing;
   }
 
   /* The newest backup is never passed over: it tells the owner, and the keys may be wrong. */
   private void passOver(Path backup, UnavailableException why) {
-    LogPosition position = CheckpointExport.position(backup).orElseThrow();
+    LogPosition position = position(backup);
     boolean isOld =
         histories.isSetAside(position)
             || current().stream()
@@ -110,11 +153,70 @@ final class RestorePlan {
     return damaged;
   }
 
+  /** The runs as they are noted. */
   List<LogRun> runs() {
     return runs;
   }
 
-  List<LogFile> files() {
+  /** The runs with the files that follow the noted end; the last timestamp is then an estimate. */
+  List<LogRun> keptRuns() throws IOException {
+    if (keptRuns == null) {
+      List<LogRun> kept = new ArrayList<>(runs);
+      if (!kept.isEmpty()) {
+        LogRun last = kept.remove(kept.size() - 1);
+        Commit end = follow(last.end(), entry -> {});
+        kept.add(new LogRun(last.begin(), end, last.history()));
+      }
+      keptRuns = kept;
+    }
+    return keptRuns;
+  }
+
+  /** Reads on through the files that begin exactly where the one before ends. Lists nothing. */
+  Commit follow(Commit from, Consumer<LogReplay.Entry> visitor) throws IOException {
+    AtomicLong timestamp = new AtomicLong(from.timestamp());
+    LogPosition last = from.position();
+    while (true) {
+      LogFile file = LogFile.at(folder, last);
+      try {
+        last =
+            file.read(
+                    (same, entry) -> {
+                      visitor.accept(entry);
+                      timestamp.set(estimate(timestamp.get(), entry));
+                      return true;
+                    })
+                .last();
+      } catch (NoSuchFileException e) {
+        // The files end here.
+      }
+      if (last.equals(file.begin())) {
+        return new Commit(timestamp.get(), last);
+      }
+    }
+  }
+
+  /*
+   * The timestamp after an entry. It may be some ticks high: a refused request takes none. It is too
+   * low while a leader whose clock is behind commits above the ceiling of an earlier leader.
+   */
+  private static long estimate(long before, LogReplay.Entry entry) {
+    long ts = before;
+    ByteString bytes = entry.command();
+    if (bytes != null) {
+      Command command = Commands.decode(bytes);
+      for (Request request : command.requests()) {
+        long atLeast = request instanceof Request.Clock clock ? clock.atLeast() : 0;
+        ts = Math.max(ts + 1, Math.max(atLeast, command.clockHint()));
+      }
+    }
+    return ts;
+  }
+
+  LogListing files() throws IOException {
+    if (files == null) {
+      files = new LogListing(folder);
+    }
     return files;
   }
 
@@ -133,15 +235,9 @@ final class RestorePlan {
   }
 
   /** The backup from which a moment is restored, among those that pass a check. */
-  Optional<BackupManifest> base(long ts, Consumer<BackupManifest> check) {
-    List<BackupManifest> candidates =
-        keptBy(ts)
-            .map(
-                keeper ->
-                    backups.stream()
-                        .filter(backup -> backup.history().beginTs() <= keeper.beginTs())
-                        .toList())
-            .orElseGet(this::current);
+  Optional<BackupManifest> base(long ts, Consumer<BackupManifest> check) throws IOException {
+    Optional<HistoryName> keeper = ts == MvccStore.LATEST ? Optional.empty() : keptBy(ts);
+    List<BackupManifest> candidates = keeper.map(this::upTo).orElseGet(this::current);
     for (int i = candidates.size() - 1; i >= 0; i--) {
       BackupManifest backup = candidates.get(i);
       if (backup.timestamp() <= ts && passes(backup, check)) {
@@ -151,22 +247,54 @@ final class RestorePlan {
     return Optional.empty();
   }
 
+  private List<BackupManifest> upTo(HistoryName last) {
+    return backups.stream().filter(backup -> backup.history().beginTs() <= last.beginTs()).toList();
+  }
+
   /**
    * The history that has kept a moment; empty for a moment after all that is kept. One history
    * keeps commits at a time. Runs overlap only because a new owner's first backup has the timestamp
    * of its last commit, which may be old; so the run that ends first has the commits of that time.
+   * A backup has its own timestamp unless a kept commit of another history has it too: the backup
+   * can still be restored by its path, and the commit in no other way.
    */
-  Optional<HistoryName> keptBy(long ts) {
-    return backups.stream()
-        .filter(backup -> CommitTimes.names(ts, backup.timestamp()))
-        .map(BackupManifest::history)
-        .reduce((earlier, later) -> later)
-        .or(
-            () ->
-                runs.stream()
-                    .filter(run -> mayCover(run, ts))
-                    .min(Comparator.comparingLong(run -> run.end().timestamp()))
-                    .map(LogRun::history));
+  Optional<HistoryName> keptBy(long ts) throws IOException {
+    Optional<HistoryName> ofBackup =
+        backups.stream()
+            .filter(backup -> CommitTimes.names(ts, backup.timestamp()))
+            .map(BackupManifest::history)
+            .reduce((earlier, later) -> later);
+    Optional<HistoryName> ofRun =
+        keptRuns().stream()
+            .filter(run -> mayCover(run, ts))
+            .min(Comparator.comparingLong(run -> run.end().timestamp()))
+            .map(LogRun::history);
+    boolean isContested = ofBackup.isPresent() && ofRun.isPresent() && !ofBackup.equals(ofRun);
+    return isContested && hasCommit(ofRun.get(), ts) ? ofRun : ofBackup.or(() -> ofRun);
+  }
+
+  private boolean hasCommit(HistoryName history, long ts) throws IOException {
+    long millis = LogTime.millisOf(ts);
+    Optional<BackupManifest> base =
+        upTo(history).stream()
+            .filter(backup -> backup.timestamp() <= ts)
+            .reduce((earlier, later) -> later);
+    if (base.isEmpty()) {
+      return false;
+    }
+    AtomicLong reached = new AtomicLong(base.get().timestamp());
+    Walk unused =
+        walk(
+            base.get(),
+            (file, entry) -> {
+              long next = estimate(reached.get(), entry);
+              if (LogTime.millisOf(next) <= millis) {
+                reached.set(next);
+              }
+              return LogTime.millisOf(next) <= millis;
+            });
+    return LogTime.millisOf(reached.get()) == millis
+        && (reached.get() >= ts || CommitTimes.names(ts, reached.get()));
   }
 
   private boolean mayCover(LogRun run, long ts) {
@@ -176,20 +304,9 @@ final class RestorePlan {
             .noneMatch(backup -> backup.position().equals(run.begin()) && backup.timestamp() > ts);
   }
 
-  /** The only file in which the entry after a position can be. */
-  Optional<LogFile> fileAfter(LogPosition position) {
-    int found = Collections.binarySearch(files, LogFile.at(folder, position), LogFile.ORDER);
-    for (int i = found < 0 ? -found - 2 : found; i >= 0; i--) {
-      if (Positions.leadsTo(files.get(i).begin(), position)) {
-        return Optional.of(files.get(i));
-      }
-    }
-    return Optional.empty();
-  }
-
   /** Visits the archived entries after a backup, until they end or the visitor refuses one. */
   Walk walk(BackupManifest base, LogFile.Visitor visitor) throws IOException {
-    Walk walk = new Walk(base, visitor);
+    Walk walk = new Walk(base, files(), visitor);
     walk.run();
     return walk;
   }
@@ -198,6 +315,7 @@ final class RestorePlan {
   final class Walk {
 
     private final BackupManifest base;
+    private final LogListing listed;
     private final LogFile.Visitor visitor;
     private LogPosition position;
     private long timestamp;
@@ -206,8 +324,9 @@ final class RestorePlan {
     private @Nullable String damage;
     private boolean isEndUnknown;
 
-    private Walk(BackupManifest base, LogFile.Visitor visitor) {
+    private Walk(BackupManifest base, LogListing listed, LogFile.Visitor visitor) {
       this.base = base;
+      this.listed = listed;
       this.visitor = visitor;
       this.position = base.position();
       this.timestamp = base.timestamp();
@@ -215,11 +334,18 @@ final class RestorePlan {
     }
 
     private void run() throws IOException {
-      Optional<LogFile> next = fileAfter(position);
-      while (next.isPresent() && !isStopped) {
-        LogFile file = next.get();
-        judge(file, file.read(this::visit));
-        next = fileAfter(position).filter(other -> !other.equals(file));
+      try (BackupStorage.Reader reader = BackupStorage.of(folder).reader()) {
+        Optional<LogFile> next = listed.after(position);
+        while (next.isPresent() && !isStopped) {
+          LogFile file = next.get();
+          Stream<Path> later = listed.above(file.begin()).map(LogFile::path);
+          judge(file, file.read(reader.open(file.path(), later), this::visit));
+          next =
+              listed
+                  .after(position)
+                  .filter(other -> LogFile.ORDER.compare(other, file) > 0)
+                  .or(() -> unlisted(file));
+        }
       }
       if (isStopped) {
         damage = null;
@@ -230,6 +356,14 @@ final class RestorePlan {
                 + LogFile.at(folder, position).path()
                 + " is lost";
       }
+    }
+
+    /* A listing is no snapshot: it may have a new file, and lack the one before. */
+    private Optional<LogFile> unlisted(LogFile last) {
+      return Optional.of(LogFile.at(folder, position))
+          .filter(file -> !isStopped && !file.equals(last))
+          .filter(file -> listed.above(position).findFirst().isPresent())
+          .filter(file -> Files.exists(file.path()));
     }
 
     private boolean visit(LogFile file, LogReplay.Entry entry) throws IOException {
@@ -245,27 +379,14 @@ final class RestorePlan {
       return !isStopped;
     }
 
-    /*
-     * Exact at a noted end. Elsewhere the result may be some ticks high: a refused request takes
-     * none. The result is too low while a leader whose clock is behind commits above the ceiling of
-     * an earlier leader.
-     */
+    /* Exact at a noted end. */
     private long timestampAfter(LogReplay.Entry entry) {
-      long ts = timestamp;
-      ByteString bytes = entry.command();
-      if (bytes != null) {
-        Command command = Commands.decode(bytes);
-        for (Request request : command.requests()) {
-          long atLeast = request instanceof Request.Clock clock ? clock.atLeast() : 0;
-          ts = Math.max(ts + 1, Math.max(atLeast, command.clockHint()));
-        }
-      }
       for (LogRun run : runs) {
         if (run.end().position().equals(entry.position())) {
           return run.end().timestamp();
         }
       }
-      return ts;
+      return estimate(timestamp, entry);
     }
 
     /* Behind a noted end, a power loss may have left any bytes. */
@@ -330,7 +451,7 @@ final class RestorePlan {
     private Optional<Path> later() {
       NavigableMap<LogPosition, Path> known = new TreeMap<>(Positions.ORDER);
       runs.forEach(run -> known.put(run.end().position(), LogRun.file(folder).path()));
-      files.forEach(file -> known.put(file.begin(), file.path()));
+      listed.above(position).findFirst().ifPresent(file -> known.put(file.begin(), file.path()));
       damaged
           .keySet()
           .forEach(path -> CheckpointExport.position(path).ifPresent(at -> known.put(at, path)));

@@ -4,10 +4,10 @@ package io.kvorum.raft.internal.backup;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
-import io.kvorum.fsm.interpret.LogTime;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -56,11 +56,22 @@ public record RestorePoint(long ts, long firstTs, SortedSet<String> groups) {
   public static boolean restoresAll(Path folder, long upTo) throws IOException {
     if (!areIn(folder)) {
       return false;
-    } else if (upTo == MvccStore.LATEST || !Moments.hasEarlierBackups(folder)) {
+    } else if (!Moments.hasEarlierBackups(folder)) {
       return true;
+    } else if (upTo == MvccStore.LATEST) {
+      return !Moments.areSetAside(folder);
     }
-    return LogRun.file(folder).read(LogRun::decode).stream()
-        .noneMatch(run -> LogTime.millisOf(upTo) <= LogTime.millisOf(run.end().timestamp()));
+    List<RestorePoint> moments = new Moments(folder).all();
+    if (moments.stream().anyMatch(moment -> CommitTimes.names(upTo, moment.ts()))) {
+      return true;
+    } else if (moments.stream().allMatch(moment -> moment.ts() < upTo)
+        && Moments.areSetAside(folder)) {
+      return false;
+    }
+    RestorePlan ofOne = new RestorePlan(folder);
+    return ofOne.keptBy(upTo).isEmpty()
+        && (moments.stream().anyMatch(moment -> moment.ts() <= upTo)
+            || ofOne.keptRuns().stream().allMatch(run -> run.end().timestamp() < upTo));
   }
 
   /** The timestamp of each group, by its folder of backups. */

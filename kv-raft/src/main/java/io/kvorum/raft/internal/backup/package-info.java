@@ -36,7 +36,8 @@
  * </pre>
  *
  * A run is a chain of log files: the position after which it begins, and its last durable position
- * and timestamp. {@code END} is replaced after each fsync of the log. A history is the first and
+ * and timestamp. On a disk, {@code END} is replaced after each fsync of the log. In a bucket, each
+ * log file is written once, and {@code END} follows within ten seconds. A history is the first and
  * the last id of the group's {@link io.kvorum.fsm.interpret.Lineage}, and the timestamp at which
  * the last one began. All three are zero below feature level 3.
  *
@@ -71,7 +72,9 @@
  *   MOMENTS         "kvorum-moments 1\n" and a line for each moment, the oldest first
  *   NEWEST          "kvorum-newest 1\n" timestamp " " [ name { "," name } ] "\n" checksum "\n":
  *                   the last moment, and the groups without routes that were left out then
- *   LOCK            held while these two are written
+ *   earlier-moments/TIMESTAMP   a page: as MOMENTS, with moments before this one, of 19 digits
+ *   UNSHARDED       "kvorum-unsharded 1\n" [ timestamp "\n" ] checksum "\n"
+ *   LOCK            held while these are written
  *
  *   line := time " " timestamp " " timestamp of the first group " " names " " crc "\n"
  *   names := name { "," name } | "-"
@@ -83,7 +86,11 @@
  * committed in all groups, and no group commits at or below it later. So a transaction that is
  * still prepared there was never decided, and a restore aborts it. A keeper whose store gets routes
  * goes on in the same folder; the earlier backups stay at its top, and restore the times up to
- * their {@code END}.
+ * their {@code END}. Until a moment after the timestamp in {@code UNSHARDED} is noted, the backups
+ * at the top are the current ones again.
+ *
+ * <p>Pages are written in a bucket, from feature level 4 on. Each page, and {@code MOMENTS}, begins
+ * with a moment of the page before it. A repeated moment counts once.
  *
  * <p>A backup as a stream is a snapshot stream, see {@code io.kvorum.store.snapshot}. If the store
  * refers to bytes of large values, they come first:

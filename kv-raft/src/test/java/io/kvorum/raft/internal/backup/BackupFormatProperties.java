@@ -118,14 +118,14 @@ class BackupFormatProperties {
   @Example
   void aMomentIsAddedWithoutReadingTheEarlierOnes() throws IOException {
     RestorePoint moment = new RestorePoint(LogTime.ofMillis(1000), 1, new TreeSet<>());
-    Moments.add(folder, moment, new TreeSet<>(), Scheduler.SYSTEM);
+    Moments.add(folder, moment, new TreeSet<>(), false, Scheduler.SYSTEM);
     String line = Files.readAllLines(Moments.file(folder)).get(1);
     long whole = 3L << 30;
     try (RandomAccessFile file = new RandomAccessFile(Moments.file(folder).toFile(), "rw")) {
       file.seek(whole - 1); // a hole, which takes no space
       file.write(("\n" + "a line without an end ".repeat(500)).getBytes(UTF_8));
 
-      Moments.add(folder, moment, new TreeSet<>(), Scheduler.SYSTEM);
+      Moments.add(folder, moment, new TreeSet<>(), false, Scheduler.SYSTEM);
 
       file.seek(whole);
       byte[] added = new byte[Math.toIntExact(file.length() - whole)];
@@ -142,7 +142,7 @@ class BackupFormatProperties {
       long ts = LogTime.ofMillis(i * 1000L + random.nextInt(1000));
       written.add(
           new RestorePoint(ts, ts - random.nextInt(99), new TreeSet<>(Set.of("a", "b" + i))));
-      Moments.add(folder, written.get(i - 1), new TreeSet<>(), Scheduler.SYSTEM);
+      Moments.add(folder, written.get(i - 1), new TreeSet<>(), false, Scheduler.SYSTEM);
     }
     assertThat(new Moments(folder).all()).isEqualTo(written);
     assertEachHarmIsRefused(

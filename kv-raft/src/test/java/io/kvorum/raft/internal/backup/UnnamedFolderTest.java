@@ -11,8 +11,6 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.fsm.apply.LogReplay;
-import io.kvorum.fsm.checkpoint.CheckpointCheck;
-import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
@@ -50,29 +48,9 @@ class UnnamedFolderTest {
         RocksMvccStore.open(dir.resolve("store"), StoreOptions.defaults())) {
       store.applyMutationsRaft(
           BASE, List.of(Mutation.put(new byte[1], new byte[1])), List.of(), THEN, THEN);
-      CheckpointExport.begin(
-          store,
-          Files.createDirectory(dir.resolve("sm")),
-          Files.createDirectory(dir.resolve("tmp")));
+      folder = dir.resolve("backups");
+      StoppedStores.backUp(store, folder);
     }
-    Path checkpoint = CheckpointCheck.checkpoints(dir.resolve("sm")).get(0);
-    CheckpointExport.Source source =
-        new CheckpointExport.Source() {
-          @Override
-          public byte[] manifest() throws IOException {
-            return Files.readAllBytes(checkpoint.resolve("MANIFEST"));
-          }
-
-          @Override
-          public InputStream open(String path) throws IOException {
-            return Files.newInputStream(checkpoint.resolve(path));
-          }
-
-          @Override
-          public void close() {}
-        };
-    folder = dir.resolve("backups");
-    Backups.write(source, folder, Cancellation.NEVER, Scheduler.SYSTEM);
   }
 
   @Test
@@ -111,7 +89,7 @@ class UnnamedFolderTest {
       RestorePlan plan = new RestorePlan(folder);
       try (ArchiveWriter log =
           ArchiveWriter.resume(
-              plan, ArchiveWriter.tip(plan, Cancellation.NEVER).orElseThrow(), Scheduler.SYSTEM)) {
+              plan, ArchiveTip.read(plan, Cancellation.NEVER).orElseThrow(), Scheduler.SYSTEM)) {
         var entry =
             new LogReplay.Entry(
                 new LogPosition(3, 101 + i), Commands.of(new Request.Clock(THEN + i)));

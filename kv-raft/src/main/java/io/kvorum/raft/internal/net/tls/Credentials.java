@@ -89,7 +89,7 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
     return chain == null ? List.of() : List.of(chain);
   }
 
-  private static List<X509Certificate> certificates(Path file, String what) {
+  static List<X509Certificate> certificates(Path file, String what) {
     List<X509Certificate> certificates = new ArrayList<>();
     List<Pem.Part> parts = Pem.read(file, what);
     for (Pem.Part part : parts) {
@@ -178,7 +178,7 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
     }
   }
 
-  private static X509TrustManager trust(List<X509Certificate> authorities) {
+  static X509TrustManager trust(List<X509Certificate> authorities) {
     try {
       KeyStore store = empty();
       for (X509Certificate authority : authorities) {

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.Cancellation;
+import io.kvorum.api.CancelledException;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Brings the store's files of one backup into a bucket. An attempt that has failed stays there,
+ * hidden, so that the next one sends only the missing files. One thread, which holds the folder's
+ * lock.
+ */
+final class BucketBackup {
+
+  /** The last attempt may have failed before it had taken over the files of the one before. */
+  private static final int KEPT_ATTEMPTS = 2;
+
+  private final ObjectStorage bucket;
+  private final Path local;
+  private final Path backup;
+  private final Path folder;
+  private final Cancellation cancel;
+  private final boolean mayDelete;
+  private final List<Path> attempts = new ArrayList<>(); // the newest first
+  private final List<CheckpointExport.Listed> missing = new ArrayList<>();
+
+  BucketBackup(ObjectStorage bucket, Path local, Path backup, Cancellation cancel)
+      throws IOException {
+    this.bucket = bucket;
+    this.local = local;
+    this.backup = backup;
+    this.folder = Objects.requireNonNull(backup.getParent());
+    this.cancel = cancel;
+    this.mayDelete = bucket.mayDelete(backup);
+  }
+
+  /** Hides the backup, and gives it the files that the bucket has already. */
+  void share() throws IOException {
+    if (mayDelete && CheckpointExport.copies(folder).contains(backup)) {
+      bucket.retire(backup); // it is damaged, perhaps in a file whose noted hash is right
+      bucket.discard(backup);
+    }
+    attempts.addAll(bucket.unfinished(folder));
+    attempts.remove(backup);
+    attempts.sort(Comparator.comparing(RestorePlan::position, Positions.ORDER.reversed()));
+    discardAllBut(KEPT_ATTEMPTS);
+    bucket.begin(backup, mayDelete);
+    Map<String, Path> tables = CheckpointExport.newestTables(folder);
+    Set<Path> present = new HashSet<>(bucket.files(backup.resolve(BackupManifest.STORE), ""));
+    for (CheckpointExport.Listed file : CheckpointExport.listed(local)) {
+      checkCancelled();
+      Path target = backup.resolve(file.path());
+      boolean isThere =
+          present.remove(target)
+              ? bucket.holds(target, file.bytes(), file.sha256())
+              : file.path().equals(BackupManifest.FILE) || isShared(file, tables);
+      if (!isThere) {
+        missing.add(file);
+      }
+    }
+    if (mayDelete) {
+      bucket.deleteFiles(List.copyOf(present)); // of another replica's checkpoint at this position
+    }
+  }
+
+  private boolean isShared(CheckpointExport.Listed file, Map<String, Path> tables)
+      throws IOException {
+    List<Path> candidates =
+        new ArrayList<>(Optional.ofNullable(tables.get(file.sha256())).stream().toList());
+    attempts.forEach(attempt -> candidates.add(attempt.resolve(file.path())));
+    for (Path same : candidates) {
+      if (bucket.share(same, backup.resolve(file.path()), file.bytes(), file.sha256())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Deletes the earlier attempts, and sends the missing files. */
+  void upload() throws IOException {
+    discardAllBut(0);
+    missing.sort(Comparator.comparingLong(CheckpointExport.Listed::bytes)); // the riskiest last
+    for (CheckpointExport.Listed file : missing) {
+      checkCancelled();
+      bucket.upload(local.resolve(file.path()), backup.resolve(file.path()), file.sha256(), cancel);
+    }
+  }
+
+  private void discardAllBut(int newest) throws IOException {
+    while (attempts.size() > newest) {
+      Path attempt = attempts.remove(attempts.size() - 1);
+      if (mayDelete) { // or else a prune does
+        bucket.discard(attempt);
+      }
+    }
+  }
+
+  private void checkCancelled() {
+    if (cancel.isCancelled()) {
+      throw new CancelledException("a backup was broken off");
+    }
+  }
+}

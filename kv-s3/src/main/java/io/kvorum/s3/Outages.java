@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.s3;
+
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Repeats a step while the server is briefly away or overloaded. Thread-safe. */
+final class Outages {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Outages.class);
+
+  static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+  private final Duration patience;
+  private final Ticker ticker;
+
+  private volatile boolean isLogged;
+
+  Outages(Duration patience, Ticker ticker) {
+    this.patience = patience;
+    this.ticker = ticker;
+  }
+
+  /** The cause of a failure that may pass by itself. */
+  static final class Outage extends IOException {
+    private static final long serialVersionUID = 1;
+
+    Outage(@Nullable Throwable cause) {
+      super("an outage", cause);
+    }
+  }
+
+  /** May be repeated after any failure, even if the server has carried it out. */
+  interface Step<T, E extends Exception> {
+    T run() throws E;
+  }
+
+  static boolean isOutage(UnavailableException failure) {
+    return failure.getCause() instanceof Outage;
+  }
+
+  /** Throws the last failure once the outage has lasted too long. */
+  <T, E extends Exception> T waitOut(Step<T, E> step) throws E {
+    long failedNanos = 0;
+    for (long pause = 0; ; pause = Math.min(2 * pause + FIRST_PAUSE_NANOS, LONGEST_PAUSE_NANOS)) {
+      try {
+        T result = step.run();
+        isLogged &= pause == 0;
+        return result;
+      } catch (UnavailableException e) {
+        failedNanos = pause == 0 ? ticker.nanos() : failedNanos;
+        if (!isOutage(e) || ticker.nanos() - failedNanos >= patience.toNanos()) {
+          throw e;
+        } else if (pause > 0 && !isLogged) {
+          isLogged = true;
+          LOG.warn("{}; trying again for up to {} s", e.getMessage(), patience.toSeconds());
+        }
+        ticker.pause(pause, "while a bucket was away");
+      }
+    }
+  }
+}
