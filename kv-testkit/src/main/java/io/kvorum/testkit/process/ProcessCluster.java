@@ -177,20 +177,28 @@ public final class ProcessCluster implements AutoCloseable {
         await(
             "an entry in every log",
             () ->
-                ids().stream().allMatch(id -> process(id).status().applied().index() >= 0)
+                ids().stream()
+                        .allMatch(
+                            id -> status(id).filter(its -> its.applied().index() >= 0).isPresent())
                     ? Optional.of(ids())
                     : Optional.empty());
+  }
+
+  /** Empty if the replica is killed, paused or still starting. */
+  private Optional<ReplicaProcess.Status> status(String id) {
+    try {
+      return Optional.of(process(id).status());
+    } catch (ReplicaProcessException e) {
+      return Optional.empty();
+    }
   }
 
   private Optional<String> leaderOf(List<String> ids) {
     Map<String, Integer> votes = new TreeMap<>();
     for (String id : ids) {
-      try {
-        Optional<String> leader = process(id).status().leader();
-        leader.ifPresent(name -> votes.merge(name, 1, Integer::sum));
-      } catch (ReplicaProcessException e) {
-        // The replica is killed, paused or still starting, so it has no vote.
-      }
+      status(id)
+          .flatMap(ReplicaProcess.Status::leader)
+          .ifPresent(name -> votes.merge(name, 1, Integer::sum));
     }
     return votes.entrySet().stream()
         .filter(vote -> vote.getValue() > members.size() / 2)
