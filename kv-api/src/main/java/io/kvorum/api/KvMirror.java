@@ -285,7 +285,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   /**
    * Tells a listener every present entry as a new one, in the calling thread, and then adds it as
-   * {@link #onChange} does. No change is missed or told twice; the mirror stands still meanwhile.
+   * {@link #onChange} does. No change is missed or reported twice; the mirror blocks meanwhile.
    * Throws as a read does, and then adds nothing.
    */
   public void replayAndListen(Listener<K, V> listener) {

@@ -79,8 +79,8 @@ import java.util.function.Function;
  *     missing without TLS</td></tr>
  * </table>
  *
- * <p>A further group has the same meters. A call of {@code groups().sharded()} may span groups, so
- * its time, its conflicts and its lost leases are counted in the meters of the node. Its log
+ * <p>An additional group has the same meters. A call of {@code groups().sharded()} may span groups,
+ * so its time, its conflicts and its lost leases are counted in the meters of the node. Its log
  * entries are counted in the meters of the groups that hold them. All groups of a node report the
  * same memory area {@code store}, which they share.
  *
@@ -103,7 +103,9 @@ public final class KvorumMetrics implements MeterBinder, AutoCloseable {
     this.binding = registry -> bind(Measured.of(node), registry);
   }
 
-  /** The metrics of a further group of a node. Its tag {@code group} is {@code CLUSTER/NAME}. */
+  /**
+   * The metrics of an additional group of a node. Its tag {@code group} is {@code CLUSTER/NAME}.
+   */
   public KvorumMetrics(KvGroup group) {
     this.binding = registry -> bind(Measured.of(group), registry);
   }

@@ -13,7 +13,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A replica whose metrics are read. It belongs to the first group of a node, or to a further group.
+ * A replica whose metrics are read. It belongs to the first group of a node, or to an additional
+ * group.
  */
 interface Measured {
 
@@ -40,7 +41,7 @@ interface Measured {
     return Optional.empty();
   }
 
-  /** The steps of the placement loop by kind; none for a further group. */
+  /** The steps of the placement loop by kind; none for an additional group. */
   default Map<String, Long> steps() {
     return Map.of();
   }

@@ -86,9 +86,10 @@ public final class KvCluster {
   }
 
   /**
-   * Creates a further group on nodes that the cluster chooses, and waits until it has a leader. Use
-   * it through {@link KvGroups#route} and {@link KvGroups#sharded}, because its replicas may move.
-   * The call may be repeated. A group that was made by {@link KvGroups#add} is placed from now on.
+   * Creates an additional group on nodes that the cluster chooses, and waits until it has a leader.
+   * Use it through {@link KvGroups#route} and {@link KvGroups#sharded}, because its replicas may
+   * move. The call may be repeated. A group that was made by {@link KvGroups#add} is placed from
+   * now on.
    *
    * <p>A new group waits for enough nodes to give each write its usual number of copies: two nodes
    * with {@code replicas(3)}. It begins on fewer only if the cluster has no more members or seeds
@@ -160,7 +161,7 @@ public final class KvCluster {
   /**
    * Raises the {@link KvNode#featureLevel feature level} of the cluster, also above a {@link
    * KvNode.Builder#holdFeatureLevel hold}. That cannot be undone. Returns when this node has the
-   * level, at once if it has it already. The further groups follow by themselves.
+   * level, at once if it has it already. The additional groups follow by themselves.
    *
    * @throws InvalidArgumentException if this release does not know the level
    * @throws io.kvorum.api.UpgradeIncompleteException if a node runs a release that does not know

@@ -35,8 +35,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * The groups that a node hosts beside its first one. They share its port, its threads and its disk
  * reserve. Each has a log, a store and a leader of its own, so there is no order between the writes
- * of two groups. The groups start again with the node. Most services need no further group, and use
- * only {@link KvNode#kv()}.
+ * of two groups. The groups start again with the node. Most services need no additional group, and
+ * use only {@link KvNode#kv()}.
  *
  * <pre>{@code
  * KvGroup orders = node.groups().add("orders", members); // on each of the members
@@ -51,7 +51,7 @@ public final class KvGroups {
 
   /**
    * The name of the first group in routes. After {@code route(Routes.all(FIRST))}, the keys of
-   * {@link KvNode#kv} can be {@link #move moved} to further groups while the service runs. From
+   * {@link KvNode#kv} can be {@link #move moved} to additional groups while the service runs. From
    * then on {@link KvNode#kv} and {@link KvorumClient#kv()} are the store that {@link #sharded}
    * describes, and only {@link #backup} and {@link #keepBackups} back it up. That cannot be undone.
    */
@@ -135,7 +135,7 @@ public final class KvGroups {
   }
 
   /**
-   * A further group that this node hosts. The usual store is {@link KvNode#kv()}.
+   * An additional group that this node hosts. The usual store is {@link KvNode#kv()}.
    *
    * @throws UnknownGroupException if it does not
    */

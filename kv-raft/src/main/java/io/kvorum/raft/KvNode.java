@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Failure.</b> When the disk or the data of a replica fails, the replica stops for good, and
  * the others go on without it. {@link #failure()} tells the reason, and reads and writes throw
- * StoreFailedException. Close the node, mend the cause, and start it again.
+ * StoreFailedException. Close the node, fix the cause, and start it again.
  *
  * <p><b>Threads.</b> All methods may be called from any thread. Nodes of one process share nothing.
  */
@@ -97,7 +97,7 @@ public final class KvNode implements AutoCloseable {
 
   /**
    * The replicated store, with the builder's request timeout. This is the usual way to read and
-   * write. The store is the first group, until you {@link KvGroups#FIRST spread} it over further
+   * write. The store is the first group, until you {@link KvGroups#FIRST spread} it over additional
    * groups.
    */
   public ReplicatedKv kv() {
@@ -215,11 +215,11 @@ public final class KvNode implements AutoCloseable {
    * Removes a replica from the group, running or not. Call it on any member. It returns when the
    * replica does not vote any more, at once if it is no member. A removed replica that runs stops,
    * and cannot start again on its directory. A majority of the others must have caught up. A node
-   * that does not answer is removed from its {@link #groups further groups} too.
+   * that does not answer is removed from its {@link #groups additional groups} too.
    *
    * @throws io.kvorum.api.InvalidArgumentException if it is the last member, if it runs and is a
-   *     member of further groups, or if a further group may need it for a majority; the message
-   *     names the groups
+   *     member of additional groups, or if an additional group may need it for a majority; the
+   *     message names the groups
    * @throws UnavailableException if that takes longer than the timeout; the message says why, for
    *     example that no majority would be left that can be reached
    */
@@ -231,7 +231,7 @@ public final class KvNode implements AutoCloseable {
    * The level of the features that the cluster uses: 1 for those of version 0.1, 2 for 0.2, and 3
    * for 0.3 and 0.4. It rises by itself once all nodes run a release that knows the next one,
    * unless a node {@link Builder#holdFeatureLevel holds} it. From then on no node can go back to a
-   * release of a lower level. Further groups follow the first one, and never rise above it.
+   * release of a lower level. Additional groups follow the first one, and never rise above it.
    */
   public int featureLevel() {
     return first().featureLevel();
@@ -704,8 +704,8 @@ public final class KvNode implements AutoCloseable {
 
     /**
      * How long the group keeps the parts of an interrupted {@link ReplicatedKv#putStream}, from 1 s
-     * to 24 h; 10 minutes by default. A stream that stands still for longer between two parts ends
-     * with UnavailableException.
+     * to 24 h; 10 minutes by default. A stream that stalls for longer between two parts ends with
+     * UnavailableException.
      */
     Builder uploadTimeToLive(Duration timeToLive);
 

@@ -70,8 +70,8 @@ public final class KvorumClient implements AutoCloseable {
   }
 
   /**
-   * The store of a {@link KvGroups further group}; most services need only {@link #kv()}. The call
-   * does not wait. While no node has the group, the calls of the store end with
+   * The store of a {@link KvGroups additional group}; most services need only {@link #kv()}. The
+   * call does not wait. While no node has the group, the calls of the store end with
    * UnavailableException.
    *
    * @throws InvalidArgumentException if no group can have this name

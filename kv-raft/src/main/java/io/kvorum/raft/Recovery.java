@@ -59,8 +59,9 @@ import org.slf4j.LoggerFactory;
  * new writes never mix. Acknowledged writes after {@link #last} are lost. So compare {@link #last}
  * of all replicas that are left, and take the one with the highest.
  *
- * <p>The further groups of the node go on in the new cluster, each with this node as its only
- * member. To continue one further group while its cluster goes on, see {@link #open(Path, String)}.
+ * <p>The additional groups of the node go on in the new cluster, each with this node as its only
+ * member. To continue one additional group while its cluster goes on, see {@link #open(Path,
+ * String)}.
  *
  * <pre>{@code
  * try (Recovery recovery = Recovery.open(dir)) {
@@ -150,8 +151,8 @@ public final class Recovery implements AutoCloseable {
   }
 
   /**
-   * Opens a node's replica of a further group, for {@link #begin()}. All other methods then tell of
-   * that group. Changes nothing, and throws as {@link #open(Path)}.
+   * Opens a node's replica of an additional group, for {@link #begin()}. All other methods then
+   * tell of that group. Changes nothing, and throws as {@link #open(Path)}.
    *
    * @param dataDir the data directory of the node
    */
@@ -208,8 +209,9 @@ public final class Recovery implements AutoCloseable {
   }
 
   /**
-   * The further groups that go on in the new cluster, each with its {@link #last} entry. A replica
-   * that is damaged, was removed, or was still getting its copy is not among them; its files stay.
+   * The additional groups that go on in the new cluster, each with its {@link #last} entry. A
+   * replica that is damaged, was removed, or was still getting its copy is not among them; its
+   * files stay.
    */
   public SortedMap<String, LogPosition> groups() {
     SortedMap<String, LogPosition> ends = new TreeMap<>();
@@ -218,7 +220,7 @@ public final class Recovery implements AutoCloseable {
   }
 
   /**
-   * The further groups that hold keys of the store and are not among {@link #groups}. Their keys
+   * The additional groups that hold keys of the store and are not among {@link #groups}. Their keys
    * cannot be used in the new cluster until they are {@link KvGroups#restore restored}. To keep
    * such a group, first copy its folder {@code groups/NAME} from another node's directory.
    */
@@ -340,7 +342,7 @@ public final class Recovery implements AutoCloseable {
   }
 
   /**
-   * Makes this node the only member of the further group, with a new history; durable on return.
+   * Makes this node the only member of the additional group, with a new history; durable on return.
    * The group keeps its name and its routes. After a crash in the middle, it starts only when this
    * call was repeated.
    *

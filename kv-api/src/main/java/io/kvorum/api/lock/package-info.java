@@ -23,7 +23,7 @@
  * <p>The keys, whose components are written as {@link io.kvorum.api.Codec#ofRecord} writes them:
  *
  * <pre>
- *   kvorum.lock/seat/  lock number     -> owner holder queueFrom        number 0 but for semaphores
+ *   kvorum.lock/seat/  lock number     -> owner holder queueFrom        number 0 except in semaphores
  *   kvorum.lock/queue/ lock since id   -> holder timeToLiveMillis
  * </pre>
  *

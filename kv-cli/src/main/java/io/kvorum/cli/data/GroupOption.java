@@ -10,7 +10,7 @@ public final class GroupOption {
   @Option(
       names = "--group",
       paramLabel = "NAME",
-      description = "a further group that the nodes host; without it their first one")
+      description = "an additional group to use (default: the first group)")
   private @Nullable String name;
 
   /** The name of the group; null for the first group. */

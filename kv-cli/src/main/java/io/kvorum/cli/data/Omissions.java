@@ -32,7 +32,7 @@ final class Omissions {
             "the groups " + others + " are not read; for their keys use --at HOST:PORT --sharded");
   }
 
-  /** About those further groups of a node that have no routes in its first group. */
+  /** About those additional groups of a node that have no routes in its first group. */
   static List<String> ofUnrouted(StoreReader first, Collection<String> further) {
     Set<String> own = new TreeSet<>(further);
     Sharding.groupsWithKeys(first).forEach(own::remove);

@@ -68,7 +68,7 @@ public final class RunningMember implements KeySpace {
   /**
    * One group, through the first of these members that responds.
    *
-   * @param group a further group of the nodes; null: the first group
+   * @param group an additional group of the nodes; null: the first group
    * @throws io.kvorum.api.UnavailableException if no member responds, with the reasons
    */
   public static RunningMember reach(
@@ -99,7 +99,7 @@ public final class RunningMember implements KeySpace {
     return cluster.backupAll(folder);
   }
 
-  /** The further group that was named; null for the first group and the sharded store. */
+  /** The additional group that was named; null for the first group and the sharded store. */
   public @Nullable String group() {
     return group;
   }
@@ -109,7 +109,7 @@ public final class RunningMember implements KeySpace {
     return group == null && !isFirst;
   }
 
-  /** The records of that further group, or else of the first group. */
+  /** The records of that additional group, or else of the first group. */
   public StoreReader records() {
     return cluster.store(group);
   }

@@ -123,7 +123,7 @@ final class StoppedStore implements KeySpace {
     }
   }
 
-  /* A node's directory stands for its whole store; a further group's only for that group. */
+  /* A node's directory stands for its whole store; an additional group's only for that group. */
   private void checkWhole(KeyRange range) {
     if (Omissions.lacksKeys(store, range) && StateReads.routes(store).isPresent()) {
       throw new InvalidInputException(

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Says whether backups have commits that a surviving replica lacks. It compares log positions: the
  * replica's log may hold more than its store has applied.
  *
- * @param group the further group that is recovered alone; null for the whole node
+ * @param group the additional group that is recovered alone; null for the whole node
  */
 record BackupComparison(PrintWriter out, Path dir, @Nullable String group, Recovery recovery) {
 

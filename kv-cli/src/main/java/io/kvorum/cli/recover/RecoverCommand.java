@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
     description = {
       "Recovers a group that has permanently lost its majority.",
       "The replica in DIR, which must not run, becomes the first member of a new cluster.",
-      "With --group it becomes the only member of that further group, and the cluster stays."
+      "With --group it becomes the only member of that additional group, and the cluster stays."
     },
     footer = {
       "",
@@ -92,7 +92,7 @@ public final class RecoverCommand implements Callable<Integer> {
   @Option(
       names = "--group",
       paramLabel = "NAME",
-      description = "a further group (default: the first one, with all others of the node)")
+      description = "an additional group (default: the first one, with all others of the node)")
   private @Nullable String group;
 
   @Option(names = "--yes", description = "do not ask")

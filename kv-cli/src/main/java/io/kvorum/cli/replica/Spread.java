@@ -21,7 +21,7 @@ public final class Spread {
 
   private Spread() {}
 
-  /** Makes a replica host a further group. */
+  /** Makes a replica host an additional group. */
   public static void host(ReplicaProcess replica, String group, String members) {
     String unused = replica.ask(HOST + " " + group + " " + members, ANSWER);
   }

@@ -24,7 +24,7 @@
  * <p>A workbook (Office Open XML, {@code .xlsx}) has the rows of CSV in one sheet, without those
  * apostrophes. An export gives all cells the format Text. An import knows a workbook by its first
  * bytes. It takes text, and as a key or value of text also whole numbers of up to 15 digits in the
- * format General or Text. It refuses other numbers, dates, truth values, formulas and merged cells.
+ * format General or Text. It refuses other numbers, dates, booleans, formulas and merged cells.
  */
 @NullMarked
 package io.kvorum.cli.transfer;

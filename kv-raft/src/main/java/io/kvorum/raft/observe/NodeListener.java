@@ -35,15 +35,15 @@ public interface NodeListener {
   default void diskLow(boolean isLow, long freeBytes, long reserveBytes) {}
 
   /**
-   * A further group of the node has stopped here, or did not start; see {@code KvGroup.failure}.
-   * The node and its other groups go on.
+   * An additional group of the node has stopped here, or did not start; see {@code
+   * KvGroup.failure}. The node and its other groups go on.
    *
    * @param group the group's name
    */
   default void groupFailed(String group, Throwable reason) {}
 
   /**
-   * The leader of a further group of the node has changed.
+   * The leader of an additional group of the node has changed.
    *
    * @param group the group's name
    * @param leader the leader's id, which may be this node's own; empty while no leader is known,

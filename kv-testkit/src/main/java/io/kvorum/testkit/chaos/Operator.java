@@ -267,7 +267,7 @@ final class Operator {
       pods.deleteKeptVolumes();
       return;
     }
-    if (cluster.process(id).isAlive()) { // a lost node leaves its further groups with the first
+    if (cluster.process(id).isAlive()) { // a lost node leaves its additional groups with the first
       nodes.insist(cluster.others(id).get(0), "LEAVE-GROUPS", id);
     }
     Patience.repeat(id + " is removed", () -> cluster.remove(id, CHANGE));

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *   ADD-GROUPS members
  *   ROUTE-GROUPS count
  *   JOIN-GROUPS
- *   LEAVE-GROUPS id             removes that node from the further groups
+ *   LEAVE-GROUPS id             removes that node from the additional groups
  *   MOVE-KEYS start end         to the group that does not hold the first of them
  *   KEEP sharded                keeps backups; an error until the first one is written
  *   END-KEEPING
