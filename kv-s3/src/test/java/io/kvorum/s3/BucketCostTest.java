@@ -50,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The requests and bytes of backups follow the new commits, not the history or the failures. */
@@ -189,6 +190,24 @@ class BucketCostTest {
     }
   }
 
+  /** Only the last run is followed beyond its noted end. */
+  @Test
+  void anIdleOriginalThatGetsItsFolderBackHasTheLastRun() throws IOException {
+    try (KvNode node = open(dir.resolve("node"))) {
+      put(node, "both");
+      keep(node, folder).close();
+      String original = Files.readAllLines(folder.resolve("END")).get(1);
+      KvNode.builder().dataDir(dir.resolve("copy")).restore(folder);
+      try (KvNode copy = open(dir.resolve("copy"))) {
+        keep(copy, folder).close();
+      }
+      assign(catchThrowable(() -> node.backup(folder)).getMessage());
+      keep(node, folder).close();
+      assertThat(Files.readAllLines(folder.resolve("END")).get(2))
+          .endsWith(original.substring(original.lastIndexOf(' ')));
+    }
+  }
+
   private void assign(@Nullable String refusal) {
     BackupFolder.assign(folder, UUID.fromString(String.valueOf(refusal).replaceAll(".* ", "")));
   }
@@ -214,8 +233,10 @@ class BucketCostTest {
     }
   }
 
-  @Test
-  void aBackupOfTheSameStateReplacesARottenFile() throws IOException {
+  @ParameterizedTest
+  @EnumSource(names = {"NONE", "DENIED"})
+  void aBackupOfTheSameStateReplacesARottenFile(Fault ofDeletes) throws IOException {
+    server.rule = call -> call.kind().startsWith("DELETE") ? ofDeletes : Fault.NONE;
     try (KvNode node = open(dir.resolve("node"))) {
       put(node, "sound");
       node.backup(folder);

@@ -37,6 +37,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -211,6 +212,30 @@ class BucketFaultsTest {
       values.add(value);
     }
     assertThat(values).containsAll(atLeast);
+  }
+
+  /** The object begins before the backup that stays, and ends after it. */
+  @Test
+  void aPruneSparesTheObjectThatIsWrittenMeanwhile() throws IOException {
+    try (MemoryServer server = new MemoryServer();
+        S3Folder bucket = server.folder().commitInterval(Duration.ofMinutes(1)).open();
+        KvNode node = open(dir.resolve("node"))) {
+      Path folder = bucket.path();
+      ContinuousBackup backup = keep(node, folder);
+      kept(backup, put(node, "early"));
+      put(node, "in the backup");
+      node.backup(folder);
+      put(node, "after the backup");
+      server.rule =
+          call -> {
+            if (call.is("PUT", "/unfinished-")) {
+              backup.close();
+            }
+            return Fault.NONE;
+          };
+      assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).hasSize(1);
+      assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("after the backup");
+    }
   }
 
   @ParameterizedTest

@@ -43,7 +43,7 @@ record ArchiveTip(
     Set<Path> needed = new LinkedHashSet<>();
     Optional<BackupManifest> base =
         plan.base(MvccStore.LATEST, backup -> needed.addAll(backup.files()));
-    LogRun run = plan.runs().stream().reduce((earlier, later) -> later).orElse(null);
+    LogRun run = plan.lastRun().orElse(null);
     if (base.isEmpty() || run == null || !Positions.leadsTo(run.begin(), base.get().position())) {
       return Optional.empty();
     }
@@ -94,7 +94,7 @@ record ArchiveTip(
             .orElseThrow();
     LastCommand commands = new LastCommand();
     LogFile.End end = file.read(commands);
-    Optional<LogRun> run = plan.runs().stream().reduce((earlier, later) -> later);
+    Optional<LogRun> run = plan.lastRun();
     if (end.version() == LogFile.FIRST_VERSION // release 0.2 may have written it, and notes no run
         && run.filter(noted -> noted.end().position().equals(end.last())).isEmpty()) {
       run =

@@ -70,7 +70,7 @@ final class ArchiveWriter implements AutoCloseable {
     this.isInBucket = BackupStorage.isBucket(folder);
     this.blobs = BlobIndex.ofNewest(folder);
     List<LogPosition> backups = listing.stream().map(RestorePlan::position).toList();
-    boolean isNoted = plan.runs().contains(run);
+    boolean isNoted = plan.lastRun().equals(Optional.of(run));
     this.earlier =
         (isNoted ? plan.runs() : plan.keptRuns())
             .stream()

@@ -85,11 +85,12 @@ final class BackupWriter implements CheckpointExport.Note {
     Path backup = folder.resolve(String.valueOf(local.getFileName()));
     try (StoredRecords records = StoredRecords.openDatabase(local.resolve(BackupManifest.STORE))) {
       HistoryName history = inspect(records);
-      if (CheckpointExport.copies(folder).contains(backup) && sound(backup).isPresent()) {
+      boolean exists = CheckpointExport.copies(folder).contains(backup);
+      if (exists && sound(backup).isPresent()) {
         return backup;
       }
       BucketBackup files = new BucketBackup(bucket, local, backup, cancel);
-      files.share();
+      files.share(exists);
       byte[] note = addBlobs(records, history, backup);
       files.upload();
       bucket.replace(backup.resolve(BackupManifest.FILE), note);
@@ -97,6 +98,9 @@ final class BackupWriter implements CheckpointExport.Note {
           CheckpointExport.manifest(backup),
           CheckpointExport.manifestWith(local, BackupManifest.FILE, note));
       bucket.publish(backup);
+      if (exists) {
+        BackupManifest.read(backup).verify(); // it may have kept or shared a damaged file
+      }
       return backup;
     }
   }

@@ -44,10 +44,15 @@ final class BucketBackup {
     this.mayDelete = bucket.mayDelete(backup);
   }
 
-  /** Hides the backup, and gives it the files that the bucket has already. */
-  void share() throws IOException {
-    if (mayDelete && CheckpointExport.copies(folder).contains(backup)) {
-      bucket.retire(backup); // it is damaged, perhaps in a file whose noted hash is right
+  /**
+   * Hides the backup, and gives it the files that the bucket has already.
+   *
+   * @param isRepair whether the backup is there and damaged, perhaps in a file whose noted hash is
+   *     right
+   */
+  void share(boolean isRepair) throws IOException {
+    if (mayDelete && isRepair) {
+      bucket.retire(backup);
       bucket.discard(backup);
     }
     attempts.addAll(bucket.unfinished(folder));
@@ -62,7 +67,7 @@ final class BucketBackup {
       Path target = backup.resolve(file.path());
       boolean isThere =
           present.remove(target)
-              ? bucket.holds(target, file.bytes(), file.sha256())
+              ? !isRepair && bucket.holds(target, file.bytes(), file.sha256())
               : file.path().equals(BackupManifest.FILE) || isShared(file, tables);
       if (!isThere) {
         missing.add(file);

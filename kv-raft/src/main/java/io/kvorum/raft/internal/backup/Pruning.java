@@ -162,7 +162,7 @@ final class Pruning {
       RestorePlan plan = new RestorePlan(folder);
       List<BackupManifest> backups = plan.current();
       int first = firstKept(plan, keep, since);
-      if (first == 0 && !hasOlderFiles(plan, backups.get(0))) {
+      if (first == 0 && !hasOlderFiles(plan, backups)) {
         return List.of(); // spares reading a whole backup
       }
       while (first >= 0 && !plan.passes(backups.get(first), BackupManifest::verify)) {
@@ -192,18 +192,37 @@ final class Pruning {
         .orElse(-1);
   }
 
-  private static boolean hasOlderFiles(RestorePlan plan, BackupManifest oldest) throws IOException {
-    Optional<LogFile> needed = plan.files().after(oldest.position());
+  private static boolean hasOlderFiles(RestorePlan plan, List<BackupManifest> kept)
+      throws IOException {
     return !plan.damaged().isEmpty()
-        || plan.files().stream()
-            .takeWhile(file -> Positions.ORDER.compare(file.begin(), oldest.position()) < 0)
-            .anyMatch(file -> !needed.equals(Optional.of(file)));
+        || plan.files().stream().map(LogFile::begin).anyMatch(isObsolete(plan, kept));
+  }
+
+  private static LogPosition oldest(List<BackupManifest> backups) {
+    return backups.stream().map(BackupManifest::position).min(Positions.ORDER).orElseThrow();
+  }
+
+  /*
+   * Judges a log file by where it begins. The archiver goes on during a prune, from its noted end.
+   * So a file that the plan has not listed may begin before a backup, and end after it.
+   */
+  private static Predicate<LogPosition> isObsolete(RestorePlan plan, List<BackupManifest> kept)
+      throws IOException {
+    LogPosition oldest = oldest(kept);
+    Set<LogPosition> needed = new HashSet<>();
+    for (BackupManifest backup : kept) {
+      plan.files().after(backup.position()).map(LogFile::begin).ifPresent(needed::add);
+    }
+    Optional<LogPosition> noted = plan.lastRun().map(run -> run.end().position());
+    return begin ->
+        Positions.ORDER.compare(begin, oldest) < 0
+            && !needed.contains(begin)
+            && noted.filter(end -> Positions.leadsTo(end, begin)).isEmpty();
   }
 
   private static List<Path> deleteBefore(RestorePlan plan, List<BackupManifest> kept)
       throws IOException {
-    LogPosition oldest =
-        kept.stream().map(BackupManifest::position).min(Positions.ORDER).orElseThrow();
+    LogPosition oldest = oldest(kept);
     BackupStorage storage = BackupStorage.of(plan.folder());
     List<Path> deleted = new ArrayList<>();
     Histories histories = plan.histories();
@@ -226,12 +245,7 @@ final class Pruning {
       }
     }
     storage.deleteUnfinished(plan.folder());
-    Set<LogPosition> needed = new HashSet<>();
-    kept.forEach(
-        backup -> files.after(backup.position()).map(LogFile::begin).ifPresent(needed::add));
-    deleteLogs(
-        plan.folder(),
-        begin -> Positions.ORDER.compare(begin, oldest) < 0 && !needed.contains(begin));
+    deleteLogs(plan.folder(), isObsolete(plan, kept));
     return deleted;
   }
 

@@ -158,6 +158,11 @@ final class RestorePlan {
     return runs;
   }
 
+  /** The only run that a writer may have continued beyond its noted end. */
+  Optional<LogRun> lastRun() {
+    return runs.stream().reduce((earlier, later) -> later);
+  }
+
   /** The runs with the files that follow the noted end; the last timestamp is then an estimate. */
   List<LogRun> keptRuns() throws IOException {
     if (keptRuns == null) {
