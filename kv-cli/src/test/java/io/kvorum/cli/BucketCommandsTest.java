@@ -41,7 +41,9 @@ class BucketCommandsTest {
       throws IOException {
     try (S3Server server = S3Server.start(ofServer)) {
       List<String> s3 =
-          options(server, Files.writeString(dir.resolve("key"), S3Server.SECRET_KEY + "\n"));
+          options(
+              server,
+              Files.writeString(dir.resolve("key"), "\uFEFF" + S3Server.SECRET_KEY + "\r\n"));
       assertThat(run(s3, "check", FOLDER).err()).contains("there is no backup in " + FOLDER);
       try (KvNode node = KvNode.open(dir.resolve("data"))) {
         node.awaitLeader(Duration.ofSeconds(30));

@@ -60,6 +60,9 @@ final class Bucket implements AutoCloseable {
   /** The name of the encryption with keys that the server manages. */
   static final String SERVER_KEYS = "AES256";
 
+  /** The name of the encryption with the server's key service; alone, with its default key. */
+  static final String KMS = "aws:kms";
+
   private final S3Client client;
   private final String name;
   private final @Nullable String encryption;
@@ -72,13 +75,15 @@ final class Bucket implements AutoCloseable {
   private volatile boolean knowsEtagForm;
 
   /**
-   * @param encryptionKey a key of the server's key service, {@link #SERVER_KEYS}, or null
+   * @param encryptionKey a key of the server's key service, {@link #SERVER_KEYS}, {@link #KMS}, or
+   *     null
    */
   Bucket(S3Client client, String name, @Nullable String encryptionKey, Outages outages) {
     this.client = client;
     this.name = name;
-    this.kmsKey = SERVER_KEYS.equals(encryptionKey) ? null : encryptionKey;
-    this.encryption = kmsKey == null ? encryptionKey : "aws:kms";
+    this.kmsKey =
+        SERVER_KEYS.equals(encryptionKey) || KMS.equals(encryptionKey) ? null : encryptionKey;
+    this.encryption = kmsKey == null ? encryptionKey : KMS;
     this.outages = outages;
   }
 
@@ -419,7 +424,7 @@ final class Bucket implements AutoCloseable {
           key,
           "the server answers "
               + e.statusCode()
-              + (code != null && code.matches("[A-Za-z]{1,64}") ? " " + code : "")
+              + (code != null && code.matches("(KMS\\.)?[A-Za-z]{1,64}") ? " " + code : "")
               + (e.statusCode() == 403 ? "; check the keys, their rights and the region" : ""),
           cause(key, e.statusCode(), String.valueOf(code)));
     } catch (SdkException e) {

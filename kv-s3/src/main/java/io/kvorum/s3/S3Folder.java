@@ -114,7 +114,7 @@ public final class S3Folder implements AutoCloseable {
      */
     public Builder endpoint(String url) {
       try {
-        URI parsed = new URI(String.valueOf(url));
+        URI parsed = new URI(String.valueOf(url).strip());
         if (String.valueOf(parsed.getScheme()).matches("https?")
             && parsed.getHost() != null
             && parsed.getRawUserInfo() == null
@@ -131,10 +131,10 @@ public final class S3Folder implements AutoCloseable {
 
     /** The region of the bucket. Most servers without regions take {@code us-east-1}. */
     public Builder region(String name) {
-      if (name == null || !name.matches("[A-Za-z0-9]+(-[A-Za-z0-9]+)*")) {
+      if (name == null || !name.strip().matches("[A-Za-z0-9]+(-[A-Za-z0-9]+)*")) {
         throw new InvalidArgumentException("the region of a bucket is a name such as eu-west-1");
       }
-      region = Region.of(name);
+      region = Region.of(name.strip());
       return this;
     }
 
@@ -156,16 +156,20 @@ public final class S3Folder implements AutoCloseable {
      * Has the server encrypt each object that is written. Without this, the bucket's default
      * applies. Reading needs no setting.
      *
-     * @param key the id, ARN or alias of a key in the server's key service (SSE-KMS), or {@code
-     *     AES256} for keys that the server manages (SSE-S3)
+     * @param key the id, ARN or alias of a key in the server's key service (SSE-KMS), {@code
+     *     aws:kms} for that service's default key, or {@code AES256} for keys that the server
+     *     manages (SSE-S3)
      */
     public Builder encryptionKey(String key) {
       if (!isKey(key)) {
         throw new InvalidArgumentException(
-            "the encryption key of a bucket is AES256, or the id, ARN or alias of a KMS key");
+            "the encryption key of a bucket is AES256, aws:kms, or the id, ARN or alias of a KMS key");
       }
       encryptionKey =
-          key.strip().equalsIgnoreCase(Bucket.SERVER_KEYS) ? Bucket.SERVER_KEYS : key.strip();
+          Stream.of(Bucket.SERVER_KEYS, Bucket.KMS)
+              .filter(key.strip()::equalsIgnoreCase)
+              .findFirst()
+              .orElse(key.strip());
       return this;
     }
 

@@ -115,7 +115,7 @@ class BucketProvidersTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"alias/orders, aws:kms alias/orders", "aes256, AES256"})
+  @CsvSource({"alias/orders, aws:kms alias/orders", "aes256, AES256", "AWS:KMS, aws:kms"})
   void eachWriteNamesTheEncryption(String key, String headers) throws IOException {
     String name = "x-amz-server-side-encryption";
     try (MemoryServer server = new MemoryServer()) {

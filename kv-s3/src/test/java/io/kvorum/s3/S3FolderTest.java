@@ -25,6 +25,8 @@ import java.time.Duration;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Bad settings, and answers that no sound server gives. */
 class S3FolderTest {
@@ -33,8 +35,8 @@ class S3FolderTest {
     S3Folder.Builder folder = S3Folder.builder(url);
     folder.patience = Duration.ZERO;
     return folder
-        .endpoint("http://127.0.0.1:" + port)
-        .region(REGION)
+        .endpoint("http://127.0.0.1:" + port + "\r") // as from a file with CRLF
+        .region(REGION + "\r")
         .keys(ACCESS_KEY, SECRET_KEY)
         .open();
   }
@@ -80,18 +82,17 @@ class S3FolderTest {
     }
   }
 
-  @Test
-  void aRefusalThatQuotesTheKeyIsNotRepeated() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"403, InvalidAccessKeyId", "400, KMS.NotFoundException"})
+  void aRefusalThatQuotesTheKeyIsNotRepeated(int status, String code) throws IOException {
     HttpServer server =
         serve(
             exchange -> {
               String quoted = exchange.getRequestHeaders().getFirst("Authorization");
               byte[] body =
-                  ("<Error><Code>InvalidAccessKeyId</Code><Message>"
-                          + quoted
-                          + "</Message></Error>")
+                  ("<Error><Code>" + code + "</Code><Message>" + quoted + "</Message></Error>")
                       .getBytes(UTF_8);
-              exchange.sendResponseHeaders(403, body.length);
+              exchange.sendResponseHeaders(status, body.length);
               exchange.getResponseBody().write(body);
               exchange.close();
             });
@@ -100,7 +101,7 @@ class S3FolderTest {
       assertThat(refusal)
           .isInstanceOf(UnavailableException.class)
           .hasMessageStartingWith("s3://backups/a/END cannot be read")
-          .hasMessageContaining("403 InvalidAccessKeyId");
+          .hasMessageContaining(status + " " + code);
       assertNamesNoKey(refusal);
     } finally {
       server.stop(0);

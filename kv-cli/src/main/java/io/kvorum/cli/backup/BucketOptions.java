@@ -3,9 +3,11 @@ package io.kvorum.cli.backup;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.InputText;
 import io.kvorum.s3.S3Folder;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.io.InputStream;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -95,7 +97,11 @@ public final class BucketOptions {
         builder.encryptionKey(encryptionKey);
       }
       if (accessKey != null && secretKeyFile != null) {
-        builder.keys(accessKey, Files.readString(secretKeyFile, StandardCharsets.ISO_8859_1));
+        StringWriter secretKey = new StringWriter();
+        try (InputStream in = Files.newInputStream(secretKeyFile)) {
+          InputText.open(in, null).transferTo(secretKey);
+        }
+        builder.keys(accessKey, secretKey.toString());
       }
       return builder.open();
     } catch (IOException e) {
