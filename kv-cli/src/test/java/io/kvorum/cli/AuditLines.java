@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /** The lines of the audit logger in this process, while it is open. */
@@ -42,9 +43,9 @@ final class AuditLines extends AppenderBase<ILoggingEvent> implements AutoClosea
   String[] undoOptions(String action) {
     List<String> all = of(action);
     Matcher found =
-        Pattern.compile(" (timestamp=\\d+) (until=\\d+) ").matcher(all.get(all.size() - 1));
+        Pattern.compile(" (timestamp=\\d+( until=\\d+)?) ").matcher(all.get(all.size() - 1));
     assertThat(found.find()).as(all.toString()).isTrue();
-    return new String[] {"--" + found.group(1), "--" + found.group(2)};
+    return Stream.of(found.group(1).split(" ", -1)).map("--"::concat).toArray(String[]::new);
   }
 
   @Override

@@ -23,6 +23,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -217,6 +219,59 @@ final class RecoverTest {
     assertThat(answering("no\n", "recover", dir.toString()).out())
         .contains("Group orders goes on")
         .doesNotContain("has no replica here");
+  }
+
+  @Test
+  void backups_of_all_groups_are_compared_and_restore_a_lost_group() throws IOException {
+    Duration patience = Duration.ofMinutes(1);
+    Path dir = folder.resolve("n1");
+    Path backups = folder.resolve("backups");
+    String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
+    Supplier<KvNode.Builder> builder =
+        () -> KvNode.builder().dataDir(dir).peer("n1", address).requestTimeout(patience);
+    builder.get().init();
+    try (KvNode node = builder.get().start()) {
+      await().atMost(patience).until(() -> node.featureLevel() >= 3);
+      var unused = node.groups().add("orders", "n1=" + address).awaitLeader(patience);
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      node.groups().move(KeyRange.prefix(KEY), "orders", patience);
+      await().atMost(patience).until(() -> node.ready().isYes());
+    }
+    Path behind = folder.resolve("behind");
+    try (Stream<Path> files = Files.walk(dir)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, behind.resolve(dir.relativize(file)));
+      }
+    }
+    try (KvNode node = builder.get().start()) {
+      node.kv().put(KEY, KEY);
+      node.groups().backup(backups);
+    }
+
+    assertThat(answering("no\n", "recover", behind.toString(), "--backups=" + backups).out())
+        .containsPattern("orders are NEWER than this replica")
+        .contains("use kv restore", "A restore of all groups reaches 20");
+    assertThat(
+            answering(
+                    "no\n", "recover", behind.toString(), "--group=orders", "--backups=" + backups)
+                .out())
+        .contains("NEWER than this replica", "use kv groups restore");
+    assertThat(answering("no\n", "recover", dir.toString(), "--backups=" + backups).out())
+        .contains("orders are not newer")
+        .doesNotContain("NEWER", "another history");
+
+    DurableFiles.deleteTree(dir.resolve("groups/orders"));
+    try (KvNode node = builder.get().start();
+        AuditLines audit = new AuditLines()) {
+      node.awaitLeader(patience);
+      Run restored = Run.of("groups", "restore", "orders", backups.toString(), "--at", address);
+      assertThat(audit.of("restore"))
+          .as(restored.err())
+          .singleElement()
+          .asString()
+          .contains("group=orders source=", " commit=", "caller=\"user ", "from=127.0.0.1:");
+      assertThat(node.kv().get(KEY)).isEqualTo(KEY);
+    }
   }
 
   private static Run answering(String answer, String... arguments) {

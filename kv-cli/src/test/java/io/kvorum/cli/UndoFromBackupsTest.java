@@ -133,6 +133,7 @@ final class UndoFromBackupsTest {
           .asString()
           .contains("aPrefixOverGroupsComesBack", "certificate=127.0.0.1");
       String[] span = audit.undoOptions("delete-prefix");
+      assertThat(span).as("other writes may lie between its commits").hasSize(1);
       node.groups().backup(backups);
 
       for (List<String> source : List.of(List.<String>of(), List.of("--backups=" + backups))) {
@@ -169,6 +170,27 @@ final class UndoFromBackupsTest {
       assertThat(refused.code()).isEqualTo(2);
       assertThat(Run.of(words(undo, "--overwrite")).code()).isZero();
       assertLarge(node.kv(), "m/large");
+    }
+  }
+
+  @Test
+  void backupsThatEndBeforeTheMomentRevertNoEarlierWrite() {
+    try (KvNode node = start(builder(), 4)) {
+      Path old = folder.resolve("backups");
+      node.backup(old);
+      node.kv().put(bytes("m/good"), bytes("after the backup"));
+      long bad = node.kv().put(bytes("m/bad"), bytes("x")).timestamp();
+
+      Run run =
+          Run.of(
+              words(
+                  List.of("undo", "--at=" + address, "--prefix=m/", "--yes", "--backups=" + old),
+                  "--timestamp=" + (bad - 1),
+                  "--until=" + bad));
+
+      assertThat(node.kv().exists(bytes("m/good"))).isTrue();
+      assertThat(run.code()).isEqualTo(2);
+      assertThat(run.err()).contains("leave out --until");
     }
   }
 

@@ -11,6 +11,8 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.lock.HeldLock;
@@ -294,11 +296,136 @@ final class UndoTest {
     undo("live/", before, "--yes", "--overwrite");
     assertThat(users.entriesBy("email").stream().map(row -> row.getValue().email()))
         .containsExactly("ann", "bob");
+  }
 
-    kv.delete(bytes("live/schema")); // as an interrupted run leaves it
-    assertThatThrownBy(() -> users.insert(new User(4, "dee"))).isInstanceOf(SchemaException.class);
-    undo("live/", before, "--yes");
-    users.insert(new User(4, "dee"));
+  @Test
+  void anInterruptedMergeIsEndedWithoutTheOldMoment() {
+    Table<Long, User> users = table("merged");
+    users.insert(new User(1, "ann"));
+    String before = "--timestamp=" + kv.readTimestamp();
+    users.remove(1L);
+    undo("merged/", before, "--yes");
+    loseLastCommit("merged/schema");
+    assertThatThrownBy(() -> users.insert(new User(2, "bob"))).isInstanceOf(SchemaException.class);
+
+    undo("merged/", "--timestamp=" + kv.readTimestamp(), "--yes");
+    users.insert(new User(2, "bob"));
+    assertThat(table("merged").getBy("email", "ann")).isEqualTo(new User(1, "ann"));
+  }
+
+  @Test
+  void anInterruptedResetIsNotMerged() {
+    Table<Long, User> users = table("reset");
+    users.insert(new User(1, "ann"));
+    String before = "--timestamp=" + kv.readTimestamp();
+    users.insert(new User(2, "bob"));
+    byte[] row = kv.reverseScan(KeyRange.prefix(bytes("reset/row/")), 1).get(0).key();
+    byte[] bob = Objects.requireNonNull(kv.get(row));
+    undo("reset/", before, "--yes", "--overwrite");
+    loseLastCommit("reset/schema");
+    kv.put(row, bob); // the run has deleted only its index entry
+
+    assertThat(Run.of("undo", at, "--prefix=reset/", before, "--yes").err())
+        .contains("--overwrite was interrupted");
+    String now = "--timestamp=" + kv.readTimestamp();
+    assertThat(Run.of("undo", at, "--prefix=reset/", now, "--yes", "--overwrite").err())
+        .contains("choose an earlier one");
+    assertThatThrownBy(() -> table("reset")).hasMessageContaining("kv undo");
+    undo("reset/", before, "--yes", "--overwrite");
+    assertThat(table("reset").get(2L)).isNull();
+  }
+
+  @Test
+  void tablesAndQueuesThatTheMistakeHasNotTouchedStay() {
+    Table<Long, User> users = table("app-users");
+    WorkQueue<User> mails = WorkQueue.builder("app-mails", User.class).open(kv);
+    users.insert(new User(1, "ann"));
+    mails.enqueue(new User(1, "ann"));
+    kv.put(bytes("app-key"), bytes("good"));
+    long bad = kv.put(bytes("app-key"), bytes("bad")).timestamp();
+    users.remove(1L);
+    users.insert(new User(2, "bob"));
+    mails.enqueue(new User(2, "bob"));
+
+    undo("app-", "--timestamp=" + (bad - 1), "--until=" + bad, "--yes", "--overwrite");
+    assertThat(kv.get(bytes("app-key"))).isEqualTo(bytes("good"));
+    assertThat(users.entriesBy("email").stream().map(row -> row.getValue().email()))
+        .containsExactly("bob");
+    assertThat(mails.statistics().depth()).isEqualTo(2);
+  }
+
+  @Test
+  void aUniqueValueThatHasChangedHandsAmongLivingRowsIsNoConflict() {
+    Table<Long, User> users = table("handed");
+    users.insert(new User(1, "ann"));
+    users.insert(new User(2, "bob"));
+    String before = "--timestamp=" + kv.readTimestamp();
+    users.put(new User(1, "anna"));
+    users.insert(new User(3, "ann"));
+    users.remove(2L);
+
+    undo("handed/", before, "--yes");
+    assertThat(users.entriesBy("email").stream().map(row -> row.getValue().id()))
+        .containsExactly(3L, 1L, 2L);
+  }
+
+  @Test
+  void rowsDoNotJoinATableWhoseIndexBuildHasGoneOn() {
+    Table<Long, User> users = table("building");
+    users.insert(new User(1, "ann"));
+    String before = "--timestamp=" + kv.readTimestamp();
+    users.remove(1L);
+    kv.put(bytes("building/build/1"), bytes("building/row/2"));
+
+    assertThat(Run.of("undo", at, "--prefix=building/", before, "--yes").err())
+        .contains("an index is being built");
+    assertThat(users.get(1L)).isNull();
+  }
+
+  @Test
+  void aQueueThatIsUsedDuringTheUndoFailsIt() {
+    WorkQueue<User> jobs = WorkQueue.builder("busy", User.class).open(kv);
+    kv.transact(
+        tx -> {
+          IntStream.range(0, 500).forEach(id -> jobs.in(tx).enqueue(new User(id, "old")));
+          return true;
+        });
+    String before = "--timestamp=" + (kv.deletePrefix(bytes("busy/")).timestamp() - 1);
+    AtomicBoolean writes = new AtomicBoolean(true);
+    CompletableFuture<Void> producer =
+        CompletableFuture.runAsync(
+            () -> {
+              while (writes.get()) {
+                jobs.enqueue(new User(0, "new"));
+              }
+            });
+    Run run = Run.of("undo", at, "--prefix=busy/", before, "--yes", "--overwrite");
+    writes.set(false);
+    producer.join();
+
+    if (run.code() != 0) {
+      assertThat(run.err()).contains("was used during the undo");
+      undo("busy/", before, "--yes", "--overwrite");
+    }
+    assertThat(jobs.statistics().depth()).isEqualTo(entries("busy/job/").size());
+  }
+
+  @Test
+  void aPrefixDeleteIsAuditedAfterItsCallerHasGivenUp() {
+    try (AuditLines audit = new AuditLines()) {
+      kv.deletePrefixAsync(bytes("given-up/")).cancel(false);
+      await().atMost(PATIENCE).until(() -> !audit.of("delete-prefix").isEmpty());
+    }
+  }
+
+  /** Leaves the key as if the last undo had been killed before its last commit. */
+  private void loseLastCommit(String name) {
+    byte[] key = bytes(name);
+    try (MvccCursor cursor = kv.openCursor(KeyRange.only(key))) {
+      assertThat(cursor.next()).isTrue();
+      byte[] earlier = kv.get(key, ReadOptions.at(cursor.commitTs() - 1));
+      kv.write(List.of(earlier == null ? Mutation.delete(key) : Mutation.put(key, earlier)));
+    }
   }
 
   @Test
@@ -306,7 +433,7 @@ final class UndoTest {
     WorkQueue<User> mails = WorkQueue.builder("mails", User.class).open(kv);
     mails.enqueue(new User(1, "ann"));
     String before = "--timestamp=" + (kv.deletePrefix(bytes("mails/")).timestamp() - 1);
-    assertThat(undo("mails/", before, "--yes").err()).contains("Stop its workers");
+    assertThat(undo("mails/", before, "--yes").err()).contains("Stop its producers and workers");
     assertThat(mails.statistics().depth()).isEqualTo(1);
 
     kv.deletePrefix(bytes("mails/job/"));

@@ -92,6 +92,10 @@ final class Schema {
                 + "; this release reads format "
                 + FORMAT);
       }
+      if (json.containsKey("undo")) {
+        throw new SchemaException(
+            name, "kv undo is writing these keys; if it was interrupted, run it again");
+      }
       return new Schema(name, json, stored);
     } catch (IllegalArgumentException e) {
       throw new CodecException("value", key(name), e);

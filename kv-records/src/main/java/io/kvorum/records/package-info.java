@@ -41,6 +41,9 @@
  *   ticket   := id " " DUE_MILLIS (" now " | " later ") FAILURES [" " ORDERING_KEY]
  * }</pre>
  *
+ * <p>While {@code kv undo} writes the keys, the schema has a first field {@code "undo"}, with the
+ * value {@code "merge"} or {@code "reset"}. Every call that reads it is then refused.
+ *
  * <p>In JSON, times are ISO 8601 strings, enum constants their names, byte arrays Base64, and
  * infinities and NaN strings. An empty {@code Optional} is null. A type's name in a shape is only
  * compared, and never used to load a class.

@@ -51,6 +51,17 @@ record Comparison(
     return new Comparison(before, null, now, overwrites, withSessions, millis);
   }
 
+  /** Whether the mistake is known to have changed no key of the range. */
+  boolean hasSpared(KeyRange range) throws IOException {
+    if (after == null) {
+      return false;
+    }
+    boolean[] isChanged = {false};
+    new Comparison(before, null, after, true, withSessions, millis)
+        .walk(range, finding -> isChanged[0] |= finding.verdict().writes());
+    return !isChanged[0];
+  }
+
   /** Visits each key that the range has in one of the states, in order. */
   void walk(KeyRange range, Visitor visitor) throws IOException {
     if (range.isEmpty()) {
@@ -68,7 +79,8 @@ record Comparison(
     }
   }
 
-  private Finding judge(
+  /** Decides about one key, from its versions in the three states. */
+  Finding judge(
       byte[] key, @Nullable Version old, @Nullable Version mistaken, @Nullable Version present)
       throws IOException {
     if (isOfLock(key)

@@ -64,14 +64,21 @@ final class Moments implements AutoCloseable {
 
   /**
    * The state to go back to. Backups that were named come first: the cluster may be another one.
+   *
+   * @param isExact whether each later write counts as the mistake, so that no earlier state will do
    */
-  State before(long moment) throws IOException {
+  State before(long moment, boolean isExact) throws IOException {
     if (backups == null) {
       return after(moment);
     } else if (moment != MvccStore.LATEST) {
       long unused = cluster.timestampOf(range, moment); // refuses the future
     }
-    return restore(backups, moment);
+    BackupState state = restore(backups, moment);
+    if (isExact && state.restored().end() < moment) {
+      throw new InvalidInputException(
+          "the writes between the end of the backups and the mistake would be reverted too; wait for newer backups, or leave out --until");
+    }
+    return state;
   }
 
   /** The state at the end of the mistake. The history comes first: backups lag behind. */
@@ -96,7 +103,7 @@ final class Moments implements AutoCloseable {
     return restore(backups, moment);
   }
 
-  private State restore(Path source, long moment) throws IOException {
+  private BackupState restore(Path source, long moment) throws IOException {
     Path dir = scratch.resolve("backup-" + restored.size());
     terminal.say("restoring " + source + " into " + dir);
     RestoredState state =

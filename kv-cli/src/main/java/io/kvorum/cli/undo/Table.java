@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * now belongs to another row. Reverting only the keys of a span of time is not: it would delete
  * entries that a newer row still needs. The keys of a queue refer to each other, and never mix.
  *
- * Every write of a table reads its schema. Without that key the table is closed to writers, which
- * could otherwise take a unique value between two batches of the undo.
+ * Every write of a table reads its schema. A Closure in it keeps out the writers, which could
+ * otherwise take a unique value between two batches of the undo.
  */
 /**
  * A table or a work queue. An undo treats it as a whole: it adds the missing keys, or resets all of
@@ -139,12 +139,29 @@ record Table(String kind, String name) {
     return kind.equals("queue");
   }
 
+  /**
+   * Refuses a state that an undo has left half done.
+   *
+   * @param schema the finding about the schema, with the closures
+   */
+  void checkClosures(Comparison.Finding schema, boolean overwrites) {
+    Closure old = Closure.of(schema.wanted());
+    if (old == Closure.RESET || (old == Closure.MERGE && isQueue())) {
+      throw new InvalidInputException(
+          this + " was being undone at that moment; choose an earlier one");
+    } else if (Closure.of(schema.present()) == Closure.RESET && !overwrites) {
+      throw new InvalidInputException(refusal("an undo with --overwrite was interrupted"));
+    }
+  }
+
   /** Why this key forbids adding old keys beside the newer ones; null if it does not. */
-  @Nullable String conflict(Comparison.Finding finding) throws IOException {
+  @Nullable String conflict(Comparison.Finding finding, State now) throws IOException {
     Version wanted = finding.wanted();
     Version present = finding.present();
     if (finding.verdict() != Verdict.KEEP_NEWER) {
       return null;
+    } else if (KeyRange.prefix(key("build/")).contains(finding.key())) {
+      return "an index is being built"; // it has passed rows that would come without entries
     } else if (Arrays.equals(finding.key(), schemaKey())) {
       return "its schema has changed, or it was created anew";
     } else if (isQueue()) {
@@ -154,8 +171,14 @@ record Table(String kind, String name) {
             && present != null
             && KeyRange.prefix(key("index/")).contains(finding.key())
             && !wanted.hasValueOf(present)
+            && now.get(rowKey(wanted.entry().value())) == null // else that row does not come back
         ? "another row has taken a unique value"
         : null;
+  }
+
+  private byte[] rowKey(byte[] primaryKey) {
+    byte[] rows = key("row/");
+    return ByteBuffer.allocate(rows.length + primaryKey.length).put(rows).put(primaryKey).array();
   }
 
   /** The refusal of an undo because of a {@link #conflict}. */

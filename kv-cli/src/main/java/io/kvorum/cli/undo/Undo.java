@@ -54,7 +54,7 @@ final class Undo implements AutoCloseable {
       KeyRange rest = KeyRange.prefix(prefix);
       for (Table table : tables) {
         comparison.walk(KeyRange.of(rest.start(), table.range().start()), kept);
-        if (compare(table, shown)) {
+        if (!comparison.hasSpared(table.range()) && compare(table, shown)) {
           changed.add(table);
         }
         rest = KeyRange.of(table.range().end(), rest.end());
@@ -71,15 +71,31 @@ final class Undo implements AutoCloseable {
         .twoWay()
         .walk(
             table.range(),
-            finding -> {
+            found -> {
+              Comparison.Finding finding = found;
+              if (Arrays.equals(found.key(), table.schemaKey())) {
+                table.checkClosures(found, comparison.overwrites());
+                finding = judgeSchema(found);
+              }
               changes[0] |= finding.verdict().writes();
-              Optional.ofNullable(table.conflict(finding)).ifPresent(conflicts::add);
+              Optional.ofNullable(table.conflict(finding, comparison.now()))
+                  .ifPresent(conflicts::add);
               visitor.visit(finding);
             });
     if (changes[0] && !conflicts.isEmpty()) {
       throw new InvalidInputException(table.refusal(String.join(", and ", conflicts)));
     }
     return changes[0];
+  }
+
+  /* Schemas are compared without their closures. A closed table needs the change that opens it. */
+  private Comparison.Finding judgeSchema(Comparison.Finding found) throws IOException {
+    Version wanted = Closure.OPEN.set(found.wanted());
+    Comparison.Finding opened =
+        comparison.twoWay().judge(found.key(), wanted, null, Closure.OPEN.set(found.present()));
+    return opened.verdict() == Verdict.UNCHANGED && Closure.of(found.present()) != Closure.OPEN
+        ? new Comparison.Finding(found.key(), Verdict.BRING_BACK, wanted, found.present())
+        : opened;
   }
 
   /** The tables and queues that the plan changes. */
@@ -98,14 +114,18 @@ final class Undo implements AutoCloseable {
     writer.write(plain);
   }
 
-  /* A run that ends early leaves the table closed, and the next run finds its schema missing. */
+  /* A run that ends early leaves the table closed, and the next run opens it. */
   private void write(Table table, PlanWriter writer) throws IOException {
     byte[] key = table.schemaKey();
-    Version wanted = comparison.before().get(key);
+    Version wanted = Closure.OPEN.set(comparison.before().get(key));
     Version present = comparison.now().get(key);
-    boolean isSame = wanted != null && present != null && wanted.hasValueOf(present);
-    if ((present != null && !isSame && !comparison.overwrites())
-        || !writer.swap(key, present, null)) {
+    Comparison.Finding schema = new Comparison.Finding(key, Verdict.UNCHANGED, wanted, present);
+    table.checkClosures(schema, comparison.overwrites());
+    Verdict verdict = judgeSchema(schema).verdict();
+    Version closed =
+        (comparison.overwrites() ? Closure.RESET : Closure.MERGE)
+            .set(present == null ? wanted : present);
+    if (verdict == Verdict.KEEP_NEWER || !writer.swap(key, present, closed)) {
       throw new KvException("the schema of " + table + " has changed meanwhile");
     }
     try (PlanFile plan = new PlanFile(scratch.resolve("table"))) {
@@ -119,16 +139,35 @@ final class Undo implements AutoCloseable {
                   }
                 });
       } catch (IOException | RuntimeException e) {
-        boolean unused = writer.swap(key, null, present); // no other key has changed yet
+        boolean unused = writer.swap(key, closed, present); // no other key has changed yet
         throw e;
       }
       writer.write(plan);
     }
-    if (!writer.swap(key, null, wanted)) {
-      throw new KvException(table + " was created anew meanwhile; stop the service that opens it");
-    } else if (!isSame) {
+    if (table.isQueue()) {
+      checkUnused(table);
+    }
+    if (!writer.swap(key, closed, wanted)) {
+      throw new KvException("the schema of " + table + " has changed meanwhile");
+    } else if (verdict.writes()) {
       writer.countSwap();
     }
+  }
+
+  /* Producers and workers do not read the schema, so the closure has not kept them out. */
+  private void checkUnused(Table queue) throws IOException {
+    comparison
+        .twoWay()
+        .walk(
+            queue.range(),
+            finding -> {
+              if ((finding.verdict().writes() || finding.verdict() == Verdict.KEEP_NEWER)
+                  && !Arrays.equals(finding.key(), queue.schemaKey())) {
+                throw new KvException(
+                    queue
+                        + " was used during the undo; stop its producers and workers, and use --overwrite");
+              }
+            });
   }
 
   @Override

@@ -146,7 +146,7 @@ public final class UndoCommand implements Callable<Integer> {
               new Undo(
                   keys,
                   new Comparison(
-                      moments.before(before),
+                      moments.before(before, until != null),
                       until == null ? null : moments.after(after),
                       State.of(kv, ReadOptions.linearizable()),
                       overwrite,
@@ -251,11 +251,10 @@ public final class UndoCommand implements Callable<Integer> {
     for (Table table : undo.tables()) {
       remarks.add(
           table
-              + " refuses calls until the undo has ended"
-              + (until == null ? "" : "; --until does not apply to it")
               + (table.isQueue()
-                  ? ". Stop its workers; jobs that they have finished since will run again"
-                  : ""));
+                  ? " must not be used during the undo. Stop its producers and workers; jobs that they have finished since will run again"
+                  : " refuses writes and index lookups until the undo has ended")
+              + (until == null ? "" : "; its writes after --until count as part of the mistake"));
       if (Sharding.groupsOf(cluster.records(), table.range()).size() > 1) {
         remarks.add(
             table

@@ -21,8 +21,9 @@
  *                | Clock { at_least, kind }                 0: to the leader's clock
  *                | Fence                                    only with once
  *                | Upload { upload, first, chunk..., idle_millis }       upload 0: a new one
- *                | FinishUpload { upload, key, chunks, length, checksum, expiry, move? }
- *                                                           move: since version 2
+ *                | FinishUpload { upload, key, chunks, length, checksum, expiry, move?,
+ *                                 unchanged_since? }        move: since version 2
+ *                                                           unchanged_since: since version 4
  *                | AbortUpload { upload }
  *                | UploadParts { upload, first, part..., idle_millis }  since version 2
  *                                                           none, and upload 0: a new one

@@ -345,7 +345,8 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
                         : whole.commit();
                   })
               .exceptionallyCompose(audit::afterFailure)
-              .thenCompose(audit::after);
+              .thenCompose(audit::after)
+              .copy(); // a caller that cancels does not stop the delete, so not its report either
         });
   }
 

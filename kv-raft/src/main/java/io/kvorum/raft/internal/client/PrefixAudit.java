@@ -57,11 +57,15 @@ final class PrefixAudit {
   private CompletableFuture<Boolean> report(@Nullable Commit commit, @Nullable Throwable error) {
     AuditEvent ended;
     if (commit != null) {
-      ended = event.between(before == 0 ? commit.timestamp() - 1 : before, commit.timestamp());
+      ended = before == 0 ? event.between(commit.timestamp() - 1, commit.timestamp()) : event;
     } else if (error != null && CompletionCause.of(error) instanceof OutcomeUnknownException) {
       ended = event.with("outcome", "unknown").with("started", Instant.ofEpochMilli(startedMillis));
     } else {
       return CompletableFuture.completedFuture(false); // refused: nothing has changed
+    }
+    if (before != 0) {
+      // No "until": an undo would revert what others have written between the commits.
+      ended = ended.with("timestamp", before);
     }
     return deadline
         .ticker()

@@ -23,6 +23,10 @@ public final class AuditEvent {
   private static final Set<String> RESERVED =
       Set.of("time", "action", "node", "cluster", "caller", "from", "certificate");
 
+  /** The actions that a node logs when it takes them. */
+  private static final Set<String> OF_NODES =
+      Set.of("restore", "recover", "add-member", "remove-member", "drain");
+
   private final AuditProto content;
   private final Origin origin;
 
@@ -38,10 +42,11 @@ public final class AuditEvent {
   /**
    * The event that a client has reported.
    *
-   * @throws InvalidArgumentException if its line could pass for one with other fields
+   * @throws InvalidArgumentException if its line could pass for one of a node, or with other fields
    */
   public static AuditEvent reported(AuditProto content, Origin origin) {
     if (!NAME.matcher(content.getAction()).matches()
+        || OF_NODES.contains(content.getAction())
         || content.getDetailsCount() > MAX_DETAILS
         || content.getDetailsList().stream()
             .map(AuditProto.Detail::getName)

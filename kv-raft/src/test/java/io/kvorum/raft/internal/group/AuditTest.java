@@ -35,6 +35,7 @@ final class AuditTest {
     for (AuditEvent event :
         List.of(
             AuditEvent.of("a b", origin),
+            AuditEvent.of("remove-member", origin),
             AuditEvent.of("undo", origin).with("certificate", "ops"),
             AuditEvent.of("undo", origin).with("x=1 from", "y"))) {
       assertThatThrownBy(() -> AuditEvent.reported(event.call().getAudit(), origin))
