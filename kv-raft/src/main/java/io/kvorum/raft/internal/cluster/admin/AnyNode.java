@@ -9,17 +9,21 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.Diagnosis;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
  * Makes a call that changes nothing at one node after another, until one answers it. So a node of
- * an older release, or one without a replica of the group, is passed over.
+ * an older release, or one without a replica of the group, is passed over. A paused node never
+ * answers, so the next one is asked as well when a quarter of the time has passed.
  *
  * @param given addresses that are asked first
  * @param others finds further addresses, if these are needed
@@ -56,25 +60,37 @@ record AnyNode(List<String> given, Supplier<Collection<String>> others) {
       CallProto call,
       Deadline deadline,
       Map<String, String> reasons) {
+    CompletableFuture<ResultProto> answered = new CompletableFuture<>();
+    Map<String, CompletableFuture<Response<PeerAnswer.Result>>> asked = new LinkedHashMap<>();
+    Ticker ticker = deadline.ticker();
     for (String address : addresses) {
-      if (!reasons.containsKey(address) && !deadline.hasPassed()) {
-        Response<PeerAnswer.Result> response =
+      boolean isNew = !reasons.containsKey(address) && !asked.containsKey(address);
+      if (isNew && !answered.isDone() && !deadline.hasPassed()) {
+        long millis = deadline.remainingMillis();
+        CompletableFuture<Response<PeerAnswer.Result>> response =
             links
-                .call(
-                    address,
-                    new PeerRequest.Call(call),
-                    deadline.ticker(),
-                    deadline.remainingMillis())
-                .join();
-        if (response.isAnswered()) {
-          return response.answer().map(PeerAnswer.Result::result);
-        }
-        reasons.put(
-            address,
-            address
-                + (response.isInvalid() ? " runs a release before 0.5" : ": " + response.why()));
+                .call(address, new PeerRequest.Call(call), ticker, millis)
+                .thenApply(
+                    ended -> {
+                      ended.answer().map(PeerAnswer.Result::result).ifPresent(answered::complete);
+                      return ended;
+                    });
+        asked.put(address, response);
+        CompletableFuture<Object> turn = CompletableFuture.anyOf(answered, response);
+        ticker.completeOnTimeout(turn, false, millis / 4, TimeUnit.MILLISECONDS).join();
       }
     }
+    CompletableFuture.anyOf(
+            answered, CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new)))
+        .join();
+    if (answered.isDone()) {
+      return Optional.of(answered.join());
+    }
+    asked.forEach((address, response) -> reasons.put(address, address + why(response.join())));
     return Optional.empty();
+  }
+
+  private static String why(Response<?> response) {
+    return response.isInvalid() ? " runs a release before 0.5" : ": " + response.why();
   }
 }

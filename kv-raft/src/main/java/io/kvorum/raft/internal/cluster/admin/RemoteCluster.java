@@ -52,6 +52,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -296,8 +297,9 @@ public final class RemoteCluster implements AutoCloseable {
       Object unused = group.members();
     }
     Map<String, String> members = group.knownMembers();
-    List<String> leader = group.answeringLeader().map(members::get).stream().toList();
-    return new AnyNode(leader, members::values).diagnose(links, deadline);
+    Stream<String> leader = group.answeringLeader().map(members::get).stream();
+    List<String> addresses = Stream.concat(leader, members.values().stream()).toList();
+    return new AnyNode(addresses, List::of).diagnose(links, deadline);
   }
 
   /** Where the times, conflicts and lost leases of this client's calls go. */
