@@ -4,6 +4,7 @@ package io.kvorum.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
@@ -25,6 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A node that commits a transaction over two groups is gone after each of its steps. The keys are
@@ -101,6 +104,26 @@ class LeftBehindTest {
     assertThat(carryOut(coordinator, new Request.Commit(id))).isInstanceOf(Outcome.Committed.class);
     assertThat(carryOut(participant, new Request.Commit(id))).isInstanceOf(Outcome.Committed.class);
     assertEnds(NEW);
+  }
+
+  /** Groups that were restored into a recovered cluster name each other by their former numbers. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void underAFormerNameOfTheCluster(boolean wasDecided) {
+    id = TransactionId.decidedBy(~number(coordinator));
+    assertThat(
+            carryOut(
+                coordinator,
+                new Request.Prepare(id, write(A), 10_000, List.of(~number(participant)))))
+        .isInstanceOf(Outcome.Prepared.class);
+    if (wasDecided) {
+      assertThat(carryOut(coordinator, new Request.Commit(id)))
+          .isInstanceOf(Outcome.Committed.class);
+    }
+    prepareParticipant();
+
+    assertEnds(wasDecided ? NEW : null);
+    assertThat(kv.scan(KeyRange.all(), 9)).hasSize(2);
   }
 
   private void prepareCoordinator() {

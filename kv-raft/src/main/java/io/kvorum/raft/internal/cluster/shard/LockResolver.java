@@ -11,11 +11,13 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionState;
 import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /**
  * Brings the outcome of a transaction from its coordinator to its participants. Thread-safe; never
@@ -24,19 +26,23 @@ import java.util.function.LongFunction;
 final class LockResolver {
 
   private final LongFunction<Optional<GroupClient>> groups;
+  private final Supplier<List<Shard>> all;
   private final Function<Deadline, ? extends CompletableFuture<?>> catalog;
   private final Executor threads;
 
   /**
    * @param groups finds a group that this node knows by the number that ids of transactions name
+   * @param all the groups that this node knows
    * @param catalog has this node know all groups that there are now
    * @param threads may wait for other nodes
    */
   LockResolver(
       LongFunction<Optional<GroupClient>> groups,
+      Supplier<List<Shard>> all,
       Function<Deadline, ? extends CompletableFuture<?>> catalog,
       Executor threads) {
     this.groups = groups;
+    this.all = all;
     this.catalog = catalog;
     this.threads = threads;
   }
@@ -48,12 +54,14 @@ final class LockResolver {
    *     outcome cannot be determined
    */
   CompletableFuture<Long> settle(GroupClient group, TransactionId id, Deadline deadline) {
-    try {
-      return coordinator(id, deadline)
-          .thenCompose(coordinator -> settle(group, coordinator, id, deadline));
-    } catch (RuntimeException e) { // it has failed here: the decision is unknown
-      return CompletableFuture.failedFuture(e);
-    }
+    return group(id.high(), deadline)
+        .thenApply(
+            found ->
+                found.orElseThrow(
+                    () ->
+                        new UnavailableException(
+                            "the routes lack the group that decides it", null)))
+        .thenCompose(coordinator -> settle(group, coordinator, id, deadline));
   }
 
   private CompletableFuture<Long> settle(
@@ -69,25 +77,48 @@ final class LockResolver {
                     : tell(group, id, end.get().isCommitted(), deadline));
   }
 
-  /*
-   * A coordinator that this node does not know has joined the store since the node last read the
-   * catalog, and may have decided. The catalog forgets no group, so it has that coordinator.
+  /**
+   * Ends the part of a transaction whose coordinator is no group of the store. The numbers of
+   * groups derive from the cluster's name, so a group that was restored into a recovered cluster
+   * can hold such a part. No group can decide it any more. As in a recovery, it is committed if any
+   * group has committed it, and aborted otherwise.
+   *
+   * @return as {@link #settle}; 0 without any change if the coordinator exists
    */
-  private CompletableFuture<GroupClient> coordinator(TransactionId id, Deadline deadline) {
-    Optional<GroupClient> known = groups.apply(id.high());
-    return known.isPresent()
-        ? CompletableFuture.completedFuture(known.get())
-        : catalog
-            .apply(deadline)
-            .thenApplyAsync(
-                newest ->
-                    groups
-                        .apply(id.high())
-                        .orElseThrow(
-                            () ->
-                                new UnavailableException(
-                                    "the routes lack the group that decides it", null)),
-                threads);
+  CompletableFuture<Long> settleOrphan(GroupClient group, TransactionId id, Deadline deadline) {
+    return group(id.high(), deadline)
+        .thenCompose(
+            coordinator ->
+                coordinator.isPresent()
+                    ? CompletableFuture.completedFuture(0L)
+                    : isCommittedAnywhere(id, deadline)
+                        .thenCompose(commits -> tell(group, id, commits, deadline)));
+  }
+
+  private CompletableFuture<Boolean> isCommittedAnywhere(TransactionId id, Deadline deadline) {
+    CompletableFuture<Boolean> any = CompletableFuture.completedFuture(false);
+    for (Shard shard : all.get()) {
+      any =
+          any.thenCombine(
+              end(shard.access(), id, deadline),
+              (found, end) -> found || end.filter(TransactionState.Ended::isCommitted).isPresent());
+    }
+    return any;
+  }
+
+  /**
+   * The group with this number; empty if the store has none. A group that this node does not know
+   * may have joined the store since the node last read the catalog.
+   */
+  CompletableFuture<Optional<GroupClient>> group(long number, Deadline deadline) {
+    try {
+      Optional<GroupClient> known = groups.apply(number);
+      return known.isPresent()
+          ? CompletableFuture.completedFuture(known)
+          : catalog.apply(deadline).thenApplyAsync(newest -> groups.apply(number), threads);
+    } catch (RuntimeException e) { // its replica has failed here
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   /** Has the log of a group carry out an urgent request, see {@link GroupClient#urgently}. */

@@ -77,7 +77,8 @@ final class Shards implements AutoCloseable {
     this.counts = first.observation().counts();
     this.threads = first.threads();
     this.pushes = new TimestampPush(first.group().isLocal());
-    this.lockResolver = new LockResolver(this::byNumber, catalog::newest, threads.background());
+    this.lockResolver =
+        new LockResolver(this::byNumber, this::all, catalog::newest, threads.background());
     this.recovery =
         new TransactionRecovery(this::byNumber, this::isRetired, lockResolver, first.scheduler());
     this.backend = new DistributedBackend(this);

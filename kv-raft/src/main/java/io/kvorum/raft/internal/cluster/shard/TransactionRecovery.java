@@ -91,12 +91,7 @@ final class TransactionRecovery {
     List<CompletableFuture<Long>> response =
         end.participants().stream()
             .filter(number -> !isRetired.test(number)) // its part had ended before its keys left
-            .map(this::replica)
-            .map(
-                participant ->
-                    participant.isEmpty()
-                        ? CompletableFuture.<Long>failedFuture(new IllegalStateException())
-                        : LockResolver.tell(participant.get(), id, end.isCommitted(), deadline))
+            .map(number -> tell(number, id, end.isCommitted(), deadline))
             .toList();
     CompletableFuture<Void> unused =
         CompletableFuture.allOf(response.toArray(CompletableFuture<?>[]::new))
@@ -105,6 +100,18 @@ final class TransactionRecovery {
                   Object unusedEnd =
                       LockResolver.urgently(coordinator, new Request.Settled(id), deadline);
                 });
+  }
+
+  /* A participant with an unknown number ends its part by itself, as an orphan. */
+  private CompletableFuture<Long> tell(
+      long participant, TransactionId id, boolean commits, Deadline deadline) {
+    return lockResolver
+        .group(participant, deadline)
+        .thenCompose(
+            found ->
+                found.isEmpty()
+                    ? CompletableFuture.completedFuture(0L)
+                    : LockResolver.tell(found.get(), id, commits, deadline));
   }
 
   /* A transaction that its coordinator has never heard of is aborted there first, so that it can
@@ -117,13 +124,16 @@ final class TransactionRecovery {
       return;
     }
     Optional<GroupClient> coordinator = replica(id.high());
-    if (coordinator.isEmpty()
-        || coordinator.get().equals(group)
+    if (coordinator.equals(Optional.of(group))
         || ageMillis <= OLD_MILLIS
         || silent.contains(id.high())) {
       return;
     }
     Deadline deadline = ticker.deadline(TIMEOUT);
+    if (coordinator.isEmpty()) {
+      CompletableFuture<Long> unused = lockResolver.settleOrphan(group, id, deadline);
+      return;
+    }
     try {
       boolean isLost =
           ageMillis > LOST_MILLIS
