@@ -41,7 +41,7 @@ final class NodeRules {
           "net.rpc",
           "group group.log",
           "group.raft group.clock",
-          "group.member group.write group.read group.maintenance",
+          "group.member group.write group.read group.maintenance group.rules",
           "group.watch group.blob",
           "group.disk",
           "group.health",

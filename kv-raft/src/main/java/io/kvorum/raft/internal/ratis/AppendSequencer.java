@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.raft.internal.group.rules.FollowerRule;
 import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.EnumSet;
@@ -307,20 +308,23 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
   @SuppressWarnings("unchecked") // a part stays a part
   private static <Q> Q withoutOldMembers(Q message, Log current) {
     return message instanceof InstallSnapshotRequestProto part
-            && (part.getLeaderTerm() < current.term() || holdsItsLast(part, current))
+            && decide(part, current) != FollowerRule.Checkpoint.INSTALL
         ? (Q) part.toBuilder().clearLastRaftConfigurationLogEntryProto().build()
         : message;
   }
 
   private static void commitWhatIsHeld(InstallSnapshotRequestProto part, Log current) {
-    if (holdsItsLast(part, current)) {
+    if (decide(part, current) == FollowerRule.Checkpoint.COMMIT_LOG) {
       current.commit(part.getSnapshotChunk().getTermIndex().getIndex());
     }
   }
 
-  private static boolean holdsItsLast(InstallSnapshotRequestProto part, Log log) {
-    return part.hasSnapshotChunk()
-        && log.holds(TermIndex.valueOf(part.getSnapshotChunk().getTermIndex()));
+  private static FollowerRule.Checkpoint decide(InstallSnapshotRequestProto part, Log log) {
+    return FollowerRule.decide(
+        part.getLeaderTerm(),
+        log.term(),
+        part.hasSnapshotChunk()
+            && log.holds(TermIndex.valueOf(part.getSnapshotChunk().getTermIndex())));
   }
 
   /** Waits as long as the request has to. False when it has lost its stream, or loses it here. */
@@ -368,7 +372,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
    * enough: Ratis counts no appends of a member that does not know yet that it is a member.
    */
   private static boolean isUnderWay(long held, Log log) {
-    return log.appendsUnderWay() > 0 || log.fsyncedIndex() < held;
+    return log.appendsUnderWay() > 0 || !FollowerRule.mayConfirm(held, log.fsyncedIndex());
   }
 
   /** The last entry of the append that the log holds; -1 when it holds none. */

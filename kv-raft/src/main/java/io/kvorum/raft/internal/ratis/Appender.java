@@ -2,6 +2,8 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.fsm.KvStateMachine;
+import io.kvorum.raft.internal.group.rules.CommitRule;
+import io.kvorum.raft.internal.group.rules.Replication;
 import io.kvorum.raft.internal.net.tls.RateLimitedLog;
 import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -12,7 +14,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -38,10 +39,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a leader's log and heartbeats to one follower. It has no thread. Each event asks for a pass
- * ({@link DrainLoop}): a new entry, an answer, a commit, a tick of {@link Heartbeats}. So the
- * thread that appends an entry sends it. A pass that may read a file goes to a thread of the node's
- * pool.
+ * Sends a leader's log and heartbeats to one follower, as {@link Replication} decides. It has no
+ * thread. Each event asks for a pass ({@link DrainLoop}): a new entry, an answer, a commit, a tick
+ * of {@link Heartbeats}. So the thread that appends an entry sends it. A pass that may read a file
+ * goes to a thread of the node's pool.
  *
  * <p>Invariants:
  *
@@ -49,24 +50,15 @@ import org.slf4j.LoggerFactory;
  *   <li>A message is sent only if this replica still led when the message was complete. Its log is
  *       cut only after the appenders were stopped, so no message mixes two leaders' logs, and a
  *       stop need not wait for a pass.
- *   <li>A message tells no commit index beyond the last entry that it names.
- *   <li>Each entry is sent until the follower has confirmed it. After a refusal or a broken stream
- *       one append is under way, until one is confirmed.
- *   <li>A replica that joins or leaves gets only entries that a majority of the voters hold. It
- *       cannot stand, and its vote may be needed. With the longest log it would refuse that vote.
- *   <li>A follower that has long been silent gets only heartbeats. One on an empty directory
- *       refuses entries until the others have answered its greeting, which entries would hold up.
  *   <li>No commit rests on the fsyncs of truncated entries, which Ratis counts until the truncation
- *       is done. A leader sends nothing before its own truncation is done, and a heartbeat commits
- *       an entry of an earlier term only if the follower has confirmed it.
+ *       is done. A leader sends nothing before its own truncation is done.
  * </ol>
  */
-final class Appender extends LogAppenderBase implements Followers.Follower {
+final class Appender extends LogAppenderBase implements Followers.Follower, Replication.Link {
 
   private static final Logger LOG = LoggerFactory.getLogger(Appender.class);
 
-  private static final int AWAY_TIMEOUTS = 3;
-  private static final long MAJORITY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long TRUNCATION_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
@@ -84,6 +76,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
   private final DrainLoop passes;
   private final AppendRequests requests;
   private final CatchUp catchUp;
+  private final Replication replication = new Replication(this);
   private final RateLimitedLog warnings = new RateLimitedLog(LOG);
 
   private enum State {
@@ -95,23 +88,11 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
   private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
   private volatile boolean isTickDue = true;
 
-  /** The commit index that a read at the follower waits for. */
-  private final AtomicLong owed = new AtomicLong(RaftLog.INVALID_LOG_INDEX);
-
-  /** The last entry that the follower has confirmed. It falls when the follower loses its log. */
-  private volatile long held = RaftLog.INVALID_LOG_INDEX;
-
   // Of the passes.
   private final AppendStream appends;
   private final AppendStream heartbeats;
-  private final AppendWindow window = new AppendWindow();
-  private final CommitNotice notice = new CommitNotice();
   private boolean hasBegun;
-  private boolean isProbing = true;
-  private boolean isBehind; // it was set back, and has not been sent the last entry since
   private long unreadable = RaftLog.INVALID_LOG_INDEX; // where reading the log has failed
-  private long believedFrom; // answers to earlier calls are out of date
-  private long told = RaftLog.INVALID_LOG_INDEX; // the commit index, by a heartbeat
   private boolean hasAlarm;
   private long alarmAt;
   private @Nullable RaftConfiguration configuration;
@@ -179,16 +160,14 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
 
   @Override
   public void notifyLogAppender() {
-    if (!isSilent(AWAY_TIMEOUTS)) {
+    if (!replication.isAway()) {
       passes.request();
     }
   }
 
   @Override
   public void triggerHeartbeat() {
-    long committed = log.getLastCommittedIndex();
-    if (follower.getCommitIndex() < committed) {
-      owed.accumulateAndGet(committed, Math::max);
+    if (replication.oweCommitIndex()) {
       passes.request();
     }
   }
@@ -208,7 +187,8 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     }
   }
 
-  private void matched(long index) {
+  @Override
+  public void matched(long index) {
     if (follower.updateMatchIndex(index) && (isNewcomer() || !shared.followers().commit(group))) {
       tellRatis();
     }
@@ -216,7 +196,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
 
   @Override
   public @Nullable AppendEntriesRequestProto heartbeat() {
-    long last = held;
+    long last = replication.held();
     if (!isRunning()
         || last != log.getNextIndex() - 1
         || isNewcomer()
@@ -264,7 +244,8 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
   }
 
   /* For a new leader, each follower has been silent for one timeout. */
-  private boolean isSilent(long electionTimeouts) {
+  @Override
+  public boolean isSilent(long electionTimeouts) {
     return silentMillis() >= electionTimeouts * getServer().properties().maxRpcTimeoutMs();
   }
 
@@ -317,17 +298,15 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     if (isTickDue && !isPaused(heartbeats, now)) {
       isTickDue = false;
       if (silentMillis() >= Heartbeats.periodMillis(electionMinMillis()) / 2) {
-        sendHeartbeat(now);
+        replication.sendHeartbeat(now);
       }
     }
     if (mayBlock && needsCheckpoint()) {
       if (!isSilent(1)) {
         catchUp.sendCheckpoint();
       }
-    } else if (!isSilent(AWAY_TIMEOUTS)) {
-      sendEntries(now);
-      isBehind = isBehind && (isProbing || follower.getNextIndex() < log.getNextIndex());
-      tellCommitIndex(now);
+    } else {
+      replication.send(now);
     }
     return true;
   }
@@ -338,13 +317,14 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     return hasBegun
         && !isNewcomer()
         && catchUp.checkpoint() == null
-        && (lacks <= 0 || (lacks <= CACHED_ENTRIES && !isBehind && !needsCheckpoint()));
+        && (lacks <= 0
+            || (lacks <= CACHED_ENTRIES && !replication.isBehind() && !needsCheckpoint()));
   }
 
   /* The term is durable before a message reveals it. A failed disk stops the replica by itself. */
   private boolean begin(long now) {
     if (machine.isLogTruncating()) { // until the first entry of this term is fsynced
-      wakeIn(MAJORITY_POLL_NANOS, now);
+      wakeIn(TRUNCATION_POLL_NANOS, now);
       return false;
     }
     try {
@@ -366,7 +346,8 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
   }
 
   /* An earlier alarm will do: its pass sets the next one. So a stream of writes sets few. */
-  private void wakeIn(long nanos, long now) {
+  @Override
+  public void wakeIn(long nanos, long now) {
     if (!hasAlarm || now + nanos - alarmAt < 0) {
       hasAlarm = true;
       alarmAt = now + nanos;
@@ -380,7 +361,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     readAnswers(appends, now);
     readAnswers(heartbeats, now);
     if (appends.hasBroken(now)) {
-      goOnAt(window.firstIndex(follower.getNextIndex()));
+      replication.lost();
     }
     if (heartbeats.hasBroken(now)) {
       isTickDue = true;
@@ -394,58 +375,21 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
         // The term of a newcomer does not end this leadership.
         boolean unused = onFollowerTerm(answer.getTerm());
         sendAgain(now);
-      } else if (call >= believedFrom && answer.getResult() != AppendResult.SUCCESS) {
-        refused(answer);
-      } else if (call >= believedFrom) {
-        confirmed(answer, now);
+      } else if (answer.getResult() != AppendResult.SUCCESS) {
+        replication.refused(call, answer.getNextIndex(), answer.getFollowerCommit());
+      } else if (answer.getIsHearbeat()) {
+        replication.confirmedHeartbeat(call, answer.getFollowerCommit());
+      } else if (replication.confirmed(call, answer.getMatchIndex(), now)
+          && replication.isBehind()) {
+        // The match index of an emptied follower does not rise, but a transfer may wait.
+        tellRatis();
       }
     }
-  }
-
-  private void confirmed(AppendEntriesReplyProto answer, long now) {
-    if (answer.getIsHearbeat()) {
-      if (isProbing && window.isEmpty()) { // a refusal may have told an older commit index
-        holdsItsCommits(answer);
-      }
-      return;
-    }
-    believedFrom = answer.getServerReply().getCallId();
-    isProbing = false;
-    held = answer.getMatchIndex();
-    window.matched(held, now);
-    if (isBehind) { // the match index of an emptied follower does not rise, but a transfer may wait
-      tellRatis();
-    }
-  }
-
-  /*
-   * The follower lacks the entry before, or has committed the first one. It may lack entries that it
-   * has confirmed, if it has lost its directory.
-   */
-  private void refused(AppendEntriesReplyProto answer) {
-    goOnAt(Math.min(answer.getNextIndex(), log.getNextIndex()));
-    held = RaftLog.INVALID_LOG_INDEX;
-    holdsItsCommits(answer);
-  }
-
-  /* What a follower has committed is in every leader's log. */
-  private void holdsItsCommits(AppendEntriesReplyProto answer) {
-    long last = Math.max(held, Math.min(answer.getFollowerCommit(), follower.getNextIndex() - 1));
-    held = last;
-    matched(last);
   }
 
   private void sendAgain(long now) {
     appends.fail(now);
-    goOnAt(window.firstIndex(follower.getNextIndex()));
-  }
-
-  private void goOnAt(long next) {
-    follower.setNextIndex(next);
-    window.clear();
-    isProbing = true;
-    isBehind = true;
-    believedFrom = requests.nextCallId();
+    replication.lost();
   }
 
   /* Without the server's monitor, for which a pass must not wait. */
@@ -458,8 +402,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
 
   private void followProgress() {
     if (catchUp.poll(() -> shared.followers().heldBack(group).containsKey(id()))) {
-      held = follower.getMatchIndex();
-      goOnAt(held + 1);
+      replication.installed(follower.getMatchIndex());
     }
     if (!isNewcomer()) {
       return;
@@ -484,8 +427,8 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     getLeaderState().onFollowerSuccessAppendEntries(follower);
   }
 
-  /* Whether the newest configuration has it as a voter or a learner. */
-  private boolean isMember() {
+  @Override
+  public boolean isMember() {
     RaftConfiguration now = getServer().getRaftConf();
     if (!now.equals(configuration)) {
       configuration = now;
@@ -534,60 +477,102 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
         });
   }
 
-  // ---- sending -------------------------------------------------------------------------------
+  // ---- for the replication -------------------------------------------------------------------
 
-  private void sendEntries(long now) throws RaftLogIOException {
-    while (isProbing ? window.isEmpty() : !window.isFull()) {
-      long next = follower.getNextIndex();
-      long last = log.getNextIndex() - 1; // first: a change of members behind it is not sent yet
-      if (next > last || isPaused(appends, now)) {
-        return;
-      } else if (!isMember()) {
-        last = Math.min(last, heldByMajority());
-      }
-      if (next > last) {
-        wakeIn(MAJORITY_POLL_NANOS, now); // the answers of the others are no event here
-        return;
-      } else if (!sendEntries(next, last, now)) {
-        return;
-      }
-    }
+  @Override
+  public long term() {
+    return getServer().getInfo().getCurrentTerm();
   }
 
-  private long heldByMajority() {
+  @Override
+  public long lastIndex() {
+    return log.getNextIndex() - 1;
+  }
+
+  @Override
+  public long commitIndex() {
+    return log.getLastCommittedIndex();
+  }
+
+  @Override
+  public long termAt(long index) {
+    TermIndex entry = getPrevious(index + 1);
+    return entry == null ? Replication.NONE : entry.getTerm();
+  }
+
+  @Override
+  public long followerCommit() {
+    return follower.getCommitIndex();
+  }
+
+  @Override
+  public long nextIndex() {
+    return follower.getNextIndex();
+  }
+
+  @Override
+  public void setNextIndex(long index) {
+    follower.setNextIndex(index);
+  }
+
+  @Override
+  public long nextCallId() {
+    return requests.nextCallId();
+  }
+
+  @Override
+  public boolean areAppendsPaused(long now) {
+    return isPaused(appends, now);
+  }
+
+  @Override
+  public boolean areHeartbeatsPaused(long now) {
+    return isPaused(heartbeats, now);
+  }
+
+  @Override
+  public long heldByMajority() {
     List<String> voters =
         getServer().getRaftConf().getCurrentPeers().stream()
             .map(voter -> voter.getId().toString())
             .toList();
-    return shared
-        .followers()
-        .heldByMajority(group, voters, getServer().getId().toString(), log.getFlushIndex());
+    return CommitRule.heldByMajority(
+        voters,
+        getServer().getId().toString(),
+        log.getFlushIndex(),
+        shared.followers().matchIndexes(group));
   }
 
-  /* False if nothing was sent, as when the log does not reach the follower any more. */
-  private boolean sendEntries(long next, long last, long now) throws RaftLogIOException {
-    TermIndex previous = getPrevious(next);
+  @Override
+  public Replication.@Nullable Batch read(long first, long last) throws RaftLogIOException {
+    TermIndex previous = getPrevious(first);
     if (previous == null
-        && next > RaftLog.LEAST_VALID_LOG_INDEX
-        && next != follower.getSnapshotIndex() + 1) {
-      return false;
+        && first > RaftLog.LEAST_VALID_LOG_INDEX
+        && first != follower.getSnapshotIndex() + 1) {
+      return null;
     }
-    List<LogEntryProto> entries = LogBatch.read(log, next, last, maxAppendBytes, this::hasTime);
+    List<LogEntryProto> entries = LogBatch.read(log, first, last, maxAppendBytes, this::hasTime);
     if (entries.isEmpty()) {
-      return false;
+      return null;
     }
-    long end = next + entries.size() - 1;
-    long committed = Math.min(log.getLastCommittedIndex(), end);
-    AppendEntriesRequestProto append =
-        requests.append(previous, entries, committed, isProbing || isNewcomer(), now);
-    if (!isRunning()) {
-      return false;
-    }
-    follower.updateNextIndex(end + 1);
-    window.sent(next, end, append.getSerializedSize(), now);
-    notice.sent(committed, true, now);
-    appends.send(append, now);
-    return true;
+    return new Replication.Batch() {
+      @Override
+      public long lastIndex() {
+        return first + entries.size() - 1;
+      }
+
+      @Override
+      public long send(long committed, boolean isProbe, long now) {
+        AppendEntriesRequestProto append =
+            requests.append(previous, entries, committed, isProbe || isNewcomer(), now);
+        if (!isRunning()) {
+          return Replication.NONE;
+        }
+        appends.send(append, now);
+        follower.updateNextIndex(lastIndex() + 1);
+        return append.getSerializedSize();
+      }
+    };
   }
 
   /* Reading files must not hold up a heartbeat. */
@@ -595,35 +580,17 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     return !isTickDue || silentMillis() < electionMinMillis() / 2;
   }
 
-  private void tellCommitIndex(long now) {
-    long wanted = owed.get();
-    long wait = CommitNotice.NEVER;
-    if (wanted > Math.max(told, follower.getCommitIndex()) && wanted <= held) {
-      wait = 0;
-    } else if (window.isEmpty() && held == log.getNextIndex() - 1) {
-      wait = notice.waitNanos(log.getLastCommittedIndex(), now);
-    }
-    if (wait == 0 && !isPaused(heartbeats, now)) {
-      sendHeartbeat(now);
-    } else if (wait > 0 && wait != CommitNotice.NEVER) {
-      wakeIn(wait, now);
-    }
-  }
-
-  /* It may overtake the appends under way, so it names an entry before them. */
-  private void sendHeartbeat(long now) {
-    long named = window.isEmpty() ? follower.getNextIndex() - 1 : held;
-    long committed = Math.min(log.getLastCommittedIndex(), named);
+  @Override
+  public boolean sendHeartbeat(long named, long committed, long now) {
     AppendEntriesRequestProto beat = requests.heartbeat(getPrevious(named + 1));
-    if (beat.getPreviousLog().getTerm() < beat.getLeaderTerm()) {
-      committed = Math.min(beat.getLeaderCommit(), matchIndex());
+    if (beat.getLeaderCommit() > committed) {
       beat = beat.toBuilder().setLeaderCommit(committed).build();
     }
-    if (isRunning()) {
-      told = Math.max(told, committed);
-      notice.sent(committed, false, now);
-      heartbeats.send(beat, now);
+    if (!isRunning()) {
+      return false;
     }
+    heartbeats.send(beat, now);
+    return true;
   }
 
   // ---- for Ratis's own appenders and reads, which are not used -------------------------------

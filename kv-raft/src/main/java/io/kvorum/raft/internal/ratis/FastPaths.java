@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.group.rules.CommitRule;
 import java.util.List;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.ExecutorService;
@@ -11,7 +12,6 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.LogEntryHeader;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Takes changes of threads out of the way of an entry in one group. Each shortcut needs reflection,
@@ -93,11 +93,9 @@ final class FastPaths {
         || group.election().isTransferring()) {
       return false;
     }
-    long flushed = log.getFlushIndex();
     long held =
-        Math.min(
-            flushed,
-            followers.heldByMajority(group.group(), voters.current(), group.self(), flushed));
+        CommitRule.durableIndex(
+            voters, group.self(), log.getFlushIndex(), followers.matchIndexes(group.group()));
     // All that was read is of one leadership and one configuration.
     if (!group.isElected() || group.term() != term || !members.equals(division.getRaftConf())) {
       return false;
@@ -106,10 +104,12 @@ final class FastPaths {
     } else if (group.isProposing()) {
       // Ratis notes who waits for an entry after the append, and would answer nobody before that.
       return false;
-    } else if (!areCommands(log.getEntries(committed + 1, held + 1))) {
-      return false;
     }
-    if (log.updateCommitIndex(held, term, true)) { // only with an entry of this term
+    LogEntryHeader[] entries = log.getEntries(committed + 1, held + 1);
+    if (entries == null || entries.length == 0 || !areCommands(entries)) {
+      return false;
+    } else if (CommitRule.commits(entries[entries.length - 1].getTerm(), term)
+        && log.updateCommitIndex(held, term, true)) {
       updater.signal();
       followers.notifyAppenders(group.group());
     }
@@ -117,10 +117,7 @@ final class FastPaths {
   }
 
   /* Ratis has more to do when it commits a configuration. */
-  private static boolean areCommands(LogEntryHeader @Nullable [] entries) {
-    if (entries == null) {
-      return false;
-    }
+  private static boolean areCommands(LogEntryHeader[] entries) {
     for (LogEntryHeader entry : entries) {
       if (entry.getLogEntryBodyCase() != LogEntryProto.LogEntryBodyCase.STATEMACHINELOGENTRY) {
         return false;

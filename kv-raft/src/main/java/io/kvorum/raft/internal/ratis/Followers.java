@@ -2,8 +2,6 @@
 package io.kvorum.raft.internal.ratis;
 
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +10,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.jspecify.annotations.Nullable;
@@ -115,20 +114,12 @@ public final class Followers {
     of(group).values().forEach(Follower::notifyLogAppender);
   }
 
-  /**
-   * The last entry that a majority of these voters hold.
-   *
-   * @param own the last entry that the leader has fsynced
-   */
-  long heldByMajority(UUID group, Collection<String> voters, String leader, long own) {
+  /** The match index of each follower of a group, by its name; -1 for an unknown one. */
+  ToLongFunction<String> matchIndexes(UUID group) {
     Map<String, Follower> ofGroup = of(group);
-    long[] held = new long[voters.size()];
-    int count = 0;
-    for (String voter : voters) {
-      Follower follower = ofGroup.get(voter);
-      held[count++] = voter.equals(leader) ? own : follower == null ? -1 : follower.matchIndex();
-    }
-    Arrays.sort(held);
-    return held[(count - 1) / 2];
+    return id -> {
+      Follower follower = ofGroup.get(id);
+      return follower == null ? -1 : follower.matchIndex();
+    };
   }
 }

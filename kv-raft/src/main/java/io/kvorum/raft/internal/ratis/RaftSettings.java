@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.raft.internal.group.rules.AppendWindow;
 import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.NodeMemory;
 import java.io.File;

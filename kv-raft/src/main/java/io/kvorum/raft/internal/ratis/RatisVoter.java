@@ -6,11 +6,10 @@ import io.kvorum.fsm.checkpoint.DiskFailure;
 import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.raft.RaftVoter.Vote;
 import io.kvorum.raft.internal.group.raft.RaftVoter.VoteRequest;
-import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.group.rules.VoteRule;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -18,17 +17,17 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Raft's rules for votes, on the state of a Ratis server. Thread-safe. */
-final class RatisVoter implements RaftVoter {
+/** Follows {@link VoteRule} on the state of a Ratis server. Thread-safe. */
+final class RatisVoter implements RaftVoter, VoteRule.Voter {
   /*
    * Implementation notes. Ratis's own answer to a candidate departs from Raft in ways that leave a
    * running majority without a leader. It refuses a candidate that its log does not name yet. It
    * refuses all candidates if it has started as a listener, or in the middle of a change of the
-   * members that concerns it. Raft votes without looking at the configuration (Ongaro's thesis,
-   * 4.1), and so do this class and the model in Members.tla.
+   * members that concerns it. So VoteRule answers in its place.
    *
    * A pre-vote changes nothing here, not even the timer. So the timer tells how long the leader has
    * been silent, and a promise can rest on it.
@@ -82,11 +81,7 @@ final class RatisVoter implements RaftVoter {
 
   @Override
   public Set<String> otherVoters() {
-    Voters voters = server.voters();
-    Set<String> others = new HashSet<>(voters.current());
-    others.addAll(voters.previous());
-    others.remove(server.self());
-    return others;
+    return server.voters().besides(server.self());
   }
 
   @Override
@@ -94,7 +89,7 @@ final class RatisVoter implements RaftVoter {
     // Read the timer first: only the leader that is known afterwards can have set it.
     long silentMillis = election.silentMillis();
     return division.getInfo().isFollower() && server.leader().filter(leader::equals).isPresent()
-        ? Math.max(0, server.electionMinMillis() - 1 - silentMillis) // 1 was rounded away
+        ? VoteRule.waitsMillis(electionMinMillis(), silentMillis)
         : 0;
   }
 
@@ -162,45 +157,57 @@ final class RatisVoter implements RaftVoter {
 
   private boolean decide(VoteRequest request) throws IOException {
     checkAlive();
-    RaftPeerId candidate = RaftPeerId.valueOf(request.candidate());
-    long term = request.term();
-    TermIndex last = election.lastEntry();
-    boolean hasAll = last == null || last.compareTo(lastEntryOf(request)) <= 0;
-    boolean grants = false;
-    if (request.isPreVote()) {
-      grants = hasAll && !hasLeaderBesides(candidate);
-    } else if (isOpen(term, candidate)
-        // A replica that was removed must not depose the leader.
-        && (hasAll || otherVoters().contains(candidate.toString()))) {
+    VoteRule.Decision decision = VoteRule.decide(request, this);
+    if (decision.entersTerm()) {
+      RaftPeerId candidate = RaftPeerId.valueOf(request.candidate());
       // An election of its own may need a timeout to end. The answer does not wait for that.
-      var unused = election.follow(term, true, "candidate " + candidate);
-      grants = hasAll;
-      if (grants) {
+      var unused = election.follow(request.term(), true, "candidate " + candidate);
+      if (decision.grants()) {
         election.grantVote(candidate);
       }
       store(election::writeTermAndVote);
     }
     syncTermAndVote();
-    return grants;
+    return decision.grants();
   }
 
-  /* Whether this replica still has a vote to give to this candidate in this term. */
-  private boolean isOpen(long term, RaftPeerId candidate) {
-    RaftPeerId votedFor = election.votedFor();
-    return term > server.term()
-        || (term == server.term()
-            && division.getInfo().getLeaderId() == null
-            && (votedFor == null || votedFor.equals(candidate)));
+  @Override
+  public long term() {
+    return server.term();
   }
 
-  private boolean hasLeaderBesides(RaftPeerId candidate) {
-    if (division.getInfo().isLeader()) {
-      return election.keepsLeadership();
-    }
-    RaftPeerId leader = division.getInfo().getLeaderId();
-    return leader != null
-        && !leader.equals(candidate)
-        && election.silentMillis() < server.electionMinMillis();
+  @Override
+  public @Nullable String votedFor() {
+    return nameOf(election.votedFor());
+  }
+
+  @Override
+  public @Nullable String knownLeader() {
+    return nameOf(division.getInfo().getLeaderId());
+  }
+
+  private static @Nullable String nameOf(@Nullable RaftPeerId peer) {
+    return peer == null ? null : peer.toString();
+  }
+
+  @Override
+  public boolean leads() {
+    return division.getInfo().isLeader();
+  }
+
+  @Override
+  public boolean keepsLeadership() {
+    return election.keepsLeadership();
+  }
+
+  @Override
+  public long silentMillis() {
+    return election.silentMillis();
+  }
+
+  @Override
+  public int electionMinMillis() {
+    return server.electionMinMillis();
   }
 
   @Override

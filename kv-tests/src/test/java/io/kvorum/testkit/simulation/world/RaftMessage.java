@@ -35,11 +35,16 @@ record RaftMessage(UUID group, String from, String to, @Nullable UUID history, B
   /** The way back to the sender. */
   record Reply<T>(Endpoint to, Consumer<T> arrival) {}
 
-  /** Entries behind {@code previous}; a heartbeat if there are none. */
+  /**
+   * Entries behind {@code previous}; a heartbeat if there are none.
+   *
+   * @param commits the commit index of each member, which the follower only reports
+   */
   record Append(
       long term,
       LogPosition previous,
       List<LogEntryProto> entries,
+      long committed,
       Map<String, Long> commits,
       Map<String, String> addresses,
       Reply<Ack> answer)

@@ -14,7 +14,8 @@ import io.kvorum.raft.internal.group.member.VoteGate;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.RaftGroup.Configuration;
 import io.kvorum.raft.internal.group.raft.RaftVoter;
-import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.group.rules.CommitRule;
+import io.kvorum.raft.internal.group.rules.Replication;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.world.RaftMessage.Ack;
 import java.io.IOException;
@@ -30,32 +31,243 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.jspecify.annotations.Nullable;
 
-/** One term of a {@link SimReplica} as the leader. */
+/**
+ * One term of a {@link SimReplica} as the leader. The real rules decide what it sends and commits.
+ */
 final class SimLeader {
 
   private static final int MOST_ENTRIES = 64;
-  private static final long NOTICE_NANOS = MILLISECONDS.toNanos(5);
+  private static final int MAX_DOUBLINGS = 3;
   private static final long STAGING_NANOS = SECONDS.toNanos(60);
   private static final long COPY_NANOS = SECONDS.toNanos(1);
 
-  private final class Follower {
+  /** What {@code Appender} is in production. A lost message takes the place of a broken stream. */
+  private final class Follower implements Replication.Link {
     final String name;
+    final Replication replication = new Replication(this);
     final long caughtUpAt = log.lastIndex();
     long next = log.lastIndex() + 1;
     long match = -1;
+    long commit = -1;
     long heardNanos = kernel.nanos();
     long copiedNanos = -COPY_NANOS;
-    long toldCommit = -1;
-    boolean owesAnswer;
     @Nullable HeldCheckpoint copy;
+
+    private long calls;
+    private long unanswered = -1; // the call of the newest append, until it has an answer
+    private long waitsSince;
+    private int timeouts;
+    private long alarmNanos = -1;
 
     Follower(String name) {
       this.name = name;
+    }
+
+    boolean isCurrent() {
+      return !hasEnded && equals(followers.get(name));
+    }
+
+    void tick() {
+      if (unanswered >= 0 && kernel.nanos() - waitsSince >= beatNanos() << timeouts) {
+        unanswered = -1;
+        timeouts = Math.min(timeouts + 1, MAX_DOUBLINGS);
+        replication.lost();
+      }
+      replication.sendHeartbeat(kernel.nanos());
+      pass();
+    }
+
+    void pass() {
+      try {
+        if (!isCurrent()) {
+          return;
+        } else if (next < log.firstIndex() || position(next - 1) == null) {
+          sendCheckpoint(this);
+        } else {
+          replication.send(kernel.nanos());
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    private @Nullable LogPosition position(long index) {
+      LogPosition position = log.position(index);
+      return position == null && copy != null && copy.snapshot().getIndex() == index
+          ? new LogPosition(copy.snapshot().getTerm(), index)
+          : position;
+    }
+
+    private void transmit(long previous, List<LogEntryProto> entries, long committed) {
+      long call = calls++;
+      if (!entries.isEmpty()) {
+        waitsSince = unanswered < 0 ? kernel.nanos() : waitsSince;
+        unanswered = call;
+      }
+      Map<String, Long> commits = new HashMap<>(replica.heardCommits);
+      commits.put(replica.self(), replica.commitIndex);
+      replica.send(
+          name,
+          new RaftMessage.Append(
+              term,
+              Objects.requireNonNullElse(position(previous), LogPosition.NONE),
+              entries,
+              committed,
+              commits,
+              members,
+              replyTo(ack -> learn(call, entries.isEmpty(), ack))));
+    }
+
+    private void learn(long call, boolean isHeartbeat, Ack ack) {
+      if (!isHeartbeat) {
+        waitsSince = kernel.nanos();
+        unanswered = call == unanswered ? -1 : unanswered;
+      }
+      if (!ack.isSuccess()) {
+        replication.refused(call, ack.index(), ack.commitIndex());
+      } else if (isHeartbeat) {
+        replication.confirmedHeartbeat(call, ack.commitIndex());
+      } else {
+        matched(ack.index());
+        timeouts = replication.confirmed(call, ack.index(), kernel.nanos()) ? 0 : timeouts;
+        if (copy != null && ack.index() > copy.snapshot().getIndex()) {
+          release();
+        }
+      }
+    }
+
+    /** The way back for an answer. One of this term goes to {@code reading}. */
+    RaftMessage.Reply<Ack> replyTo(Consumer<Ack> reading) {
+      return replica.replyTo(
+          ack -> {
+            if (isCurrent() && ack.term() > term) {
+              replica.becomeFollower(ack.term());
+            } else if (isCurrent()) {
+              heardNanos = kernel.nanos();
+              commit = Math.max(commit, ack.commitIndex());
+              replica.heardCommits.merge(name, ack.commitIndex(), Math::max);
+              reading.accept(ack);
+              advance();
+              pass();
+            }
+          });
+    }
+
+    @Override
+    public Replication.Batch read(long first, long last) {
+      List<LogEntryProto> entries = log.range(first, Math.min(last, first + MOST_ENTRIES - 1));
+      return new Replication.Batch() {
+        @Override
+        public long lastIndex() {
+          return first + entries.size() - 1;
+        }
+
+        @Override
+        public long send(long committed, boolean isProbe, long now) {
+          transmit(first - 1, entries, committed);
+          next = lastIndex() + 1;
+          return entries.stream().mapToLong(LogEntryProto::getSerializedSize).sum();
+        }
+      };
+    }
+
+    @Override
+    public boolean sendHeartbeat(long named, long committed, long now) {
+      if (isCurrent()) {
+        transmit(named, List.of(), committed);
+      }
+      return isCurrent();
+    }
+
+    @Override
+    public void wakeIn(long nanos, long now) {
+      if (alarmNanos <= now || now + nanos < alarmNanos) {
+        alarmNanos = now + nanos;
+        later(nanos, this::pass);
+      }
+    }
+
+    @Override
+    public long term() {
+      return term;
+    }
+
+    @Override
+    public long lastIndex() {
+      return log.lastIndex();
+    }
+
+    @Override
+    public long commitIndex() {
+      return replica.commitIndex;
+    }
+
+    @Override
+    public long termAt(long index) {
+      LogPosition position = position(index);
+      return position == null ? Replication.NONE : position.term();
+    }
+
+    @Override
+    public long heldByMajority() {
+      return CommitRule.heldByMajority(
+          replica.voters().current(), replica.self(), log.fsynced, SimLeader.this::matchOf);
+    }
+
+    @Override
+    public boolean isMember() {
+      return members.containsKey(name);
+    }
+
+    @Override
+    public boolean isSilent(long electionTimeouts) {
+      return silentMillis(this) >= electionTimeouts * replica.electionMaxMillis();
+    }
+
+    @Override
+    public long followerCommit() {
+      return commit;
+    }
+
+    @Override
+    public long matchIndex() {
+      return match;
+    }
+
+    @Override
+    public void matched(long index) {
+      match = Math.max(match, index);
+    }
+
+    @Override
+    public long nextIndex() {
+      return next;
+    }
+
+    @Override
+    public void setNextIndex(long index) {
+      next = index;
+    }
+
+    @Override
+    public long nextCallId() {
+      return calls;
+    }
+
+    @Override
+    public boolean areAppendsPaused(long now) {
+      return false;
+    }
+
+    @Override
+    public boolean areHeartbeatsPaused(long now) {
+      return false;
     }
 
     void release() {
@@ -90,7 +302,6 @@ final class SimLeader {
   private @Nullable Change change;
   private @Nullable String successor;
   private boolean isOrdered; // the successor was told to stand
-  private boolean isNoticeDue;
   private boolean hasEnded;
 
   SimLeader(SimReplica replica) {
@@ -193,21 +404,27 @@ final class SimLeader {
 
   /** Sends heartbeats, repeats what had no answer, and steps down without a majority. */
   private void beat() {
-    Set<String> heard = new HashSet<>(Set.of(replica.self()));
-    for (Follower follower : followers.values()) {
-      if (silentMillis(follower) < replica.electionMaxMillis()) {
-        heard.add(follower.name);
-      }
-    }
-    if (!replica.voters().isMajority(heard)) {
+    if (!hearsMajority()) {
       replica.becomeFollower(term);
       return;
     }
-    for (Follower follower : List.copyOf(followers.values())) {
-      send(follower, follower.owesAnswer ? follower.next - 1 : lastToSend(follower));
-    }
+    List.copyOf(followers.values()).forEach(Follower::tick);
     advance();
-    later(MILLISECONDS.toNanos(replica.electionMinMillis() / 2), this::beat);
+    later(beatNanos(), this::beat);
+  }
+
+  private long beatNanos() {
+    return MILLISECONDS.toNanos(replica.electionMinMillis() / 2);
+  }
+
+  boolean hearsMajority() {
+    Set<String> heard = new HashSet<>(Set.of(replica.self()));
+    for (Follower follower : followers.values()) {
+      if (!follower.isSilent(1)) {
+        heard.add(follower.name);
+      }
+    }
+    return replica.voters().isMajority(heard);
   }
 
   private long silentMillis(Follower follower) {
@@ -215,142 +432,52 @@ final class SimLeader {
   }
 
   private void sendEntries() {
-    for (Follower follower : followers.values()) {
-      if (!follower.owesAnswer && follower.next <= lastToSend(follower)) {
-        send(follower, lastToSend(follower));
-      }
-    }
+    List.copyOf(followers.values()).forEach(Follower::pass);
   }
 
-  /* A replica that is no member of the newest configuration gets only what a majority holds. */
-  private long lastToSend(Follower follower) {
-    return members.containsKey(follower.name)
-        ? log.lastIndex()
-        : Math.min(log.lastIndex(), heldBy(replica.voters().current()));
-  }
-
-  private void send(Follower follower, long upTo) {
-    LogPosition previous = log.position(follower.next - 1);
-    if (previous == null
-        && follower.copy != null
-        && follower.copy.snapshot().getIndex() == follower.next - 1) {
-      previous = new LogPosition(follower.copy.snapshot().getTerm(), follower.next - 1);
-    }
-    List<LogEntryProto> entries = List.of();
-    if (previous == null || follower.next < log.firstIndex()) {
-      sendCheckpoint(follower);
-      previous = log.last();
-    } else {
-      entries = log.range(follower.next, Math.min(upTo, follower.next + MOST_ENTRIES - 1));
-    }
-    follower.owesAnswer |= !entries.isEmpty();
-    follower.toldCommit = replica.commitIndex;
-    Map<String, Long> commits = new HashMap<>(replica.heardCommits);
-    commits.put(replica.self(), replica.commitIndex);
-    replica.send(
-        follower.name,
-        new RaftMessage.Append(
-            term,
-            previous,
-            entries,
-            commits,
-            members,
-            replica.replyTo(ack -> answered(follower, ack))));
-  }
-
-  private void sendCheckpoint(Follower follower) {
-    if (kernel.nanos() - follower.copiedNanos < COPY_NANOS
-        || silentMillis(follower) > replica.electionMaxMillis()) {
+  private void sendCheckpoint(Follower follower) throws IOException {
+    if (kernel.nanos() - follower.copiedNanos < COPY_NANOS || follower.isSilent(1)) {
       return;
     }
     follower.copiedNanos = kernel.nanos();
     HeldCheckpoint held = replica.applier.hold(follower.name);
     follower.release();
     follower.copy = held;
-    if (held == null || hasEnded) {
+    if (held == null || !follower.isCurrent()) {
       follower.release();
       return;
     }
-    try {
-      LogPosition position = new LogPosition(held.snapshot().getTerm(), held.snapshot().getIndex());
-      replica.send(
-          follower.name,
-          new RaftMessage.Install(
-              term,
-              position,
-              replica.applier.read(held),
-              log.membersAt(replica.commitIndex),
-              members,
-              replica.replyTo(ack -> answered(follower, ack))));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    replica.send(
+        follower.name,
+        new RaftMessage.Install(
+            term,
+            new LogPosition(held.snapshot().getTerm(), held.snapshot().getIndex()),
+            replica.applier.read(held),
+            log.membersAt(replica.commitIndex),
+            members,
+            follower.replyTo(
+                ack -> {
+                  follower.matched(ack.index());
+                  if (ack.index() >= follower.next) {
+                    follower.replication.installed(ack.index());
+                  }
+                })));
   }
 
-  /* As in Ratis, the match index never falls, not even for a follower that has lost its disk. */
-  private void answered(Follower follower, Ack ack) {
-    if (hasEnded || !follower.equals(followers.get(follower.name))) {
-      return;
-    } else if (ack.term() > term) {
-      replica.becomeFollower(ack.term());
-      return;
-    }
-    follower.heardNanos = kernel.nanos();
-    follower.owesAnswer = false;
-    replica.heardCommits.merge(follower.name, ack.commitIndex(), Math::max);
-    if (ack.isSuccess()) {
-      follower.match = Math.max(follower.match, ack.index());
-      follower.next = Math.max(follower.next, ack.index() + 1);
-      if (follower.copy != null && ack.index() > follower.copy.snapshot().getIndex()) {
-        follower.release();
-      }
-    } else if (ack.index() < follower.next) {
-      follower.next = ack.index();
-    } else {
-      follower.owesAnswer = true; // it waits for a checkpoint, or the answer is an old one
-    }
-    advance();
-    if (!hasEnded) {
-      sendEntries();
-    }
-  }
-
-  /** The highest index that a majority of these voters has fsynced. */
-  private long heldBy(Set<String> voters) {
-    long[] held =
-        voters.stream()
-            .mapToLong(
-                voter ->
-                    voter.equals(replica.self())
-                        ? log.fsynced
-                        : Objects.requireNonNull(followers.get(voter)).match)
-            .sorted()
-            .toArray();
-    return held[(held.length - 1) / 2];
+  private long matchOf(String voter) {
+    return Objects.requireNonNull(followers.get(voter)).match;
   }
 
   private void advance() {
     if (hasEnded) {
       return;
     }
-    Voters voters = replica.voters();
     long held =
-        Math.min(
-            heldBy(voters.current()),
-            voters.previous().isEmpty() ? Long.MAX_VALUE : heldBy(voters.previous()));
-    if (Math.min(held, log.fsynced) > Math.max(replica.commitIndex, firstIndex - 1)) {
+        CommitRule.durableIndex(replica.voters(), replica.self(), log.fsynced, this::matchOf);
+    if (held > replica.commitIndex
+        && CommitRule.commits(Objects.requireNonNull(log.get(held)).getTerm(), term)) {
       replica.commit(held);
-      if (!isNoticeDue) {
-        isNoticeDue = true;
-        later(
-            NOTICE_NANOS,
-            () -> {
-              isNoticeDue = false;
-              followers.values().stream()
-                  .filter(each -> each.toldCommit < replica.commitIndex)
-                  .forEach(each -> tellCommitIndex(each.name));
-            });
-      }
+      later(0, this::sendEntries);
     }
     Follower next = successor == null ? null : followers.get(successor);
     if (next != null && next.match == log.lastIndex() && !isOrdered) {
@@ -362,8 +489,8 @@ final class SimLeader {
 
   void tellCommitIndex(String name) {
     Follower follower = followers.get(name);
-    if (follower != null && replica.heardCommits.getOrDefault(name, -1L) < replica.commitIndex) {
-      later(follower.owesAnswer ? NOTICE_NANOS : 0, () -> send(follower, follower.next - 1));
+    if (follower != null && follower.replication.oweCommitIndex()) {
+      later(0, follower::pass);
     }
   }
 
@@ -417,7 +544,7 @@ final class SimLeader {
     newcomers.keySet().removeAll(members.keySet());
     replica.node.meet(newcomers);
     findFollowers();
-    newcomers.keySet().forEach(name -> send(Objects.requireNonNull(followers.get(name)), -1));
+    newcomers.keySet().forEach(name -> Objects.requireNonNull(followers.get(name)).tick());
     later(0, this::advance);
     return begun.end;
   }

@@ -15,6 +15,8 @@ import io.kvorum.raft.internal.group.member.VoteGate;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.group.rules.FollowerRule;
+import io.kvorum.raft.internal.group.rules.VoteRule;
 import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.testkit.simulation.kernel.Kernel;
@@ -58,10 +60,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft of one replica, written to behave as Ratis does behind the seam: pre-votes, a timer that
- * sleeps through its timeout, and joint consensus. The real state machine applies its log, and the
- * real vote gate guards it. {@link SimLeader} is its other half.
+ * sleeps through its timeout, and joint consensus. The real state machine applies its log, the real
+ * vote gate guards it, and the real rules decide its votes. {@link SimLeader} is its other half.
  */
-final class SimReplica implements RaftGroup, RaftVoter {
+final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
 
   /** A command that this replica has appended as the leader. */
   record Proposal(TransactionContext checked, CompletableFuture<Reply> reply) {}
@@ -218,7 +220,7 @@ final class SimReplica implements RaftGroup, RaftVoter {
     } else if (message.body() instanceof TakeOver order) {
       if (gate.takesOver(message.from(), order.leadersLast().term())
           && office == null
-          && isAtLeast(log.last(), order.leadersLast())) {
+          && VoteRule.isUpToDate(log.last(), order.leadersLast())) {
         stand(false);
       }
     } else if (message.body() instanceof OfLeader word
@@ -296,17 +298,15 @@ final class SimReplica implements RaftGroup, RaftVoter {
     }
     append.commits().forEach((member, index) -> heardCommits.merge(member, index, Math::max));
     long matched = previous + append.entries().size();
-    long committed = Math.min(matched, append.commits().getOrDefault(leader, -1L));
+    long committed = Math.min(matched, append.committed());
     Runnable answer =
         () -> {
           if (log.term == append.term()) {
             commit(committed);
-            node.reply(
-                append.answer(),
-                new Ack(log.term, true, Math.min(matched, log.fsynced), commitIndex));
+            node.reply(append.answer(), new Ack(log.term, true, matched, commitIndex));
           }
         };
-    if (append.entries().isEmpty() || matched <= log.fsynced) {
+    if (append.entries().isEmpty() || FollowerRule.mayConfirm(matched, log.fsynced)) {
       answer.run();
     } else {
       commit(committed);
@@ -350,7 +350,9 @@ final class SimReplica implements RaftGroup, RaftVoter {
 
   private void install(Install copy) throws IOException {
     long index = copy.position().index();
-    if (index > commitIndex && !copy.position().equals(log.position(index))) {
+    if (index > commitIndex
+        && FollowerRule.decide(copy.term(), log.term, holds(copy.position()))
+            == FollowerRule.Checkpoint.INSTALL) {
       kernel.count("rare: a checkpoint is installed");
       note("installs the checkpoint at " + index);
       isInstalling = true;
@@ -570,37 +572,38 @@ final class SimReplica implements RaftGroup, RaftVoter {
     setLeader(self());
   }
 
-  private static boolean isAtLeast(LogPosition log, LogPosition other) {
-    return log.term() > other.term()
-        || (log.term() == other.term() && log.index() >= other.index());
-  }
-
   @Override
   public Vote vote(VoteRequest request) throws IOException {
     checkAlive();
-    boolean hasAll = isAtLeast(request.lastEntry(), log.last());
-    if (request.isPreVote()) {
-      boolean hasLeader =
-          office != null
-              || (leader != null
-                  && !leader.equals(request.candidate())
-                  && silentMillis() < electionMinMillis());
-      return answer(request, hasAll && !hasLeader);
+    VoteRule.Decision decision = VoteRule.decide(request, this);
+    if (decision.entersTerm()) {
+      becomeFollower(request.term());
+      heardNanos = kernel.nanos();
+      if (decision.grants()) {
+        log.votedFor = request.candidate();
+      }
     }
-    boolean isOpen =
-        request.term() > log.term
-            || (request.term() == log.term
-                && leader == null
-                && (log.votedFor == null || log.votedFor.equals(request.candidate())));
-    if (!isOpen || !(hasAll || otherVoters().contains(request.candidate()))) {
-      return answer(request, false);
-    }
-    becomeFollower(request.term());
-    heardNanos = kernel.nanos();
-    if (hasAll) {
-      log.votedFor = request.candidate();
-    }
-    return answer(request, hasAll);
+    return answer(request, decision.grants());
+  }
+
+  @Override
+  public @Nullable String votedFor() {
+    return log.votedFor;
+  }
+
+  @Override
+  public @Nullable String knownLeader() {
+    return leader;
+  }
+
+  @Override
+  public boolean leads() {
+    return office != null;
+  }
+
+  @Override
+  public boolean keepsLeadership() {
+    return office != null && office.hearsMajority();
   }
 
   @Override
@@ -613,14 +616,15 @@ final class SimReplica implements RaftGroup, RaftVoter {
         self(), grants, log.term, !grants && office != null && office.hasRemoved(request));
   }
 
-  private long silentMillis() {
+  @Override
+  public long silentMillis() {
     return NANOSECONDS.toMillis(kernel.nanos() - heardNanos);
   }
 
   @Override
   public long waitsMillisFor(String asker) {
     return office == null && leader().equals(Optional.of(asker))
-        ? Math.max(0, electionMinMillis() - 1 - silentMillis())
+        ? VoteRule.waitsMillis(electionMinMillis(), silentMillis())
         : 0;
   }
 
@@ -658,10 +662,7 @@ final class SimReplica implements RaftGroup, RaftVoter {
 
   @Override
   public Set<String> otherVoters() {
-    Set<String> others = new HashSet<>(voters.current());
-    others.addAll(voters.previous());
-    others.remove(self());
-    return others;
+    return voters.besides(self());
   }
 
   // ---- as the leader -------------------------------------------------------------------------

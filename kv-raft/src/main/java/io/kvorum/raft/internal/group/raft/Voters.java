@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.raft;
 
+import java.util.HashSet;
 import java.util.Set;
 
 /**
@@ -19,6 +20,14 @@ public record Voters(Set<String> current, Set<String> previous) {
   /** Whether these replicas are a majority. */
   public boolean isMajority(Set<String> replicas) {
     return majority(current, replicas) && (previous.isEmpty() || majority(previous, replicas));
+  }
+
+  /** The current and previous voters besides this one. */
+  public Set<String> besides(String self) {
+    Set<String> others = new HashSet<>(current);
+    others.addAll(previous);
+    others.remove(self);
+    return others;
   }
 
   private static boolean majority(Set<String> voters, Set<String> replicas) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.ratis;
+package io.kvorum.raft.internal.group.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

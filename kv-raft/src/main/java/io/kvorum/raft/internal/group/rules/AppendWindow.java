@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.ratis;
+package io.kvorum.raft.internal.group.rules;
 
 import io.kvorum.raft.internal.runtime.Pacing;
 import java.util.ArrayDeque;
