@@ -22,6 +22,11 @@ import org.jspecify.annotations.Nullable;
  * alarm is for when neither comes, and rings later so that it is seldom needed. To wait for an
  * answer instead would add a round trip where the network or the disk is slow.
  *
+ * Callers that are answered together come back together, but one thread after the other. By the
+ * distance alone they would split into several messages, and most would then wait for the same entry
+ * at the leader. So the commands after such an answer gather until as many have come as were
+ * answered. The last one sends them, and only a caller that stays away makes the others wait.
+ *
  * A message has one answer, which comes when its slowest command has ended. So the leader gets the
  * shortest timeout of the message for all commands, and every verdict arrives in time. A command
  * that had more time is then tried again. Only commands with similar timeouts share a message, so
@@ -41,8 +46,11 @@ final class Forwarder {
 
   static final long DISTANCE_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-  /** No command waits longer than this after the previous message. */
+  /** The longest wait for the distance, and the longest time in which commands gather. */
   static final long ALARM_NANOS = 2 * DISTANCE_NANOS;
+
+  /** From this many commands that are answered together, their successors gather. */
+  static final int CROWD = 8;
 
   /** The most bytes of several commands in one message; that many do not wait. */
   static final int BATCH_BYTES = 64 * 1024;
@@ -60,6 +68,8 @@ final class Forwarder {
   private int due; // so many of the first that wait are to go now
   private int unanswered;
   private long lastSent;
+  private int expected; // commands that were answered, and have no successor yet
+  private long expectedUntil;
   private long batchesFrom;
   private boolean hasAlarm;
   private boolean sending; // a thread is sending, and checks again before it leaves
@@ -79,6 +89,9 @@ final class Forwarder {
     synchronized (this) {
       waiting.add(attempt);
       waitingBytes += attempt.command().mostBytes();
+      if (expected > 0 && --expected == 0) {
+        due = waiting.size();
+      }
     }
     sendDue();
   }
@@ -116,8 +129,8 @@ final class Forwarder {
   private synchronized @Nullable Message next() {
     long now = scheduler.nanos();
     boolean takesBatches = now - batchesFrom >= 0;
-    if (unanswered < UNANSWERED
-        || now - lastSent >= DISTANCE_NANOS
+    endLateGathering(now);
+    if ((expected == 0 && (unanswered < UNANSWERED || now - lastSent >= DISTANCE_NANOS))
         || waitingBytes >= BATCH_BYTES
         || waiting.size() >= PeerRequest.SubmitAll.MOST
         || !takesBatches) {
@@ -130,10 +143,17 @@ final class Forwarder {
     }
     if (!waiting.isEmpty() && !hasAlarm) {
       hasAlarm = true;
-      scheduler.later(lastSent + ALARM_NANOS - now, this::alarm);
+      scheduler.later((expected > 0 ? expectedUntil : lastSent + ALARM_NANOS) - now, this::alarm);
     }
     sending = false;
     return null;
+  }
+
+  private void endLateGathering(long now) {
+    if (expected > 0 && now - expectedUntil >= 0) {
+      expected = 0;
+      due = waiting.size();
+    }
   }
 
   private Message firstThatFit(int most) {
@@ -175,7 +195,7 @@ final class Forwarder {
       }
     }
     if (sent.isEmpty()) {
-      ended();
+      ended(0);
       return;
     }
     PeerRequest request =
@@ -190,15 +210,24 @@ final class Forwarder {
             .thenCompose(same -> peers.ask(leader, same))
             .handle(
                 (answer, error) -> {
-                  ended(); // first: a caller that is answered may send its next write at once
+                  // First: a caller that is answered may send its next write at once.
+                  ended(sent.size());
                   CallThreads.together(() -> tell(sent, answer, error));
                   return null;
                 }));
   }
 
-  private void ended() {
+  private void ended(int commands) {
     synchronized (this) {
       unanswered--;
+      long now = scheduler.nanos();
+      endLateGathering(now); // else a late alarm would let answers prolong the wait
+      if (expected > 0) {
+        expected += commands;
+      } else if (commands >= CROWD) {
+        expected = commands;
+        expectedUntil = now + ALARM_NANOS;
+      }
     }
     sendDue();
   }

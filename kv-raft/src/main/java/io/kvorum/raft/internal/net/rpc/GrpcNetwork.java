@@ -58,6 +58,10 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
   }
 
   private static final class Streams implements Connection {
+
+    /** The network's own thread handles the answers. */
+    private static final CallOptions AT_ONCE = CallOptions.DEFAULT.withExecutor(Runnable::run);
+
     private final Dialling dialling;
     private final String address;
     private final Consumer<Throwable> ended;
@@ -65,6 +69,7 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
     private final ManagedChannel channel;
     private final PeerStream quick;
     private final PeerStream work;
+    private final PeerStream writes;
     private @Nullable PeerStream bulk; // guarded by this; version 0.1 does not know it
     private @Nullable PeerStream leases; // guarded by this
 
@@ -74,9 +79,10 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
       this.ended = ended;
       this.tls = dialling.to(address);
       this.channel = channel(address, longestMessage, tls);
-      // The network's own thread handles the answers of the quick stream.
-      this.quick = open(PeerProtocol.QUICK, CallOptions.DEFAULT.withExecutor(Runnable::run));
+      this.quick = open(PeerProtocol.QUICK, AT_ONCE);
       this.work = open(PeerProtocol.WORK);
+      // The dependents of a write never block: at the leader they run in the thread that applies.
+      this.writes = open(PeerProtocol.WORK, AT_ONCE);
     }
 
     private PeerStream open(MethodDescriptor<Envelope, Envelope> method) {
@@ -102,9 +108,10 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
       MethodDescriptor<Envelope, Envelope> method = PeerProtocol.methodFor(request);
       if (method == PeerProtocol.BULK) {
         return bulk();
-      } else if (request instanceof PeerRequest.Submit submit
-          && Commands.isLease(submit.command())) {
-        return leases();
+      } else if (request instanceof PeerRequest.Submit submit) {
+        return Commands.isLease(submit.command()) ? leases() : writes;
+      } else if (request instanceof PeerRequest.SubmitAll) {
+        return writes;
       }
       return method == PeerProtocol.QUICK ? quick : work;
     }
@@ -130,6 +137,7 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
     public void close(Throwable why) {
       quick.end(why);
       work.end(why);
+      writes.end(why);
       synchronized (this) {
         if (bulk != null) {
           bulk.end(why);

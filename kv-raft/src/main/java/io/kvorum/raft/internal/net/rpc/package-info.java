@@ -14,7 +14,8 @@
  *   <li>{@code Bulk}: blobs. The network gives way to the other streams after each frame, and the
  *       answering side takes two blobs at a time.
  *   <li>{@code Work}: everything else, on threads that may wait. The batches of leases use a second
- *       call of this stream, so that they wait behind no writes.
+ *       call of this stream, so that they wait behind no writes. Writes use a third, whose answers
+ *       the network's own thread takes.
  * </ul>
  *
  * <p>Each stream is a {@link io.kvorum.raft.internal.net.rpc.Connection} of the answering side. A

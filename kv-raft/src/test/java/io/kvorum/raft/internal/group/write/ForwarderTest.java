@@ -100,6 +100,56 @@ final class ForwarderTest {
   }
 
   @Test
+  void callersThatWereAnsweredTogetherShareTheNextMessageWithoutAnAlarm() {
+    answerAllAfter(Forwarder.CROWD);
+    puts(Forwarder.CROWD - 1);
+    assertThat(sent).hasSize(3);
+    puts(1);
+    assertThat(sizes()).containsExactly(1, 1, Forwarder.CROWD, Forwarder.CROWD);
+  }
+
+  @Test
+  void fewCallersDoNotWaitForEachOther() {
+    answerAllAfter(Forwarder.CROWD - 1);
+    puts(1);
+    assertThat(sizes()).containsExactly(1, 1, Forwarder.CROWD - 1, 1);
+  }
+
+  @Test
+  void aCallerThatStaysAwayHoldsTheOthersUpOnlyUntilTheAlarm() {
+    answerAllAfter(Forwarder.CROWD);
+    clock.advance(ALARM.dividedBy(2));
+    puts(3);
+    clock.advance(ALARM.dividedBy(2).minusNanos(1));
+    assertThat(sent).hasSize(3);
+    clock.advance(Duration.ofNanos(1));
+    puts(1);
+    assertThat(sizes()).containsExactly(1, 1, Forwarder.CROWD, 3, 1);
+  }
+
+  @Test
+  void aFurtherAnswerAddsItsCallersButNoTime() {
+    batchOf(Forwarder.CROWD);
+    puts(Forwarder.CROWD);
+    clock.advance(ALARM);
+    answerAll(sent.get(2));
+    clock.advance(ALARM.dividedBy(2));
+    answerAll(sent.get(3));
+    puts(Forwarder.CROWD + 1);
+    assertThat(sent).hasSize(4);
+    clock.advance(ALARM.dividedBy(2));
+    assertThat(last().size()).isEqualTo(Forwarder.CROWD + 1);
+  }
+
+  @Test
+  void aWriteLongAfterAnAnswerGoesAtOnce() {
+    answerAllAfter(Forwarder.CROWD);
+    clock.advance(ALARM);
+    puts(1);
+    assertThat(sizes()).containsExactly(1, 1, Forwarder.CROWD, 1);
+  }
+
+  @Test
   void eachWriteGetsItsOwnOutcomeOrRefusal() {
     List<CompletableFuture<Reply>> writes = batchOf(5);
     last()
@@ -229,6 +279,22 @@ final class ForwarderTest {
     List<CompletableFuture<Reply>> writes = puts(count);
     clock.advance(ALARM);
     return writes;
+  }
+
+  /* Leaves nothing unanswered. The last answer is for so many writes. */
+  private void answerAllAfter(int count) {
+    batchOf(count);
+    sent.get(0).answer().complete(applied(0));
+    sent.get(1).answer().complete(applied(1));
+    answerAll(last());
+  }
+
+  private static void answerAll(Sent batch) {
+    batch
+        .answer()
+        .complete(
+            new PeerAnswer.Answers(
+                IntStream.range(0, batch.size()).mapToObj(ForwarderTest::applied).toList()));
   }
 
   private List<CompletableFuture<Reply>> puts(int count) {

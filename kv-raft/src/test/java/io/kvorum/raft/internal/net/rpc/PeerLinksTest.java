@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +38,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.util.internal.ThreadExecutorMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -124,7 +126,28 @@ class PeerLinksTest {
     assertThat(get(first)).isEqualTo(new PeerAnswer.Term(7, 8));
   }
 
-  /* The control is a transfer, which comes behind the write that is held up. */
+  /* The control is a transfer. */
+  @Test
+  void theNetworksThreadTakesTheAnswersToWrites() throws Exception {
+    serve(this::later);
+    links(Duration.ofSeconds(30));
+    assertThat(isTakenByTheNetwork(new PeerRequest.Submit(ByteString.EMPTY, 5))).isTrue();
+    assertThat(isTakenByTheNetwork(new PeerRequest.SubmitAll(List.of(ByteString.EMPTY), 5, false)))
+        .isTrue();
+    assertThat(isTakenByTheNetwork(new PeerRequest.Transfer("a", 5))).isFalse();
+  }
+
+  private boolean isTakenByTheNetwork(PeerRequest request) throws Exception {
+    CompletableFuture<Boolean> isOnLoop = new CompletableFuture<>();
+    var unused =
+        Objects.requireNonNull(links)
+            .ask("b", request)
+            .thenRun(() -> isOnLoop.complete(ThreadExecutorMap.currentExecutor() != null));
+    next().answer().complete(DONE);
+    return isOnLoop.get(30, TimeUnit.SECONDS);
+  }
+
+  /* The control is a second write, which comes behind the one that is held up. */
   @Test
   void aProbeDoesNotWaitForAWriteThatIsHeldUp() throws Exception {
     CountDownLatch held = new CountDownLatch(1);
@@ -137,13 +160,14 @@ class PeerLinksTest {
         });
     PeerLinks all = links(Duration.ofSeconds(30));
     CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
-    CompletableFuture<PeerAnswer> transfer = all.ask("b", new PeerRequest.Transfer("a", 5));
+    CompletableFuture<PeerAnswer> behind =
+        all.ask("b", new PeerRequest.SubmitAll(List.of(ByteString.EMPTY), 5, false));
     assertThat(get(all.ask("b", PROBE))).isEqualTo(new PeerAnswer.Term(7, 8));
     assertThat(write).isNotDone();
-    assertThat(transfer).isNotDone();
+    assertThat(behind).isNotDone();
     held.countDown();
     assertThat(get(write)).isEqualTo(new PeerAnswer.Applied(ByteString.EMPTY));
-    assertThat(get(transfer)).isEqualTo(new PeerAnswer.Done());
+    assertThat(get(behind)).isEqualTo(new PeerAnswer.Done());
   }
 
   /** A peer holds two parts in memory at most, and they are in nobody's way. */
