@@ -15,6 +15,16 @@ public interface StoreReader {
 
   byte @Nullable [] getAt(byte[] key, long ts);
 
+  /**
+   * As {@link #getAt}, for a thread that must not wait for a disk or a lock.
+   *
+   * @return null if there is no value, or only {@link #getAt} can tell
+   * @hidden
+   */
+  default byte @Nullable [] cachedAt(byte[] key, long ts) {
+    return null;
+  }
+
   /** The entries of those keys that have a value, in the order of the keys given. */
   default List<KeyValue> getAllAt(List<byte[]> keys, long ts) {
     List<KeyValue> found = new ArrayList<>(keys.size());

@@ -85,6 +85,16 @@ public final class InMemoryMvccStore implements CheckpointableStore {
     }
   }
 
+  /**
+   * Public for the replica; no part of the API.
+   *
+   * @hidden
+   */
+  @Override
+  public byte @Nullable [] cachedAt(byte[] key, long ts) {
+    return getAt(key, ts);
+  }
+
   @Override
   public @Nullable LargeReference largeAt(byte[] key, long ts) {
     gate.enter();

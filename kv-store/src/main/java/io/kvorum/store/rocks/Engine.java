@@ -227,6 +227,19 @@ final class Engine implements AutoCloseable {
     return version != null && VersionBytes.isLiveAt(version, ts) ? version : null;
   }
 
+  /** As {@link #liveAt}, but also null when only the database can tell. */
+  byte @Nullable [] cachedLiveAt(byte[] key, long ts) {
+    PrefixDeletes.Standing standing = prefixDeletes.standing();
+    byte[] version = cachedAt(key, ts);
+    checkReadable(ts);
+    return version != null
+            && prefixDeletes.haveStood(standing)
+            && !Overlay.hides(standing.deletes(), key, version, ts)
+            && VersionBytes.isLiveAt(version, ts)
+        ? version
+        : null;
+  }
+
   /**
    * The version that decides a read, if the cache has it. A write reaches the database, then the
    * cache, then the timestamps: so the cache is complete up to the last commit, and no further.

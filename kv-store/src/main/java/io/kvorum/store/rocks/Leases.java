@@ -38,6 +38,11 @@ final class Leases {
     }
   }
 
+  /** Takes a lease, unless the database is being closed or replaced; it may be closed already. */
+  boolean tryEnter() {
+    return lock.readLock().tryLock();
+  }
+
   /**
    * Takes back a lease that was given up for a while, also when the database was closed or replaced
    * meanwhile: the caller checks its object before touching it.

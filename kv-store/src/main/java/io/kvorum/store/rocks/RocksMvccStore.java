@@ -189,6 +189,27 @@ public final class RocksMvccStore implements CheckpointableStore {
     return version == null ? null : VersionBytes.value(key, version);
   }
 
+  /**
+   * Public for the replica; no part of the API.
+   *
+   * @hidden
+   */
+  @Override
+  public byte @Nullable [] cachedAt(byte[] key, long ts) {
+    ArgumentChecks.readKey(key);
+    ArgumentChecks.timestamp(ts, "ts");
+    if (!live.leases().tryEnter()) {
+      return null;
+    }
+    try {
+      live.checkUsable();
+      byte[] version = live.get().cachedLiveAt(key, ts);
+      return version == null ? null : VersionBytes.value(key, version);
+    } finally {
+      live.exit();
+    }
+  }
+
   @Override
   public @Nullable LargeReference largeAt(byte[] key, long ts) {
     byte[] version = liveAt(key, ts);

@@ -329,7 +329,12 @@ final class StoreSubject implements Subject {
 
   @Override
   public byte @Nullable [] get(byte[] key, long ts) {
-    return store.getAt(key, ts);
+    byte[] cached = store.cachedAt(key, ts);
+    byte[] value = store.getAt(key, ts);
+    if (cached != null) {
+      assertThat(cached).as("the cached value").isEqualTo(value);
+    }
+    return value;
   }
 
   @Override

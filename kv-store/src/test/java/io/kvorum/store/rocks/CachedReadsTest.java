@@ -75,6 +75,27 @@ class CachedReadsTest {
   }
 
   @Test
+  void aThreadThatMustNotWaitGetsOnlyCachedValuesAndWaitsForNoLease() {
+    store.applyMutations(
+        List.of(
+            Mutation.put(bytes(1), bytes(10)),
+            Mutation.put(bytes(2), new byte[NewestCache.MAX_ENTRY])),
+        List.of(),
+        0,
+        1);
+
+    assertThat(store.cachedAt(bytes(1), 1)).isEqualTo(bytes(10));
+    assertThat(store.cachedAt(bytes(2), 1)).isNull();
+    store
+        .live()
+        .leases()
+        .exclusively(
+            () ->
+                assertThat(CompletableFuture.supplyAsync(() -> store.cachedAt(bytes(1), 1)).join())
+                    .isNull());
+  }
+
+  @Test
   void aReadAtTheLastCommitSeesNoHalfOfAWrite() {
     readBesideWrites(write -> write, store::lastCommitTs);
   }

@@ -72,11 +72,20 @@ public class GroupReads {
     return store.apply(deadline).getAt(key, await(find(key, options, deadline), deadline));
   }
 
-  /** The key must not change afterwards. */
+  /**
+   * A cached value is read by the thread that finds the timestamp; only a read that may wait for
+   * the disk goes to a reader. The key must not change afterwards.
+   */
   public CompletableFuture<byte @Nullable []> getAsync(
       byte[] key, ReadOptions options, Deadline deadline) {
-    return find(key, options, deadline)
-        .thenApplyAsync(ts -> store.apply(deadline).getAt(key, ts), readers);
+    return find(key, options, deadline).thenCompose(ts -> getAt(store.apply(deadline), key, ts));
+  }
+
+  private CompletableFuture<byte @Nullable []> getAt(StoreReader now, byte[] key, long ts) {
+    byte[] cached = now.cachedAt(key, ts);
+    return cached != null
+        ? CompletableFuture.completedFuture(cached)
+        : CompletableFuture.supplyAsync(() -> now.getAt(key, ts), readers);
   }
 
   /**

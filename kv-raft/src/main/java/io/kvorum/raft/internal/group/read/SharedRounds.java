@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
+import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.CompletableFuture;
@@ -121,7 +122,7 @@ public final class SharedRounds<T> {
     if (error != null) {
       asked.completeExceptionally(error);
     } else {
-      asked.complete(value);
+      CallThreads.together(() -> asked.complete(value));
     }
     CompletableFuture<T> following;
     synchronized (this) {

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.group.read;
 
 import io.kvorum.api.KvException;
+import io.kvorum.raft.internal.runtime.CallThreads;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -76,7 +77,9 @@ public final class ThresholdWaiters<V> {
       head.values().forEach(reached::addAll);
       head.clear();
     }
-    reached.forEach(future -> future.complete(next));
+    if (!reached.isEmpty()) {
+      CallThreads.together(() -> reached.forEach(future -> future.complete(next)));
+    }
   }
 
   /** Fails all present and future waiters, unless their mark is reached already. */

@@ -53,6 +53,11 @@ final class ServedStore implements StoreReader {
   }
 
   @Override
+  public byte @Nullable [] cachedAt(byte[] key, long ts) {
+    return read(() -> store.cachedAt(key, ts));
+  }
+
+  @Override
   public List<KeyValue> getAllAt(List<byte[]> keys, long ts) {
     return read(() -> store.getAllAt(keys, ts));
   }
