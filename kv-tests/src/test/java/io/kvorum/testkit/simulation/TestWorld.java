@@ -43,6 +43,11 @@ public final class TestWorld {
     return network != null;
   }
 
+  /** See {@link SimNetwork#requestBytes}. */
+  public static long requestBytes() {
+    return Objects.requireNonNull(network).requestBytes();
+  }
+
   static int nextNumber() {
     return ++numbers;
   }

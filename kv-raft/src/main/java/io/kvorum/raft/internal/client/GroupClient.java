@@ -48,7 +48,7 @@ public interface GroupClient {
 
   /** Waits for a commit in a range above a timestamp; any other commit may end the wait, too. */
   default ChangeWait awaitChange(KeyRange range, long afterTs) {
-    return new ChangeWait(awaitTimestamp(afterTs + 1), () -> afterTs);
+    return ChangeWait.untilAnyCommit(awaitTimestamp(afterTs + 1), afterTs);
   }
 
   /** Finds timestamps of this group alone. */

@@ -64,10 +64,16 @@ public final class SimNetwork {
   private final Map<String, Integer> unreliable = new HashMap<>();
   private final Map<String, Integer> hidden = new HashMap<>();
   private final Set<Socket> sockets = new LinkedHashSet<>();
+  private long requestBytes;
 
   public SimNetwork(Kernel kernel) {
     this.kernel = kernel;
     this.random = new Random(kernel.random().nextLong());
+  }
+
+  /** The bytes of all requests so far, without those of Raft. */
+  public long requestBytes() {
+    return requestBytes;
   }
 
   // ---- faults --------------------------------------------------------------------------------
@@ -322,6 +328,7 @@ public final class SimNetwork {
       if (end != null) {
         return CompletableFuture.failedFuture(new NeverSentException("the stream has ended", end));
       }
+      requestBytes += encoded.size();
       Call call = new Call(++calls, encoded, new CompletableFuture<>());
       unanswered.put(call.number, call);
       if (open != null) {

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -33,6 +34,12 @@ import org.jspecify.annotations.Nullable;
  * member until there is news. A second poll ends the first, so a new watch need not wait; more than
  * two are never under way. Answers are taken in the order of their polls. After any error the feed
  * is opened anew, and each watch is added from the timestamp up to which it is known to be quiet.
+ *
+ * Each answer tells how far all idle watches are quiet, so they report progress without leaving the
+ * feed. A watch whose progress is due takes an answer that has just come. Otherwise it waits for the
+ * next one, and asks for it when the last is as old as the watch's interval. Watches of one interval
+ * thus fall into step, and share one poll in each interval. While nothing is committed, that poll
+ * stays at the member until the next commit.
  *
  * A member of release 0.3 opens no feed, nor does a member on which the watches exceed the budget.
  * One long poll then waits for the next commit, which wakes all watches.
@@ -54,6 +61,11 @@ final class RemoteFeed {
   /** A feed stays this long at a member that has answered in the place of the leader. */
   private static final long BESIDE_LEADER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** An answer of this age still serves a watch whose progress becomes due. */
+  private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private static final long NEVER = Long.MAX_VALUE;
+
   private final Failover members;
   private final LeaderCache leaderCache;
   private final Scheduler scheduler;
@@ -62,6 +74,9 @@ final class RemoteFeed {
   // guarded by this
   private final Map<Long, Watch> watches = new LinkedHashMap<>();
   private final Set<Watch> unsent = new LinkedHashSet<>();
+  private final Set<DueProgress> dueProgress = new LinkedHashSet<>();
+  private long progressTs = NEVER; // a poll is to end when the member has reached this
+  private long answeredNanos;
   private ThresholdWaiters<Long> reached = new ThresholdWaiters<>(0L, Long::longValue);
   private @Nullable Session session;
   private @Nullable Supplier<KvException> closed;
@@ -75,6 +90,7 @@ final class RemoteFeed {
     this.members = members;
     this.leaderCache = members.leaderCache();
     this.scheduler = members.scheduler();
+    this.answeredNanos = scheduler.nanos();
 
     leaderCache.onNewLeader(this::followLeader);
   }
@@ -87,7 +103,7 @@ final class RemoteFeed {
     final long openedNanos = scheduler.nanos();
     final List<Long> removed = new ArrayList<>();
     CompletableFuture<?> lastAnswer = CompletableFuture.completedFuture(true);
-    boolean awaitsTime; // the last poll ends at the next commit
+    long untilTs = NEVER; // the last poll ends when the member has reached this
     long sent;
     long answered;
     long quietTo;
@@ -126,6 +142,14 @@ final class RemoteFeed {
     }
   }
 
+  /** A watch that waits to be quiet beyond a timestamp. */
+  private record DueProgress(Watch watch, long beyondTs, CompletableFuture<Boolean> known) {
+
+    boolean isKnown() {
+      return watch.quietTo() > beyondTs;
+    }
+  }
+
   /** Whether a member filters for this process. */
   synchronized boolean isOpen() {
     return session != null && session.sent > session.answered;
@@ -146,11 +170,65 @@ final class RemoteFeed {
   ChangeWait awaitChange(KeyRange range, long afterTs) {
     Watch watch = afterTs > members.reached() ? null : add(range, afterTs);
     if (watch == null) {
-      return new ChangeWait(awaitTimestamp(afterTs + 1), () -> afterTs);
+      return ChangeWait.untilAnyCommit(awaitTimestamp(afterTs + 1), afterTs);
     }
     CompletableFuture<Long> unused = watch.woken.whenComplete((ts, error) -> remove(watch));
     step();
-    return new ChangeWait(watch.woken, watch::quietTo);
+    return new ChangeWait(watch.woken, watch::quietTo, (ts, nanos) -> progress(watch, ts, nanos));
+  }
+
+  private CompletableFuture<?> progress(Watch watch, long beyondTs, long afterNanos) {
+    DueProgress due = new DueProgress(watch, beyondTs, new CompletableFuture<>());
+    after(afterNanos, due, () -> await(due, afterNanos));
+    CompletableFuture<Boolean> unused = due.known().whenComplete((known, error) -> forget(due));
+    return due.known();
+  }
+
+  private void after(long nanos, DueProgress due, Runnable task) {
+    Future<?> alarm = scheduler.after(Math.max(0, nanos), task);
+    if (alarm != null) { // else the feed is closed too
+      CompletableFuture<Boolean> unused =
+          due.known().whenComplete((known, error) -> alarm.cancel(false));
+    }
+  }
+
+  private void await(DueProgress due, long intervalNanos) {
+    long age;
+    boolean isKnown;
+    synchronized (this) {
+      age = scheduler.nanos() - answeredNanos;
+      isKnown = age < FRESH_NANOS && due.isKnown();
+      if (!isKnown && !due.known().isDone()) {
+        dueProgress.add(due);
+      }
+    }
+    if (isKnown) {
+      due.known().complete(true);
+    } else {
+      after(intervalNanos - age, due, () -> askFor(due));
+    }
+  }
+
+  private void askFor(DueProgress due) {
+    synchronized (this) {
+      if (dueProgress.contains(due)) {
+        progressTs = Math.min(progressTs, due.beyondTs() + 1);
+      }
+    }
+    step();
+  }
+
+  private synchronized void forget(DueProgress due) {
+    dueProgress.remove(due);
+  }
+
+  /* The watches that an answer leaves waiting have the next poll end at a commit. */
+  private synchronized List<DueProgress> takeProgress() {
+    List<DueProgress> known = dueProgress.stream().filter(DueProgress::isKnown).toList();
+    known.forEach(dueProgress::remove);
+    progressTs = dueProgress.stream().mapToLong(due -> due.beyondTs() + 1).min().orElse(NEVER);
+    answeredNanos = scheduler.nanos();
+    return known;
   }
 
   /* Null if no member is to filter. */
@@ -195,11 +273,15 @@ final class RemoteFeed {
       return isNeeded ? () -> search(opens, ts) : () -> {};
     }
     long underWay = now.sent - now.answered;
+    long timeTs = isAwaited ? reached.value() + 1 : NEVER;
+    long untilTs = Math.min(timeTs, progressTs);
     boolean isDue =
         underWay == 0
             ? isNeeded || !now.removed.isEmpty()
-            : underWay < MAX_POLLS && (!unsent.isEmpty() || (isAwaited && !now.awaitsTime));
-    return isDue ? poll(now, isAwaited) : () -> {};
+            : underWay < MAX_POLLS && (!unsent.isEmpty() || untilTs < now.untilTs);
+    // A poll that has waited for a while may bring the progress itself, once this one ends it.
+    boolean endsOldPoll = underWay > 0 && scheduler.nanos() - answeredNanos >= FRESH_NANOS;
+    return isDue ? poll(now, endsOldPoll ? timeTs : untilTs) : () -> {};
   }
 
   private static ReadProto.Builder until(long ts) {
@@ -229,6 +311,7 @@ final class RemoteFeed {
   }
 
   private void found(Failover.Answered answered, boolean opens) {
+    members.routes().note(answered.result());
     long handle = answered.result().getHandle();
     List<Watch> woken = List.of();
     synchronized (this) {
@@ -267,14 +350,14 @@ final class RemoteFeed {
 
   // ---- in a session --------------------------------------------------------------------------
 
-  private Runnable poll(Session now, boolean awaitsTime) {
+  private Runnable poll(Session now, long untilTs) {
     FeedProto.Builder feed =
         FeedProto.newBuilder()
             .setHandle(now.handle)
             .setNumber(++now.sent)
             .addAllRemove(now.removed);
     now.removed.clear();
-    now.awaitsTime = awaitsTime;
+    now.untilTs = untilTs;
     for (long bytes = 0; bytes < POLL_BYTES && !unsent.isEmpty(); ) {
       Watch watch = unsent.iterator().next();
       unsent.remove(watch);
@@ -289,9 +372,7 @@ final class RemoteFeed {
       feed.addAdd(added);
     }
     boolean hasMore = !unsent.isEmpty();
-    CallProto.Builder call =
-        CallProto.newBuilder()
-            .setTime(until(awaitsTime ? reached.value() + 1 : Long.MAX_VALUE).setFeed(feed));
+    CallProto.Builder call = CallProto.newBuilder().setTime(until(untilTs).setFeed(feed));
     CompletableFuture<?> before = now.lastAnswer;
     CompletableFuture<Boolean> taken = new CompletableFuture<>();
     now.lastAnswer = taken;
@@ -318,6 +399,10 @@ final class RemoteFeed {
 
   private void answered(Session from, ResultProto result) {
     List<Watch> woken = new ArrayList<>();
+    List<DueProgress> progressed;
+    // Before any watch can skip: it may report its position at once.
+    members.routes().note(result);
+    long unused = members.reached(result.getQuietTs());
     synchronized (this) {
       if (session != from) {
         return;
@@ -336,6 +421,7 @@ final class RemoteFeed {
         from.answered++;
         from.quietTo = Math.max(from.quietTo, result.getQuietTs());
       }
+      progressed = takeProgress();
     }
     // A member that is cut off would answer for ever, and have no news.
     leaderCache.refreshIdle();
@@ -344,6 +430,7 @@ final class RemoteFeed {
       end(from);
     }
     tell(result, woken);
+    progressed.forEach(due -> due.known().complete(true));
   }
 
   private void followLeader() {
@@ -376,7 +463,6 @@ final class RemoteFeed {
   // ---- the waiters ---------------------------------------------------------------------------
 
   private void tell(ResultProto result, List<Watch> woken) {
-    members.routes().note(result);
     long ts = members.reached(Math.max(result.getTimestamp(), result.getQuietTs()));
     ThresholdWaiters<Long> level;
     synchronized (this) {

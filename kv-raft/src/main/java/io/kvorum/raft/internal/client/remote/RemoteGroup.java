@@ -33,6 +33,7 @@ import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.ChangeWait;
 import io.kvorum.raft.internal.group.watch.CommitSource;
+import io.kvorum.raft.internal.group.watch.IdleWait;
 import io.kvorum.raft.internal.group.watch.WatchedGroups;
 import io.kvorum.raft.internal.group.write.LeaderRoute;
 import io.kvorum.raft.internal.group.write.ReserveGate;
@@ -67,7 +68,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -432,6 +432,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   private final class Alone implements WatchedGroups {
 
     private final KeyRange range;
+    private final IdleWait idle = new IdleWait();
     private LongSupplier quietTo = () -> 0;
     private boolean hasBegun;
 
@@ -442,15 +443,23 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     @Override
     public CompletableFuture<Long> whenMore(
         long position, Map<String, Long> read, long untilProgress) {
-      if (untilProgress == 0) { // any commit is progress
-        return whenReached(position + 1);
-      }
-      ChangeWait wait = awaitChange(range, position);
+      return idle.whenMore(() -> beginWait(position), position, untilProgress);
+    }
+
+    private ChangeWait beginWait(long afterTs) {
+      ChangeWait wait = awaitChange(range, afterTs);
       quietTo = wait.quietTo();
-      return untilProgress == Long.MAX_VALUE
-          ? wait.woken()
-          : scheduler.completeOnTimeout(
-              wait.woken(), position, untilProgress, TimeUnit.NANOSECONDS);
+      return wait;
+    }
+
+    @Override
+    public long idleTo() {
+      return idle.idleTo();
+    }
+
+    @Override
+    public void close() {
+      idle.close();
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.RecordedCommit;
 import io.kvorum.raft.internal.group.watch.ChangeWait;
+import io.kvorum.raft.internal.group.watch.IdleWait;
 import io.kvorum.raft.internal.group.watch.WatchedGroups;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ final class WatchedShards implements WatchedGroups {
   private final KeyRange range;
   private final ResolvedTimestamp resolved;
   private final Map<String, LongSupplier> quietTo = new HashMap<>(); // by group, of its last wait
+  private final IdleWait idle = new IdleWait();
   private List<Shard> watched = List.of();
   private List<Long> stamps = List.of();
   private long checkedVersion; // of the routes that the groups had at these stamps; 0: none
@@ -103,9 +105,13 @@ final class WatchedShards implements WatchedGroups {
   @Override
   public CompletableFuture<Long> whenMore(
       long position, Map<String, Long> read, long untilProgress) {
-    if (watched.isEmpty() || (watched.size() == 1 && untilProgress == 0)) {
+    if (watched.isEmpty()) {
       return whenReached(position + 1);
-    } else if (watched.size() > 1 && movedAt > position) { // the former group is left behind
+    } else if (watched.size() == 1) {
+      Shard only = watched.get(0);
+      return idle.whenMore(
+          () -> awaitChange(only, readTo(only, position, read)), position, untilProgress);
+    } else if (movedAt > position) { // the former group is left behind
       return whenReached(movedAt);
     } else if (untilProgress == 0
         && watched.stream().anyMatch(shard -> hasPassed(shard, position))) {
@@ -113,14 +119,11 @@ final class WatchedShards implements WatchedGroups {
     }
     List<CompletableFuture<Long>> each = new ArrayList<>();
     for (Shard shard : watched) {
-      long afterTs = skip(shard.name(), Math.max(position, read.getOrDefault(shard.name(), 0L)));
-      if (untilProgress == 0) { // any commit may be progress
-        each.add(shard.access().awaitTimestamp(afterTs + 1));
-      } else {
-        ChangeWait wait = shard.access().awaitChange(range, afterTs);
-        quietTo.put(shard.name(), wait.quietTo());
-        each.add(wait.woken());
-      }
+      long afterTs = readTo(shard, position, read);
+      each.add(
+          untilProgress == 0 // any commit may be progress
+              ? shard.access().awaitTimestamp(afterTs + 1)
+              : awaitChange(shard, afterTs).woken());
     }
     CompletableFuture<Long> any =
         CompletableFuture.anyOf(each.toArray(CompletableFuture<?>[]::new))
@@ -138,6 +141,26 @@ final class WatchedShards implements WatchedGroups {
               }
             });
     return any;
+  }
+
+  private long readTo(Shard shard, long position, Map<String, Long> read) {
+    return skip(shard.name(), Math.max(position, read.getOrDefault(shard.name(), 0L)));
+  }
+
+  private ChangeWait awaitChange(Shard shard, long afterTs) {
+    ChangeWait wait = shard.access().awaitChange(range, afterTs);
+    quietTo.put(shard.name(), wait.quietTo());
+    return wait;
+  }
+
+  @Override
+  public long idleTo() {
+    return idle.idleTo();
+  }
+
+  @Override
+  public void close() {
+    idle.close();
   }
 
   /* Time that only passes is no progress, or idle groups would overtake each other for ever. */

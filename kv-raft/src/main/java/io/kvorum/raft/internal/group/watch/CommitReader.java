@@ -24,4 +24,9 @@ public interface CommitReader {
 
   /** Forgets the records that were read and not handed out; they are read again on demand. */
   void release();
+
+  /** Ends the walk, and what it waits for. */
+  default void close() {
+    release();
+  }
 }

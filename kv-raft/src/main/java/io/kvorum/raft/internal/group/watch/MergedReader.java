@@ -69,6 +69,11 @@ final class MergedReader implements CommitReader {
   @Override
   public @Nullable CommitEvent next(long wanted) {
     if (sources.isEmpty()) {
+      long idleTo = groups.idleTo();
+      if (idleTo != WatchedGroups.NOT_IDLE) {
+        position = Math.max(position, idleTo);
+        return null;
+      }
       sources = groups.after(position).stream().map(this::open).toList();
     }
     for (Source source : sources) {
@@ -126,5 +131,11 @@ final class MergedReader implements CommitReader {
   @Override
   public void release() {
     sources = List.of();
+  }
+
+  @Override
+  public void close() {
+    release();
+    groups.close();
   }
 }

@@ -36,7 +36,7 @@ final class OldestReader implements CommitReader {
         if (hasCaughtUp || progress.reportedTs() > 0 || e.oldestReadable() <= before) {
           throw e;
         }
-        release();
+        close();
         walk = walkAfter.apply(e.oldestReadable());
       }
     }
@@ -59,5 +59,10 @@ final class OldestReader implements CommitReader {
   @Override
   public void release() {
     walk.reader().release();
+  }
+
+  @Override
+  public void close() {
+    walk.reader().close();
   }
 }

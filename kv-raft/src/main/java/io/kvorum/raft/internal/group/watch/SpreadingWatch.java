@@ -104,7 +104,7 @@ public record SpreadingWatch(
           throw e;
         }
       }
-      alone.release();
+      alone.close();
       // An idle watch has skipped much, and the position that it last reported may be compacted by
       // now.
       all =
@@ -144,6 +144,11 @@ public record SpreadingWatch(
     @Override
     public void release() {
       current().release();
+    }
+
+    @Override
+    public void close() {
+      current().close();
     }
   }
 }

@@ -231,9 +231,9 @@ final class Subscription implements Flow.Subscription, Runnable {
       return false;
     }
     subscriber = null;
-    reader.release();
     cancel(waiting);
     cancel(alarm);
+    reader.close();
     whenEnded.accept(this);
     if (!cancelled && why != null) {
       try {

@@ -10,6 +10,9 @@ import java.util.function.LongUnaryOperator;
 /** The groups in which a range is watched. They may change during the watch. For one watch. */
 public interface WatchedGroups {
 
+  /** The result of {@link #idleTo} for a watch that must read. */
+  long NOT_IDLE = -1;
+
   /**
    * The commits of a group.
    *
@@ -41,11 +44,17 @@ public interface WatchedGroups {
    * @param untilProgress in this many nanoseconds its subscriber wants the position to have
    *     followed all commits; Long.MAX_VALUE: never
    */
-  default CompletableFuture<Long> whenMore(
-      long position, Map<String, Long> read, long untilProgress) {
-    return whenReached(position + 1);
-  }
+  CompletableFuture<Long> whenMore(long position, Map<String, Long> read, long untilProgress);
+
+  /**
+   * While the wait that {@link #whenMore} has begun still lasts: the range has had no commit up to
+   * this timestamp, and has not moved. Else {@link #NOT_IDLE}.
+   */
+  long idleTo();
 
   /** Completes once all groups have reached a timestamp, or when it is time to ask again. */
   CompletableFuture<Long> whenReached(long ts);
+
+  /** The watch has ended. */
+  void close();
 }

@@ -160,6 +160,35 @@ final class RemoteFeedTest {
   }
 
   @Test
+  void oneMessageBringsTheProgressOfAllWatches() {
+    List<ChangeWait> waits = watches(100);
+    long interval = Duration.ofMillis(500).toNanos();
+    long first = store.waiters.lastCommitTs();
+    List<CompletableFuture<?>> due = new ArrayList<>();
+    waits.forEach(wait -> due.add(wait.progress().beyond(first, interval)));
+    pass(2);
+    sent = 0;
+    pass(9);
+    assertThat(sent).isEqualTo(3); // as without progress
+    assertThat(due).noneMatch(CompletableFuture::isDone);
+
+    long second = store.put("other", "v");
+    settle();
+    assertThat(due).allMatch(CompletableFuture::isDone);
+
+    due.clear();
+    sent = 0;
+    waits.forEach(wait -> due.add(wait.progress().beyond(second, interval)));
+    long third = store.put("other", "v");
+    settle();
+    assertThat(due).noneMatch(CompletableFuture::isDone);
+    pass(1);
+    assertThat(due).allMatch(CompletableFuture::isDone);
+    assertThat(sent).isOne();
+    assertThat(waits).allMatch(one -> one.quietTo().getAsLong() == third && !one.woken().isDone());
+  }
+
+  @Test
   void anOldMemberWakesAllWatchesByOnePoll() {
     isOldMember = true;
     assertThat(watches(100)).allMatch(wait -> wait.woken().isDone());
