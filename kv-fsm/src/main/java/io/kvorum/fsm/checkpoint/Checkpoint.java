@@ -76,11 +76,15 @@ record Checkpoint(Path dir, CheckpointManifest manifest) {
     return storeDir(dir);
   }
 
-  /** The files that a follower is sent: all of them, the manifest last. */
+  /**
+   * The files that a follower is sent: all of them, the manifest last. Ratis computes a missing MD5
+   * from the bytes that it sends, so {@link SentFiles} must verify those.
+   */
   SnapshotInfo toSnapshot() throws IOException {
     List<FileInfo> files = new ArrayList<>();
     for (CheckpointManifest.Entry entry : manifest.files()) {
-      files.add(new FileInfo(dir.resolve(entry.path()), MD5Hash.newInstance(entry.md5())));
+      MD5Hash md5 = entry.hasMd5() ? MD5Hash.newInstance(entry.md5()) : null;
+      files.add(new FileInfo(dir.resolve(entry.path()), md5));
     }
     Path manifestFile = dir.resolve(CheckpointManifest.FILE_NAME);
     files.add(new FileInfo(manifestFile, MD5FileUtil.computeMd5ForFile(manifestFile.toFile())));

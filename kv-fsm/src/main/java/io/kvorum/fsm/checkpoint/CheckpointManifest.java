@@ -35,7 +35,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>ASCII but for the paths, which are UTF-8; one line feed after each line. SHA-256 is what a
- * replica trusts; MD5 is there because Ratis sends it along with the file. Version 1 is the first.
+ * replica trusts. Releases up to 0.4 send the MD5 along with each file. From feature level 4 on it
+ * is all zeros in a replica's new files, and is computed while a file is sent. Version 1 is the
+ * first.
  *
  * @param position of the last entry that the checkpoint holds
  */
@@ -48,8 +50,27 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
   private static final long MAX_BYTES = 64L << 20;
   private static final String TABLE_SUFFIX = ".sst";
 
+  /** No release that needs the MD5 can run a group of this level. */
+  private static final int LEVEL_WITHOUT_MD5 = 4;
+
+  /** Has the form of a hash, so that an earlier release gets as far as refusing the level. */
+  private static final String NO_MD5 = "0".repeat(32);
+
   /** One file: its path below the checkpoint, and hashes in lower-case hex. */
-  record Entry(String path, long size, String sha256, String md5) {}
+  record Entry(String path, long size, String sha256, String md5) {
+
+    boolean hasMd5() {
+      return !md5.equals(NO_MD5);
+    }
+
+    /** Throws unless the digest has been given this file's bytes; resets the digest. */
+    void check(Path dir, MessageDigest found) throws IOException {
+      if (!HexFormat.of().formatHex(found.digest()).equals(sha256)) {
+        throw new IOException(
+            dir.resolve(path) + " is damaged: its SHA-256 is not that of the manifest");
+      }
+    }
+  }
 
   CheckpointManifest {
     files = List.copyOf(files);
@@ -60,10 +81,11 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
    * checkpoint holds too, as a link to the same file, is not read again: a table file never changes
    * once it is written, and a verification of this checkpoint reads it.
    *
+   * @param level a feature level that the store in the files has reached
    * @param earlier null: read every file
    */
-  static CheckpointManifest describe(Path dir, LogPosition position, @Nullable Checkpoint earlier)
-      throws IOException {
+  static CheckpointManifest describe(
+      Path dir, LogPosition position, int level, @Nullable Checkpoint earlier) throws IOException {
     Map<String, Entry> tables = earlier == null ? Map.of() : earlier.manifest().tables();
     Path before = earlier == null ? dir : earlier.dir();
     List<Entry> entries = new ArrayList<>();
@@ -74,7 +96,7 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
       }
       Entry table = tables.get(path);
       if (table == null || !isLinked(before.resolve(path), file)) {
-        table = entry(path, file);
+        table = level < LEVEL_WITHOUT_MD5 ? entry(path, file) : entryWithoutMd5(path, file);
       }
       entries.add(table);
     }
@@ -126,12 +148,9 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
   void verify(Path dir) throws IOException {
     checkSizes(dir);
     for (Entry expected : files) {
-      Path file = dir.resolve(expected.path());
       MessageDigest sha256 = digest("SHA-256");
-      long unused = feed(file, sha256);
-      if (!HexFormat.of().formatHex(sha256.digest()).equals(expected.sha256())) {
-        throw new IOException(file + " is damaged: its SHA-256 is not that of the manifest");
-      }
+      long unused = feed(dir.resolve(expected.path()), sha256);
+      expected.check(dir, sha256);
     }
   }
 
@@ -211,6 +230,12 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
     long size = feed(file, sha256, md5);
     HexFormat hex = HexFormat.of();
     return new Entry(path, size, hex.formatHex(sha256.digest()), hex.formatHex(md5.digest()));
+  }
+
+  private static Entry entryWithoutMd5(String path, Path file) throws IOException {
+    MessageDigest sha256 = digest("SHA-256");
+    long size = feed(file, sha256);
+    return new Entry(path, size, HexFormat.of().formatHex(sha256.digest()), NO_MD5);
   }
 
   /** Reads the file once for all digests; returns its length. */

@@ -6,6 +6,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -171,6 +172,7 @@ public final class CheckpointStorage implements StateMachineStorage {
     Path unfinished = dir.resolve(UNFINISHED);
     DurableFiles.deleteTree(unfinished);
     Files.createDirectories(unfinished);
+    int level = FeatureLevel.of(store); // before the copy, which has at least this level
     LogPosition position = store.checkpoint(Checkpoint.storeDir(unfinished));
     if (position.isAfter(store.durablePosition())) { // D4: the log is cut up to what is reported
       throw new StoreFailedException(
@@ -182,7 +184,7 @@ public final class CheckpointStorage implements StateMachineStorage {
     }
     CheckpointManifest manifest =
         CheckpointManifest.describe(
-            unfinished, position, isDistrusted() ? null : newest().orElse(null));
+            unfinished, position, level, isDistrusted() ? null : newest().orElse(null));
     DurableFiles.write(unfinished.resolve(CheckpointManifest.FILE_NAME), manifest.encode());
     Checkpoint checkpoint = new Checkpoint(finish(unfinished, position), manifest);
     accept(checkpoint);

@@ -284,10 +284,10 @@ public final class Checkpointer {
       if (newest == null || snapshot == null) {
         return null;
       }
-      HeldCheckpoint one = new HeldCheckpoint(held, replica, newest.dir(), snapshot);
+      HeldCheckpoint one = new HeldCheckpoint(held, replica, newest, snapshot);
       held.add(one);
-      if (snapshot.equals(checkpoints.getLatestSnapshot())) {
-        return one; // so it was not old enough to be deleted before it was held
+      if (checkpoints.newest().equals(Optional.of(newest))) {
+        return one; // so both are of one checkpoint, which was not deleted before it was held
       }
       one.close();
     }

@@ -15,20 +15,26 @@ public final class HeldCheckpoint implements AutoCloseable {
 
   private final HeldCheckpoints all;
   private final String replica;
-  private final Path dir;
+  private final Checkpoint checkpoint;
   private final SnapshotInfo snapshot;
   private volatile long reached = -1;
 
-  HeldCheckpoint(HeldCheckpoints all, String replica, Path dir, SnapshotInfo snapshot) {
+  HeldCheckpoint(
+      HeldCheckpoints all, String replica, Checkpoint checkpoint, SnapshotInfo snapshot) {
     this.all = all;
     this.replica = replica;
-    this.dir = dir;
+    this.checkpoint = checkpoint;
     this.snapshot = snapshot;
   }
 
   /** The checkpoint to send. */
   public SnapshotInfo snapshot() {
     return snapshot;
+  }
+
+  /** The verification of one attempt to send it. */
+  public SentFiles sentFiles() {
+    return new SentFiles(checkpoint);
   }
 
   /** The last entry that the checkpoint holds. */
@@ -52,7 +58,7 @@ public final class HeldCheckpoint implements AutoCloseable {
   }
 
   Path dir() {
-    return dir;
+    return checkpoint.dir();
   }
 
   /** Whether the replica has not got the checkpoint yet. */

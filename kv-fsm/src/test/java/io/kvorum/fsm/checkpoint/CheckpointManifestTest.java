@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.LogPosition;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.apache.ratis.server.storage.FileInfo;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +31,7 @@ final class CheckpointManifestTest {
 
   @Test
   void decodesWhatWasEncoded() throws IOException {
-    CheckpointManifest manifest = CheckpointManifest.describe(dir, POSITION, null);
+    CheckpointManifest manifest = CheckpointManifest.describe(dir, POSITION, 3, null);
 
     assertThat(CheckpointManifest.decode(new String(manifest.encode(), UTF_8))).isEqualTo(manifest);
     assertThat(manifest.files())
@@ -39,8 +41,41 @@ final class CheckpointManifestTest {
   }
 
   @Test
+  void filesHaveAnMd5OnlyWhileAnEarlierReleaseMayHaveToSendThem() throws IOException {
+    for (int level = 1; level <= 4; level++) {
+      CheckpointManifest manifest = CheckpointManifest.describe(dir, POSITION, level, null);
+      manifest.verify(dir);
+      assertThat(manifest.files().get(1).md5())
+          .isEqualTo(level < 4 ? "d41d8cd98f00b204e9800998ecf8427e" : "0".repeat(32));
+    }
+  }
+
+  @Test
+  void aFileWithoutMd5IsVerifiedWhileItIsSent() throws IOException {
+    Checkpoint checkpoint =
+        new Checkpoint(dir, CheckpointManifest.describe(dir, POSITION, 4, null));
+    Files.write(dir.resolve(CheckpointManifest.FILE_NAME), checkpoint.manifest().encode());
+    assertThat(checkpoint.toSnapshot().getFiles().get(0).getFileDigest()).isNull();
+    send(checkpoint);
+
+    Files.writeString(dir.resolve("store/end 1 x"), "a name with planks");
+
+    assertThatThrownBy(() -> send(checkpoint)).hasMessageContaining("end 1 x is damaged");
+  }
+
+  private static void send(Checkpoint checkpoint) throws IOException {
+    SentFiles sent = new SentFiles(checkpoint);
+    for (FileInfo file : checkpoint.toSnapshot().getFiles()) {
+      byte[] bytes = Files.readAllBytes(file.getPath());
+      int half = bytes.length / 2;
+      sent.verify(ByteBuffer.wrap(bytes, 0, half), false);
+      sent.verify(ByteBuffer.wrap(bytes, half, bytes.length - half), true);
+    }
+  }
+
+  @Test
   void anyChangedOrMissingByteOfTheManifestIsRefused() throws IOException {
-    String text = new String(CheckpointManifest.describe(dir, POSITION, null).encode(), UTF_8);
+    String text = new String(CheckpointManifest.describe(dir, POSITION, 3, null).encode(), UTF_8);
     for (int i = 0; i < text.length(); i++) {
       String cut = text.substring(0, i);
       String flipped = cut + (char) (text.charAt(i) ^ 1) + text.substring(i + 1);
@@ -66,7 +101,7 @@ final class CheckpointManifestTest {
 
   @Test
   void verifyNamesTheFileThatDiffers() throws IOException {
-    CheckpointManifest manifest = CheckpointManifest.describe(dir, POSITION, null);
+    CheckpointManifest manifest = CheckpointManifest.describe(dir, POSITION, 3, null);
     Path file = dir.resolve("store/CURRENT");
 
     Files.writeString(file, "MANIFEST-000005\n");
@@ -79,7 +114,7 @@ final class CheckpointManifestTest {
 
   @Test
   void removesOnlyWhatIsNotListed() throws IOException {
-    CheckpointManifest manifest = CheckpointManifest.describe(dir, POSITION, null);
+    CheckpointManifest manifest = CheckpointManifest.describe(dir, POSITION, 3, null);
     Files.write(dir.resolve(CheckpointManifest.FILE_NAME), manifest.encode());
     Files.writeString(dir.resolve("store/CURRENT.md5"), "x");
 
@@ -105,12 +140,12 @@ final class CheckpointManifestTest {
     CheckpointManifest earlier =
         new CheckpointManifest(
             POSITION,
-            CheckpointManifest.describe(dir, POSITION, null).files().stream()
+            CheckpointManifest.describe(dir, POSITION, 3, null).files().stream()
                 .map(file -> new CheckpointManifest.Entry(file.path(), file.size(), "aa", "bb"))
                 .toList());
 
     CheckpointManifest later =
-        CheckpointManifest.describe(other, POSITION, new Checkpoint(dir, earlier));
+        CheckpointManifest.describe(other, POSITION, 3, new Checkpoint(dir, earlier));
 
     assertThat(later.files())
         .filteredOn(file -> file.sha256().equals("aa") && file.md5().equals("bb"))

@@ -133,7 +133,7 @@ final class CatchUp implements AutoCloseable {
     try {
       answer = current.end().join();
     } catch (CompletionException e) {
-      machine.checkpointer().doubt(); // a follower refuses a file that differs from its hash
+      machine.checkpointer().doubt(); // a file may differ from its hash
       giveUp(String.valueOf(e.getCause()), e.getCause());
       return false;
     }
@@ -189,9 +189,11 @@ final class CatchUp implements AutoCloseable {
     copy =
         new CheckpointCopy(
             connections.forCopy(follower.getId().toString()),
-            appender
-                .newInstallSnapshotRequests(UUID.randomUUID().toString(), newest.snapshot())
-                .iterator());
+            CheckpointCopy.verified(
+                appender
+                    .newInstallSnapshotRequests(UUID.randomUUID().toString(), newest.snapshot())
+                    .iterator(),
+                newest.sentFiles()));
     var unused = copy.end().whenComplete((answer, e) -> appender.notifyLogAppender());
   }
 

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.fsm.checkpoint.SentFiles;
 import io.kvorum.raft.internal.runtime.Ticker;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
@@ -36,6 +40,30 @@ final class CheckpointCopy implements StreamObserver<InstallSnapshotReplyProto>,
     this.parts = parts;
     this.stream = RaftServerProtocolServiceGrpc.newStub(channel).installSnapshot(this);
     sendNext();
+  }
+
+  /** These parts; one that ends a damaged file throws instead. */
+  static Iterator<InstallSnapshotRequestProto> verified(
+      Iterator<InstallSnapshotRequestProto> parts, SentFiles sent) {
+    return new Iterator<>() {
+      @Override
+      public boolean hasNext() {
+        return parts.hasNext();
+      }
+
+      @Override
+      public InstallSnapshotRequestProto next() {
+        InstallSnapshotRequestProto part = parts.next();
+        try {
+          for (FileChunkProto chunk : part.getSnapshotChunk().getFileChunksList()) {
+            sent.verify(chunk.getData().asReadOnlyByteBuffer(), chunk.getDone());
+          }
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+        return part;
+      }
+    };
   }
 
   /**
