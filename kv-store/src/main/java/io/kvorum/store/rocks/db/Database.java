@@ -112,7 +112,7 @@ public final class Database implements RecordReader, AutoCloseable {
       boolean create)
       throws RocksDBException {
     NativeStack natives = new NativeStack();
-    DatabaseOptions made = DatabaseOptions.of(options, cache);
+    DatabaseOptions made = DatabaseOptions.of(options, cache).in(durability.fsmSyncMode());
     try {
       DBOptions dbOptions = made.database().setCreateIfMissing(create);
       Statistics statistics = StoreIo.shared();

@@ -2,6 +2,7 @@
 package io.kvorum.store.rocks.db;
 
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.SyncMode;
 import io.kvorum.store.codec.StoreKeys;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,12 @@ public final class DatabaseOptions implements AutoCloseable {
 
   /** The input of one compaction below level 0, and so the room that it needs on the disk. */
   private static final long COMPACTION_BYTES = 256L << 20;
+
+  /**
+   * The files in level 0 that begin a compaction in nowal mode, twice RocksDB's default. That mode
+   * flushes half a memtable, and each of these compactions rewrites the level below.
+   */
+  private static final int NOWAL_FLUSHES = 8;
 
   private final NativeStack natives;
   private final StoreMemory memory;
@@ -118,6 +125,14 @@ public final class DatabaseOptions implements AutoCloseable {
       natives.close();
       throw e;
     }
+  }
+
+  /** Adapts these options to a sync mode. */
+  DatabaseOptions in(SyncMode mode) {
+    if (mode == SyncMode.NOWAL) {
+      family.setLevel0FileNumCompactionTrigger(NOWAL_FLUSHES);
+    }
+    return this;
   }
 
   StoreMemory memory() {

@@ -4,6 +4,7 @@ package io.kvorum.store.rocks.db;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.SyncMode;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +13,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** RocksDB writes down how it was opened: what we rely on, whether we set it or it is a default. */
 class DatabaseOptionsTest {
@@ -64,6 +67,15 @@ class DatabaseOptionsTest {
     assertThat(options)
         .as("each kind of state record has a hint of its own")
         .contains("memtable_insert_with_hint_prefix_extractor=rocksdb.CappedPrefix.2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"SYNC, 4", "NOSYNC, 4", "NOWAL, 8"})
+  void level0IsCompactedAtTheSameBytesInEveryMode(SyncMode mode, int files) throws IOException {
+    RocksMvccStore.open(dir, StoreOptions.defaults().withFsmSyncMode(mode)).close();
+
+    assertThat(optionsOf(dir.resolve("gen-000001")))
+        .contains("level0_file_num_compaction_trigger=" + files);
   }
 
   private static List<String> optionsOf(Path generation) throws IOException {
