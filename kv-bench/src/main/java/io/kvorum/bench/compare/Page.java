@@ -159,8 +159,6 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
         latencies.text(),
         rates.text(),
         warmth(standard, PagePart.STANDARD),
-        "The delays that the systems had:",
-        list(standard.systems().stream().map(each -> each.system() + ": " + each.delays())),
         notes(standard));
   }
 

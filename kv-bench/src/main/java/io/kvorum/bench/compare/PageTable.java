@@ -3,6 +3,7 @@ package io.kvorum.bench.compare;
 
 import static java.util.stream.Collectors.joining;
 
+import io.kvorum.bench.delay.Held;
 import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
@@ -108,7 +109,15 @@ final class PageTable {
                 s.disturbances().stream().filter(Disturbance::disturbed).count()
                     + " of "
                     + s.disturbances().size()));
+    if (part == PagePart.STANDARD) {
+      table.texts("mean delay of a packet, ms", s -> meanMillis(s.delays().packets()));
+      table.texts("mean delay of an fsync, ms", s -> meanMillis(s.delays().fsyncs()));
+    }
     return table;
+  }
+
+  private static Optional<String> meanMillis(Held held) {
+    return Optional.of(format("%.2f", held.meanMillis()));
   }
 
   private static Optional<String> worst(SystemResult system, ToDoubleFunction<Disturbance> time) {

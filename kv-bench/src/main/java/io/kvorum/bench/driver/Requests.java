@@ -11,6 +11,7 @@ final class Requests {
 
   private static final int HUNDRED = 100;
   private static final int MAX_SHORT_SCAN = 100;
+  private static final int LONG_VALUE_BYTES = 4_096;
 
   private final Workload workload;
   private final KeySpace keys;
@@ -27,6 +28,7 @@ final class Requests {
   Request next() {
     return switch (workload) {
       case PUT -> new Request.Put(uniform(), value());
+      case PUT_4K -> new Request.Put(uniform(), value(LONG_VALUE_BYTES));
       case GET -> new Request.Get(uniform());
       case FOLLOWER_GET -> new Request.FollowerGet(uniform());
       case LEASE_GET -> new Request.LeaseGet(uniform());
@@ -98,7 +100,11 @@ final class Requests {
   }
 
   private byte[] value() {
-    byte[] value = new byte[KeySpace.VALUE_BYTES];
+    return value(KeySpace.VALUE_BYTES);
+  }
+
+  private byte[] value(int bytes) {
+    byte[] value = new byte[bytes];
     random.nextBytes(value);
     return value;
   }

@@ -53,7 +53,9 @@ public enum Workload {
   /** The callers are workers on a full queue, with empty handlers. */
   JOBS("jobs"),
   /** As {@link #JOBS}, with handlers that sleep for 10 ms. */
-  SLOW_JOBS("jobs-10ms");
+  SLOW_JOBS("jobs-10ms"),
+  /** As {@link #PUT}, with 4,096 random bytes. Other workloads of the run then meet such values. */
+  PUT_4K("put-4k");
 
   /** Commits of a {@link #BATCH} write this many entries. */
   public static final int BATCH_ENTRIES = 100;
@@ -107,7 +109,7 @@ public enum Workload {
 
   private Set<Access> needs() {
     return switch (this) {
-      case PUT, HOT_PUT -> EnumSet.of(Access.PUT);
+      case PUT, PUT_4K, HOT_PUT -> EnumSet.of(Access.PUT);
       case TABLE_INSERT -> EnumSet.of(Access.INSERT_ROW);
       case TABLE_LOOKUP -> EnumSet.of(Access.LOOK_UP_ROW);
       case JOBS, SLOW_JOBS -> EnumSet.of(Access.WORK);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.peer.rheakv;
 
+import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.rhea.client.DefaultRheaKVStore;
+import com.alipay.sofa.jraft.rhea.storage.BaseKVStoreClosure;
 import com.alipay.sofa.jraft.rhea.storage.CASEntry;
 import com.alipay.sofa.jraft.rhea.storage.KVEntry;
 import com.alipay.sofa.jraft.rhea.util.ByteArray;
@@ -41,6 +43,7 @@ final class RheaKvTarget implements Target {
         "durability", "Raft log fsynced (sync); its RocksDB store not synced, its default");
     settings.put(
         "other settings", "defaults: requests grouped by the client, reads confirmed by ReadIndex");
+    settings.put("scan", "at the caller's replica, also at a follower");
     settings.put("transaction", "multiGet, then compareAndPutAll, tried until it is true");
     return settings;
   }
@@ -95,7 +98,36 @@ final class RheaKvTarget implements Target {
   @Override
   public CompletableFuture<? extends Collection<?>> scan(byte[] from, int limit) {
     // It has no limit, so the key after the last one says where to end.
-    return store.scan(from, KeySpace.after(from, limit));
+    byte[] to = KeySpace.after(from, limit);
+    return scanHere(from, to).exceptionallyCompose(refused -> store.scan(from, to));
+  }
+
+  /*
+   * What its client does without onlyLeaderRead: a follower reads its own store after a ReadIndex.
+   * The option itself would hold for gets too, which it does not help.
+   */
+  private CompletableFuture<List<KVEntry>> scanHere(byte[] from, byte[] to) {
+    CompletableFuture<List<KVEntry>> found = new CompletableFuture<>();
+    store
+        .getStoreEngine()
+        .getRegionEngine(Constants.DEFAULT_REGION_ID)
+        .getMetricsRawKVStore()
+        .scan(
+            from,
+            to,
+            true,
+            new BaseKVStoreClosure() {
+              @Override
+              @SuppressWarnings("unchecked")
+              public void run(Status status) {
+                if (status.isOk()) {
+                  found.complete((List<KVEntry>) getData());
+                } else {
+                  found.completeExceptionally(new IllegalStateException(status.toString()));
+                }
+              }
+            });
+    return found;
   }
 
   @Override
