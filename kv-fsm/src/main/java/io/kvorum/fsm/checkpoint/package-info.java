@@ -17,8 +17,8 @@
  * follower that has fallen behind the log. Ratis receives them there and puts them in place, and
  * every hash is verified before the store takes them over. A start verifies and installs the newest
  * checkpoint if the store has not reached it, as after a crash within an installation. Otherwise it
- * compares only names and sizes: the hashes are compared with each copy. The medium is assumed
- * to be a file system on which the fsync of a file or directory also carries the renames before it,
+ * compares only names and sizes: the hashes are compared with each copy. The medium is assumed to
+ * be a file system on which the fsync of a file or directory also carries the renames before it,
  * for the directory that Ratis renames during an installation is not fsynced by Ratis; its content
  * is fsynced here, before.
  */
