@@ -50,24 +50,26 @@ public final class Simulate {
         case "--plant" -> jvm.plant(take(words));
         case "--scenario" -> jvm.scenario(scenario(take(words)));
         case "--jdk" -> jvm.javaHome(Path.of(take(words)));
-        default -> {
-          if (!word.startsWith("-D") && !word.startsWith("-X")) {
-            throw new IllegalArgumentException("unknown option " + word);
-          }
-          jvm.option(word);
-        }
+        default -> jvm.option(jvmOption(word));
       }
     }
     return jvm.run(first, count, System.out::println);
   }
 
+  static String jvmOption(String word) {
+    if (!word.startsWith("-D") && !word.startsWith("-X")) {
+      throw new IllegalArgumentException("unknown option " + word);
+    }
+    return word;
+  }
+
   /** A class of this package needs only its simple name. */
-  private static Class<?> scenario(String name) throws ClassNotFoundException {
+  static Class<?> scenario(String name) throws ClassNotFoundException {
     String whole = name.contains(".") ? name : Simulate.class.getPackageName() + "." + name;
     return Class.forName(whole, false, Simulate.class.getClassLoader());
   }
 
-  private static String take(Deque<String> words) {
+  static String take(Deque<String> words) {
     if (words.isEmpty()) {
       throw new IllegalArgumentException("an argument is missing");
     }

@@ -28,6 +28,7 @@ public final class Agent implements ClassFileTransformer {
       throws ReflectiveOperationException, UnmodifiableClassException {
     instrumentation = given;
     ProductRewriter.prepare();
+    Class.forName(Mutation.class.getName());
     Class.forName(LockSupport.class.getName());
     Class.forName(ThreadLocalRandom.class.getName());
     given.addTransformer(new Agent(), true);
@@ -75,7 +76,9 @@ public final class Agent implements ClassFileTransformer {
       if (loader == null) {
         return JdkRewriter.applies(name) ? JdkRewriter.rewrite(name, bytes) : null;
       }
-      return ProductRewriter.applies(name) ? ProductRewriter.rewrite(name, bytes) : null;
+      return ProductRewriter.applies(name)
+          ? Mutation.rewrite(name, ProductRewriter.rewrite(name, bytes))
+          : null;
     } catch (RuntimeException | Error e) {
       FAILURE.set(new LinkageError(name, e));
       return null;

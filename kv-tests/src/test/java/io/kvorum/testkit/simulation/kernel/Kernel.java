@@ -140,23 +140,27 @@ public final class Kernel {
    */
   public Path folder() {
     if (folder == null) {
-      Path memory = Path.of("/dev/shm");
-      Path parent =
-          Files.isWritable(memory) ? memory : Path.of(System.getProperty("java.io.tmpdir"));
       try {
         folder =
             Files.createDirectory(
-                parent.resolve(
-                    String.format(
-                        Locale.ROOT,
-                        "kvorum-seed-%08x-%016x",
-                        ProcessHandle.current().pid(),
-                        System.nanoTime())));
+                parentOfFolders()
+                    .resolve(
+                        prefixOfFolders(ProcessHandle.current().pid())
+                            + String.format(Locale.ROOT, "%016x", System.nanoTime())));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
     }
     return folder;
+  }
+
+  static Path parentOfFolders() {
+    Path memory = Path.of("/dev/shm");
+    return Files.isWritable(memory) ? memory : Path.of(System.getProperty("java.io.tmpdir"));
+  }
+
+  static String prefixOfFolders(long pid) {
+    return String.format(Locale.ROOT, "kvorum-seed-%08x-", pid);
   }
 
   /** Adds a line to the timeline and to the hash. So it must name no path and no JDK's message. */

@@ -87,6 +87,27 @@ class KernelTest {
   }
 
   @Test
+  void aRunGoesOnUntilEachRareSituationIsReached() {
+    Run reached = passed(SimulationJvm.of(Rare.class).untilRareSituations(9).run(1, 2));
+    Run missed = SimulationJvm.of(Rare.class).untilRareSituations(3).run(1, 2);
+
+    assertThat(reached.hashes()).containsOnlyKeys(1L, 2L, 3L, 4L);
+    assertThat(reached.output()).contains("2 in   1 seeds: rare: a fourth seed");
+    assertThat(missed.hasPassed()).isFalse();
+    assertThat(missed.output()).contains("no seed has reached: [rare: a fourth seed]");
+  }
+
+  static final class Rare {
+    static void run(Kernel kernel) {
+      kernel.expect("rare: a fourth seed");
+      if (kernel.seed() == 4) {
+        kernel.count("rare: a fourth seed");
+        kernel.count("rare: a fourth seed");
+      }
+    }
+  }
+
+  @Test
   void aPlainJvmIsRefused() {
     assertThatThrownBy(() -> Kernel.run(1, kernel -> {})).hasMessageContaining("SimulationJvm");
   }

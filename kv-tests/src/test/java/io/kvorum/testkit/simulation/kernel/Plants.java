@@ -20,11 +20,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Type;
@@ -35,6 +37,8 @@ import org.objectweb.asm.Type;
  *
  * <pre>
  * # a comment
+ * # missed: WHY                ordinary seeds do not find this plant yet
+ * mutant NAME                  changes one instruction; see {@link Mutant}
  * skip Class.method            the method does nothing
  * return Class.method VALUE    true, false, a number, null, empty (Optional) or done (a future)
  * edit Class                   compiles the class's source with a change:
@@ -44,12 +48,18 @@ import org.objectweb.asm.Type;
  *
  * A plant that no longer fits the product is an error.
  */
-final class Plants {
+public final class Plants {
 
   private static final String SKIP = "skip";
   private static final Map<String, String> RESULTS = new ConcurrentHashMap<>();
+  private static final List<Mutant> MUTANTS = new ArrayList<>();
 
   private Plants() {}
+
+  /** Whether a plant is marked as one that ordinary seeds do not find. */
+  public static boolean isMissed(String plant) {
+    return lines(plant).stream().anyMatch(line -> line.startsWith("# missed:"));
+  }
 
   /** Plants the changed results. Called in the simulation's JVM, before the first seed. */
   static void plantResults(String plant) {
@@ -64,6 +74,9 @@ final class Plants {
         }
         RESULTS.put(method.owner() + "." + method.name(), value);
         Agent.rewrite(method.owner());
+      } else if (words.size() == 2 && words.get(0).equals("mutant")) {
+        MUTANTS.add(Mutant.parse(words.get(1)));
+        var unused = Mutation.use(MUTANTS, true);
       } else if (!line.matches("edit \\S+|[-+#].*|")) {
         throw new IllegalArgumentException("there is no plant \"" + line + "\"");
       }
@@ -153,17 +166,22 @@ final class Plants {
     return matcher.replaceFirst(Matcher.quoteReplacement(added.toString()));
   }
 
-  /** Classes and jars are in the {@code target} folder of their module. */
   private static String sourceOf(String type) throws IOException {
-    for (Path entry : SimulationJvm.classPath()) {
-      for (String sources : List.of("../src/main/java", "../src/test/java")) {
-        Path file = entry.resolveSibling(sources).resolve(type + ".java");
-        if (Files.exists(file)) {
-          return Files.readString(file, UTF_8);
-        }
-      }
+    Optional<Path> file = sourceFile(type);
+    if (file.isEmpty()) {
+      throw new IllegalArgumentException("there is no source of " + type + " beside the classes");
     }
-    throw new IllegalArgumentException("there is no source of " + type + " beside the classes");
+    return Files.readString(file.get(), UTF_8);
+  }
+
+  /** Classes and jars are in the {@code target} folder of their module. */
+  static Optional<Path> sourceFile(String type) {
+    return SimulationJvm.classPath().stream()
+        .flatMap(
+            entry -> Stream.of("../src/main/java", "../src/test/java").map(entry::resolveSibling))
+        .map(sources -> sources.resolve(type + ".java"))
+        .filter(Files::exists)
+        .findFirst();
   }
 
   private static List<String> lines(String plant) {

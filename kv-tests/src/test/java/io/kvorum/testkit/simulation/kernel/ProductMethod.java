@@ -78,7 +78,8 @@ record ProductMethod(String owner, String name) {
     return descriptors;
   }
 
-  private static List<String> classes() {
+  /** The internal names of the product's classes. */
+  static List<String> classes() {
     if (CLASSES.isEmpty()) {
       try {
         for (Path entry : SimulationJvm.classPath()) {

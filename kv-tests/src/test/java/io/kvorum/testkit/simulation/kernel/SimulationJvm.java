@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -42,6 +43,7 @@ public final class SimulationJvm {
   public record Run(int exitCode, String output) {
 
     private static final Pattern SEED = Pattern.compile("(?m)^seed (-?\\d+) ([0-9a-f]{16}) ");
+    private static final Pattern FAILED = Pattern.compile("(?m)^failed seeds: \\[(-?\\d+)");
 
     public boolean hasPassed() {
       return exitCode == 0;
@@ -49,7 +51,16 @@ public final class SimulationJvm {
 
     /** Whether a seed has failed, and not the start of the child or a plant. */
     public boolean hasFailedSeed() {
-      return output.contains("\nfailed seeds: ");
+      return failedSeed().isPresent();
+    }
+
+    /** The first seed that has failed. */
+    public OptionalLong failedSeed() {
+      return FAILED
+          .matcher(output)
+          .results()
+          .mapToLong(m -> Long.parseLong(m.group(1)))
+          .findFirst();
     }
 
     /** The hash of each seed. */
@@ -61,7 +72,9 @@ public final class SimulationJvm {
 
     /** The sum of a count over all seeds. */
     public long count(String what) {
-      Matcher line = Pattern.compile("(?m)^ *(\\d+) " + Pattern.quote(what) + "$").matcher(output);
+      Matcher line =
+          Pattern.compile("(?m)^ *(\\d+) in +\\d+ seeds: " + Pattern.quote(what) + "$")
+              .matcher(output);
       return line.find() ? Long.parseLong(line.group(1)) : 0;
     }
   }
@@ -84,6 +97,7 @@ public final class SimulationJvm {
           "-XX:-PrintWarnings");
 
   private String scenario;
+  private long expectedSeeds;
   private final List<String> plants = new ArrayList<>();
   private final List<String> options = new ArrayList<>();
   private Path javaHome = Path.of(System.getProperty("java.home"));
@@ -120,6 +134,17 @@ public final class SimulationJvm {
     return this;
   }
 
+  /** Goes on with further seeds, up to so many in all, until each rare situation was reached. */
+  public SimulationJvm untilRareSituations(int mostSeeds) {
+    return option("-Dkvorum.simulation.seedsForRare=" + mostSeeds);
+  }
+
+  /** Tells how many seeds a child may run that is not told at its start. */
+  public SimulationJvm expecting(long seeds) {
+    expectedSeeds = seeds;
+    return this;
+  }
+
   /** Runs seeds. The child's watchdog bounds the wait. */
   public Run run(long first, long count) {
     StringBuilder output = new StringBuilder();
@@ -146,9 +171,18 @@ public final class SimulationJvm {
 
   /** Starts the class's own main method, which calls {@link Kernel#run} itself. */
   public Process startMain() throws IOException {
+    return start(List.of(scenario));
+  }
+
+  /** Starts a main class whose argument is the scenario. */
+  Process start(Class<?> main) throws IOException {
+    return start(List.of(main.getName(), scenario));
+  }
+
+  private Process start(List<String> words) throws IOException {
     Path folder = Files.createTempDirectory("kvorum-simulation");
-    List<String> command = command(folder, false);
-    command.add(scenario);
+    List<String> command = command(folder, expectedSeeds >= SEEDS_FOR_OPTIMISING);
+    command.addAll(words);
     Stream.of("", "edited", "agent.jar")
         .forEach(name -> folder.resolve(name).toFile().deleteOnExit());
     return new ProcessBuilder(command).redirectErrorStream(true).start();
