@@ -5,7 +5,7 @@ package io.kvorum.testkit.powerloss;
  * One record of the log, as {@code recorder.c} defines it.
  *
  * @param file inode number, 0 where the kind has none
- * @param first bytes of a WRITE or ACK, or a path in UTF-8; belongs to the event
+ * @param first bytes of a WRITE or ACK, or a path in UTF-8; never changed
  * @param second path, for RENAME and LINK
  */
 record Event(

@@ -17,6 +17,9 @@ final class EventLog {
   private static final int HEADER_BYTES = 40;
   private static final Event.Kind[] KINDS = Event.Kind.values();
 
+  /** The piece by which Ratis extends a file. */
+  private static final byte[] ZEROS = new byte[1 << 20];
+
   private EventLog() {}
 
   /** All complete events. A truncated last event is left out, because its call never returned. */
@@ -61,6 +64,9 @@ final class EventLog {
     byte[] first = new byte[n1];
     byte[] second = new byte[n2];
     in.get(first).get(second);
+    if (KINDS[type - 1] == Event.Kind.WRITE && length > 0) {
+      first = length == ZEROS.length ? ZEROS : new byte[Math.toIntExact(length)];
+    }
     return new Event(KINDS[type - 1], flags, file, offset, length, first, second);
   }
 }

@@ -13,7 +13,7 @@
  *   record := u32 type, u32 flags, u64 file, u64 offset, u64 length, u32 n1, u32 n2, n1 bytes, n2 bytes
  *   type 1 ROOT        file: the root's inode number; always the first record
  *        2 CREATE      file; bytes1: path
- *        3 WRITE       file, offset; bytes1: the data
+ *        3 WRITE       file, offset; bytes1: the data, or else length: so many zeros
  *        4 TRUNCATE    file; length: the new size
  *        5 ALLOCATE    file; length: the size is at least this from now on
  *        6 SYNC_BEGIN  file; flags 1: fdatasync
@@ -260,6 +260,25 @@ FILE *fopen64(const char *path, const char *mode) { return fopen(path, mode); }
 
 // ---- data ------------------------------------------------------------------------------------
 
+/*
+ * Ratis extends each file of a log by megabytes of zeros, which would be most of the record. They
+ * are recorded by their number, and the real file gets a hole. Returns whether this write is one.
+ */
+static int extend_by_zeros(int fd, const struct iovec *part, off_t offset) {
+  const char *bytes = part->iov_base;
+  size_t n = part->iov_len;
+  if (n < 65536 || bytes[0] || memcmp(bytes, bytes + 1, n - 1)) return 0;
+  if (fcntl(fd, F_GETFL) & (O_APPEND | O_DSYNC)) return 0;
+  struct stat st;
+  pthread_mutex_lock(&lock);
+  int extends = syscall(SYS_fstat, fd, &st) == 0 && offset >= st.st_size &&
+                syscall(SYS_ftruncate, fd, offset + n) == 0;
+  if (extends)
+    put((struct record){.type = WRITE, .file = st.st_ino, .offset = offset, .length = n}, NULL, NULL);
+  pthread_mutex_unlock(&lock);
+  return extends;
+}
+
 /* All writes end here. offset -1: at the descriptor's own position, which moves. */
 static ssize_t write_at(int fd, const struct iovec *parts, int count, off_t offset, int at_end) {
   struct stat st;
@@ -267,6 +286,8 @@ static ssize_t write_at(int fd, const struct iovec *parts, int count, off_t offs
   if (kind == 0)
     return offset < 0 ? syscall(SYS_writev, fd, parts, count)
                       : syscall(SYS_pwritev, fd, parts, count, offset, 0L);
+  if (kind == 1 && count == 1 && !at_end && extend_by_zeros(fd, parts, offset))
+    return parts->iov_len;
   size_t total = 0;
   for (int i = 0; i < count; i++) total += parts[i].iov_len;
   char *data = malloc(total ? total : 1);

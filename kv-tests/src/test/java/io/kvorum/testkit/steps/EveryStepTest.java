@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 final class EveryStepTest {
 
-  private static final int CASES_OF_A_PROCESS = 200;
+  private static final int CASES_OF_A_PROCESS = 350;
   private static final String ALIVE = "alive: ";
 
   /** Cases that have found a fault, with its fix taken out or before it was made. */

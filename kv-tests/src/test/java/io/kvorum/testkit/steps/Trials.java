@@ -27,7 +27,6 @@ final class Trials {
 
   private Trials() {}
 
-  /** The record of a case takes some 20 MB of the folder until all have ended. */
   static List<Result> run(List<Case> cases, Path parent) throws IOException, InterruptedException {
     Path folder = Files.createTempDirectory(parent, "trials").toRealPath();
     Files.write(folder.resolve("cases"), cases.stream().map(Case::toString).toList());
