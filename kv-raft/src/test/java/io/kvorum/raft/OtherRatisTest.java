@@ -21,12 +21,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A group works on a Ratis that lacks the private fields which the shortcuts replace. */
+/** A group works on a Ratis that lacks the private fields which the shortcuts use. */
 @Tag("slow")
 class OtherRatisTest {
 
   private static final List<String> FIELDS =
-      List.of("stateMachineUpdater", "serverExecutor", "submitUpdateCommitEvent", "cacheEviction");
+      List.of("stateMachineUpdater", "serverExecutor", "cacheEviction");
 
   @TempDir Path dir;
 
@@ -45,7 +45,6 @@ class OtherRatisTest {
         .contains(
             "an entry may be applied 100 ms late",
             "each answer of a follower changes threads",
-            "each fsync of a leader wakes a thread",
             "each group keeps a thread for its cache");
   }
 
@@ -79,6 +78,7 @@ class OtherRatisTest {
         for (int i = 1; i <= 3; i++) {
           nodes.add(three.start(i, 3));
         }
+        nodes.forEach(node -> node.groups().add("further", three.members(3)));
         writeAndRead(nodes, "before");
         String leader = nodes.get(0).awaitLeader(ThreeNodes.PATIENCE);
         nodes.remove(Integer.parseInt(leader.substring(1)) - 1).close();

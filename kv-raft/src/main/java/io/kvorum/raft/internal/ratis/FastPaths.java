@@ -3,9 +3,9 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.group.rules.CommitRule;
-import java.util.List;
-import java.util.concurrent.AbstractExecutorService;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftConfiguration;
@@ -19,8 +19,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
  *
  * <ul>
  *   <li>On a follower, the thread that has fsynced an append answers it.
- *   <li>On the leader, the thread that reads that answer commits the entry. Ratis's thread for
- *       commits is woken only for what is left to it.
+ *   <li>On the leader, the thread that reads that answer commits the entry.
  *   <li>Ratis's updater forgets no signal, so an idle one need not look ten times a second.
  * </ul>
  */
@@ -41,31 +40,12 @@ final class FastPaths {
     this.followers = followers;
     this.updater = new KeptSignal(division.getMemberId());
     this.wakesUpdater = RatisInternals.replaceSignalOfUpdater(division, updater);
-    RatisInternals.wrapServerPool(division, AnswersAtOnce::new);
-    RatisInternals.filterCommitEvents(log, this::mayFsyncCommit);
+    RatisInternals.serverPool(division).ifPresent(FastPaths::answerAtOnce);
   }
 
   /** The commit index was raised past Ratis's server. */
   void wakeUpdater() {
     updater.signal();
-  }
-
-  /*
-   * On the thread that writes the log, which must take none of its locks. An answer that comes at
-   * the same time sees the new flush index.
-   */
-  private boolean mayFsyncCommit() {
-    long[] matches = division.getInfo().getFollowerMatchIndices();
-    if (matches == null || group.voters().current().size() < 2) {
-      return true;
-    }
-    long committed = log.getLastCommittedIndex();
-    for (long match : matches) {
-      if (match > committed) {
-        return true;
-      }
-    }
-    return false;
   }
 
   /**
@@ -128,47 +108,22 @@ final class FastPaths {
 
   /*
    * Runs the end of an append on the calling thread: it is the only whenCompleteAsync in the
-   * server's pool. The other tasks stay there, as a transfer of leadership blocks in one.
+   * server's pool. That pool has no queue, so without threads it gives each task to its handler. The
+   * other tasks are rare, and each gets a thread, as a transfer of leadership blocks in one.
    */
-  private static final class AnswersAtOnce extends AbstractExecutorService {
-    private final ExecutorService pool;
-
-    AnswersAtOnce(ExecutorService pool) {
-      this.pool = pool;
-    }
-
-    @Override
-    public void execute(Runnable task) {
-      if (task.getClass().getName().endsWith("$UniWhenComplete")) {
-        task.run();
-      } else {
-        pool.execute(task);
-      }
-    }
-
-    @Override
-    public void shutdown() {
-      pool.shutdown();
-    }
-
-    @Override
-    public List<Runnable> shutdownNow() {
-      return pool.shutdownNow();
-    }
-
-    @Override
-    public boolean isShutdown() {
-      return pool.isShutdown();
-    }
-
-    @Override
-    public boolean isTerminated() {
-      return pool.isTerminated();
-    }
-
-    @Override
-    public boolean awaitTermination(long timeout, TimeUnit unit) throws InterruptedException {
-      return pool.awaitTermination(timeout, unit);
-    }
+  static void answerAtOnce(ThreadPoolExecutor pool) {
+    ThreadFactory threads = pool.getThreadFactory();
+    pool.setRejectedExecutionHandler(
+        (task, same) -> {
+          if (task.getClass().getName().endsWith("$UniWhenComplete")) {
+            task.run();
+          } else if (pool.isShutdown()) {
+            throw new RejectedExecutionException("the server has closed");
+          } else {
+            threads.newThread(task).start();
+          }
+        });
+    pool.setThreadFactory(task -> null);
+    pool.setKeepAliveTime(1, TimeUnit.NANOSECONDS); // for threads that it has already
   }
 }

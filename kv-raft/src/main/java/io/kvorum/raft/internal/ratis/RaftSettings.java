@@ -36,6 +36,9 @@ final class RaftSettings {
     GrpcConfigKeys.Server.setHost(raft, group.node().bound().host());
     GrpcConfigKeys.Server.setPort(raft, group.node().bound().port());
     RaftServerConfigKeys.setStorageDir(raft, List.<File>of(raftDir.toFile()));
+    // A pool without a queue or lasting threads, as FastPaths expects.
+    RaftServerConfigKeys.ThreadPool.setServerCached(raft, true);
+    RaftServerConfigKeys.ThreadPool.setServerSize(raft, 0);
     times(raft, group);
     log(raft, group, memory);
     sizes(raft, group);

@@ -15,14 +15,12 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
-import java.util.function.UnaryOperator;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -56,9 +54,9 @@ final class RatisInternals {
   /** Has the updater of a server wait on this signal from now on; false if it does not. */
   static boolean replaceSignalOfUpdater(RaftServer.Division server, AwaitForSignal signal) {
     try {
-      Object updater = valueOf(valueOf(server, "state"), "stateMachineUpdater");
-      RatisInternals.<AwaitForSignal>replace(
-          ((Supplier<?>) updater).get(), "awaitForSignal", old -> signal);
+      Object updater =
+          ((Supplier<?>) valueOf(valueOf(server, "state"), "stateMachineUpdater")).get();
+      field(updater.getClass(), "awaitForSignal").set(updater, signal);
       return true;
     } catch (ReflectiveOperationException | RuntimeException e) {
       missed("an entry may be applied 100 ms late, and its commit changes threads", e);
@@ -66,29 +64,13 @@ final class RatisInternals {
     }
   }
 
-  /** Wraps the pool in which a server ends its appends. */
-  static void wrapServerPool(RaftServer.Division server, UnaryOperator<ExecutorService> wrapper) {
+  /** The pool in which a server ends its appends. */
+  static Optional<ThreadPoolExecutor> serverPool(RaftServer.Division server) {
     try {
-      replace(server, "serverExecutor", wrapper);
+      return Optional.of((ThreadPoolExecutor) valueOf(server, "serverExecutor"));
     } catch (ReflectiveOperationException | RuntimeException e) {
       missed("each answer of a follower changes threads", e);
-    }
-  }
-
-  /** Has an fsync of a log wake the leader's thread for commits only if the filter says so. */
-  static void filterCommitEvents(RaftLog log, BooleanSupplier filter) {
-    try {
-      RatisInternals.<Runnable>replace(
-          valueOf(log, "fileLogWorker"),
-          "submitUpdateCommitEvent",
-          event ->
-              () -> {
-                if (filter.getAsBoolean()) {
-                  event.run();
-                }
-              });
-    } catch (ReflectiveOperationException | RuntimeException e) {
-      missed("each fsync of a leader wakes a thread", e);
+      return Optional.empty();
     }
   }
 
@@ -121,13 +103,6 @@ final class RatisInternals {
     } catch (ReflectiveOperationException | RuntimeException e) {
       missed("each group keeps a thread for its cache", e);
     }
-  }
-
-  @SuppressWarnings("unchecked") // a field of another type refuses the new value
-  private static <T> void replace(Object owner, String name, UnaryOperator<T> change)
-      throws ReflectiveOperationException {
-    Field field = field(owner.getClass(), name);
-    field.set(owner, change.apply((T) field.get(owner)));
   }
 
   /** Wakes the thread that writes a log, with the task to purge no files. */
@@ -217,7 +192,7 @@ final class RatisInternals {
       this.bytesOf = (ToLongFunction<Object>) field(DataQueue.class, "getNumBytes").get(queue);
       this.buffer = field(worker.getClass(), "writeBuffer");
       this.stream = field(worker.getClass(), "out");
-      buffer.set(worker, buffer.get(worker)); // a JDK may refuse to set final fields
+      tasks.set(queue, tasks.get(queue)); // a JDK may refuse to set final fields
     }
 
     /**

@@ -111,8 +111,9 @@ final class RatisServer implements Environment.Raft {
         .scheduler()
         .every(
             RatisThreads.POLL_NANOS, new RatisThreads(added.division(), context.scheduler())::poll);
-    RatisInternals.evictOn(threads, added.log());
-    if (!isFirst) { // the first group has longer entries, and its buffer is in the node's budget
+    // The first group has longer entries, its buffer is budgeted, and one thread is a small gain.
+    if (!isFirst) {
+      RatisInternals.evictOn(threads, added.log());
       buffers.share(added.division().getRaftLog());
     }
     caches.put(
