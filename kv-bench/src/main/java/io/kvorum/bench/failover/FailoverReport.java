@@ -5,4 +5,8 @@ import io.kvorum.bench.driver.Machine;
 import java.util.List;
 
 /** The results of a run. */
-record FailoverReport(Machine machine, List<FaultResult> faults, CommitAudit.Verdict writes) {}
+record FailoverReport(
+    Machine machine,
+    List<FaultResult> faults,
+    CommitAudit.Verdict writes,
+    List<RestartResult> rollingRestarts) {}

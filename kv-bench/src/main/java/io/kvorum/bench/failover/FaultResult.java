@@ -31,7 +31,8 @@ record FaultResult(String fault, List<Double> pausesMillis, List<Long> elections
         Locale.ROOT, "%-34s %5d %26s %20s%n", fault, pauses.length, spread(pauses), spread(terms));
   }
 
-  private static String spread(double... values) {
+  /** The median, and the range. */
+  static String spread(double... values) {
     double min = Double.POSITIVE_INFINITY;
     double max = Double.NEGATIVE_INFINITY;
     for (double value : values) {

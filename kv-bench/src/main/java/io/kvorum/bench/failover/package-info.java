@@ -7,6 +7,10 @@
  * longest pause between two acknowledgements, of any writer, around the fault. A watch from the
  * first commit on checks the result at the end: every acknowledged key must have been written once,
  * at the timestamp that was acknowledged.
+ *
+ * <p>The rolling restart has a cluster of its own, whose JVMs have default options. Its figures are
+ * the longest single call and the time to a restarted node's first put. Only this part is repeated
+ * for an earlier release.
  */
 @NullMarked
 package io.kvorum.bench.failover;

@@ -25,7 +25,8 @@ public final class JavaCommand {
    *
    * @param temporary the folder for temporary files: RocksDB unpacks its library there, and a
    *     killed process leaves the library behind
-   * @param options additional options, such as {@code -Xmx256m}
+   * @param options additional options, such as {@code -Xmx256m}; a {@code -cp} among them replaces
+   *     the class path
    */
   public static List<String> of(
       Path temporary, List<String> options, String mainClass, List<String> arguments) {
@@ -39,7 +40,9 @@ public final class JavaCommand {
     }
     command.addAll(options);
     command.add("-Djava.io.tmpdir=" + temporary);
-    command.addAll(ClassArchive.options(System.getenv(ClassArchive.FOLDER_ENV), classPath()));
+    if (!options.contains("-cp")) {
+      command.addAll(ClassArchive.options(System.getenv(ClassArchive.FOLDER_ENV), classPath()));
+    }
     command.add(mainClass);
     command.addAll(arguments);
     return command;
