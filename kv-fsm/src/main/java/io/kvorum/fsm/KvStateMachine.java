@@ -268,6 +268,11 @@ public final class KvStateMachine extends BaseStateMachine {
     listener.leaderChanged();
   }
 
+  @Override
+  public void notifyLeaderReady() {
+    listener.leaderReady();
+  }
+
   /** Ratis could not write its log, and appends nothing any more (D6). */
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto failedEntry) {

@@ -46,6 +46,9 @@ public interface ReplicaListener {
    */
   default void leaderChanged() {}
 
+  /** This replica leads, and Raft takes its commands from now on. */
+  default void leaderReady() {}
+
   /** An entry has replaced the catalog of routes; the new catalog can be read in the store. */
   default void routesChanged() {}
 

@@ -448,7 +448,7 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Closes the replica. It refuses new calls, hands leadership over if it leads (for up to 1 s),
+   * Closes the replica. It refuses new calls, hands leadership over if it leads (for up to 3 s),
    * fails the calls that still wait, and stops. Afterwards the directory can be opened again. The
    * call is bounded and may be repeated; a second caller waits for the first. An interrupted thread
    * closes the replica all the same, and stays interrupted. A callback or subscriber of this

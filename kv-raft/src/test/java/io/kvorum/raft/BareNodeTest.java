@@ -36,6 +36,8 @@ class BareNodeTest {
     assertThat(Files.readAllLines(folder.resolve("classes")))
         .map(line -> line.replaceFirst(" .*", ""))
         .contains(Replica.class.getName())
+        .as("nor does a write start the flight recorder's machinery")
+        .doesNotContain("jdk.jfr.internal.MetadataRepository")
         .filteredOn(
             name -> name.matches("io\\.kvorum\\..*\\.(shard|placement|cluster|backup|groups)\\..*"))
         .isEmpty();

@@ -75,7 +75,7 @@ final class SeedDiscovery implements AutoCloseable {
     this.rounds = scheduler.worker("kvorum-" + context.id() + "-seeds", this::run);
   }
 
-  /** Waits briefly for the first round, so that a node of another history is never ready. */
+  /** Waits briefly for most of the seeds, so that a node of another history is never ready. */
   void start() {
     rounds.start();
     boolean unused = Waiting.untilDone(firstRound, ANSWER_SECONDS, scheduler);
@@ -116,6 +116,10 @@ final class SeedDiscovery implements AutoCloseable {
     histories.keep(seeds);
     CompletableFuture<?>[] visits =
         seeds.stream().map(this::visitSeed).toArray(CompletableFuture<?>[]::new);
+    for (CompletableFuture<?> visit : visits) { // a silent seed must not hold up the start
+      CompletableFuture<?> unused =
+          visit.thenApply(ended -> histories.areMostOwn(seeds.size()) && firstRound.complete(null));
+    }
     CompletableFuture.allOf(visits).join(); // each is bounded
     if (before.isEmpty()) {
       histories.objection().ifPresent(why -> LOG.warn("{}: {}", context.id(), why));

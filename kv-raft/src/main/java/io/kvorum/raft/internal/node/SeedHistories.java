@@ -52,6 +52,11 @@ final class SeedHistories {
     return silent.isEmpty() && answers.values().stream().allMatch(Answer.OWN::equals);
   }
 
+  /** Whether so many seeds have this node's history that the others cannot object. */
+  synchronized boolean areMostOwn(int seeds) {
+    return 2 * Collections.frequency(answers.values(), Answer.OWN) > seeds;
+  }
+
   /** Why the node is not ready; empty if the seeds do not object. */
   synchronized Optional<String> objection() {
     List<String> others =

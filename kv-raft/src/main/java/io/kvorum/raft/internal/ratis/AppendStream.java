@@ -48,6 +48,7 @@ final class AppendStream {
   private int failures; // since the follower last said yes
   private int timeouts; // since it last answered
   private long pausedUntil;
+  private volatile boolean isPauseOver;
 
   /**
    * Both callbacks run on the network's thread.
@@ -68,7 +69,17 @@ final class AppendStream {
 
   /** How long nothing may be sent after a failure; 0 or less if sending is allowed. */
   long pauseNanos(long now) {
+    if (isPauseOver) {
+      isPauseOver = false;
+      failures = Math.min(failures, 1);
+      pausedUntil = now;
+    }
     return call != null || failures == 0 ? 0 : pausedUntil - now;
+  }
+
+  /** Ends the pause, and has the backoff begin anew. Any thread. */
+  void endPause() {
+    isPauseOver = true;
   }
 
   void send(AppendEntriesRequestProto message, long now) {

@@ -178,6 +178,13 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
     passes.request();
   }
 
+  @Override
+  public void hasStarted() {
+    appends.endPause();
+    heartbeats.endPause();
+    tick();
+  }
+
   /* A commit must not wait for a pass, which may be reading a file. */
   private void arrived(AppendEntriesReplyProto answer) {
     follower.updateLastRpcResponseTime();

@@ -50,6 +50,9 @@ public final class Followers {
 
     /** Sends a heartbeat of its own, unless the follower has just answered. */
     void tick();
+
+    /** The follower listens again, so the backoff of its streams ends. */
+    default void hasStarted() {}
   }
 
   private final Map<UUID, Map<String, Follower>> followers = new ConcurrentHashMap<>();

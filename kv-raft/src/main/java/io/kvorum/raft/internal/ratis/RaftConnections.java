@@ -9,8 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -99,6 +101,15 @@ final class RaftConnections {
   synchronized ManagedChannel to(String replica, Use use) {
     return channels.computeIfAbsent(
         new Line(replica, use, 0), line -> dial(replica, MAX_ANSWER_BYTES));
+  }
+
+  /** Begins to connect to a replica, ahead of the first message. */
+  void open(String replica) {
+    for (Use use : List.of(Use.ENTRIES, Use.HEARTBEATS)) {
+      ManagedChannel channel = to(replica, use);
+      channel.resetConnectBackoff();
+      CompletableFuture<Boolean> unused = Keepalive.ping(channel, CallOptions.DEFAULT);
+    }
   }
 
   /** A connection for one copy of a checkpoint; the caller shuts it down. */

@@ -504,6 +504,18 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
             });
   }
 
+  /* A follower has no connections of Raft, and has not run the code of a leader. */
+  @Override
+  public CompletableFuture<?> prepareTransfer() {
+    others().forEach(connections()::open);
+    return Rehearsal.once();
+  }
+
+  @Override
+  public void greetedBy(String peer) {
+    followers.find(group(), peer).ifPresent(Followers.Follower::hasStarted);
+  }
+
   @Override
   public void tellCommitIndex(String follower) {
     followers.find(group(), follower).ifPresent(Followers.Follower::triggerHeartbeat);

@@ -60,6 +60,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
   private final UserThreads upkeep;
   private final boolean ownsUpkeep;
   private final Runnable end;
+  private final LeaderNews leaderNews;
   private volatile boolean closed;
   private volatile boolean stopping;
 
@@ -83,7 +84,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
       RandomGenerator random,
       Supplier<UUID> uuids,
       TaskFailures failures,
-      @Nullable UserThreads shared,
+      @Nullable Scheduler shared,
       Runnable end) {
     this.node = node;
     this.ticker = ticker;
@@ -93,10 +94,11 @@ public final class Scheduler implements Ticker, AutoCloseable {
     this.failures = failures;
     this.upkeep =
         shared != null
-            ? shared
+            ? shared.upkeep
             : new UserThreads("kvorum-" + node + "-upkeep", 1, CallThreads.MOST, this);
     this.ownsUpkeep = shared == null;
     this.end = end;
+    this.leaderNews = new LeaderNews(this, shared == null ? null : shared.leaderNews);
   }
 
   /**
@@ -118,7 +120,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
 
   /** A scheduler on the same threads that can be closed alone. */
   public Scheduler share() {
-    return new Scheduler(node, ticker, delays, random, uuids, failures, upkeep, () -> {});
+    return new Scheduler(node, ticker, delays, random, uuids, failures, this, () -> {});
   }
 
   @Override
@@ -265,6 +267,11 @@ public final class Scheduler implements Ticker, AutoCloseable {
   public boolean retry(Backoff backoff, int retries, Deadline deadline, Runnable attempt) {
     long nanos = backoffNanos(backoff, retries);
     return deadline.remainingNanos() > nanos && after(nanos, attempt) != null;
+  }
+
+  /** Ends the backoffs that wait for a leader. A {@link #share} passes its news on to this one. */
+  public LeaderNews leaderNews() {
+    return leaderNews;
   }
 
   /** Logs the failure of background work that nothing waits for, if it fails. */

@@ -31,6 +31,16 @@ class SeedHistoriesTest {
   }
 
   @Test
+  void aStartWaitsOnlyWhileTheMissingSeedsCouldObject() {
+    histories.heard("a:1", Answer.OWN);
+    histories.heard("b:1", Answer.NONE);
+    assertThat(histories.areMostOwn(3)).isFalse();
+    histories.heard("b:1", Answer.OWN);
+    assertThat(histories.areMostOwn(3)).isTrue();
+    assertThat(histories.areMostOwn(4)).isFalse();
+  }
+
+  @Test
   void aSilentSeedCountsWithItsLastAnswerUntilItIsEmptyOrNoSeed() {
     histories.heard("a:1", Answer.OTHER);
     histories.heard("b:1", Answer.OTHER);

@@ -92,6 +92,19 @@ final class AppendStreamTest {
   }
 
   @Test
+  void aFollowerThatIsBackEndsThePauseAndTheBackoffBeginsAnew() {
+    for (int i = 0; i < 10; i++) {
+      stream.fail(0);
+    }
+    assertThat(stream.pauseNanos(0)).isGreaterThan(100_000_000);
+
+    stream.endPause();
+    assertThat(stream.pauseNanos(0)).isZero();
+    stream.fail(0);
+    assertThat(stream.pauseNanos(0)).isBetween(1L, 8_000_000L);
+  }
+
+  @Test
   void aLongMessageGetsTimeForASlowLink() {
     LogEntryProto.Builder entry = LogEntryProto.newBuilder();
     entry.getStateMachineLogEntryBuilder().setLogData(ByteString.copyFrom(new byte[640_000]));

@@ -76,6 +76,7 @@ final class Failover {
     this.links = links;
     this.scheduler = scheduler;
     this.lifecycle = lifecycle;
+    leaderCache.onLeaderFound(scheduler.leaderNews()::announce);
     leaderCache.onNewLeader(
         () -> {
           newLeaders.incrementAndGet();
@@ -183,6 +184,7 @@ final class Failover {
     private @Nullable Throwable errorCause;
     private int retries;
     private int leadersSeen;
+    private long newsSeen;
     private volatile @Nullable Attempt attempt;
 
     Search(LongFunction<CallProto> call, Deadline deadline) {
@@ -197,6 +199,7 @@ final class Failover {
           giveUp();
           return;
         }
+        newsSeen = scheduler.leaderNews().count();
         if (leadersSeen != newLeaders.get()) {
           leadersSeen = newLeaders.get();
           asked.clear();
@@ -261,7 +264,11 @@ final class Failover {
         end.completeExceptionally(response.cause());
       } else {
         Throwable why = response.cause();
-        leaderCache.doubt(member);
+        if (response.refusal().isPresent()) {
+          leaderCache.refusedBy(member);
+        } else {
+          leaderCache.doubt(member);
+        }
         again(member + ": " + CompletionCause.reason(why), why);
       }
     }
@@ -269,7 +276,11 @@ final class Failover {
     private void again(String why, @Nullable Throwable cause) {
       problem = why;
       errorCause = cause;
-      if (!scheduler.retry(BACKOFF, retries++, deadline, this::next)) {
+      boolean goesOn =
+          (retries++ == 0 && !asked.isEmpty()) // one member that closes costs no pause
+              ? scheduler.after(0, this::next) != null
+              : scheduler.leaderNews().retry(newsSeen, BACKOFF, retries - 1, deadline, this::next);
+      if (!goesOn) {
         giveUp();
       }
     }

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A leader that answers is asked alone: once a second while calls are made, else every five. A
  * leader that owes answers and stays silent is asked at once, and soon all other nodes are too, so
- * that its successor is known when the election ends.
+ * that its successor is known when the election ends. While a leader is in doubt, each other voter
+ * also has a question that it answers as soon as it is elected.
  */
 public final class LeaderCache {
 
@@ -48,6 +50,7 @@ public final class LeaderCache {
   private static final long LEADERLESS_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long CHECK_MILLIS = 100;
+  private static final long ELECTION_MILLIS = 2_000;
 
   /**
    * The last answers.
@@ -84,6 +87,8 @@ public final class LeaderCache {
   private final AtomicInteger next = new AtomicInteger();
   private final AtomicInteger owed = new AtomicInteger(); // answers of leaders
   private final AtomicBoolean checksSilence = new AtomicBoolean();
+  private final Set<String> awaited = ConcurrentHashMap.newKeySet(); // to answer when elected
+  private final List<Runnable> whenFound = new CopyOnWriteArrayList<>();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile long heardNanos; // of the leader's last answer, or when the first became due
   private volatile long usedNanos;
@@ -118,6 +123,11 @@ public final class LeaderCache {
   /** Adds a listener for the news that another member leads. It must not block. */
   void onNewLeader(Runnable listener) {
     listeners.add(listener);
+  }
+
+  /** The same, also for a leader that is confirmed after a doubt. */
+  void onLeaderFound(Runnable listener) {
+    whenFound.add(listener);
   }
 
   /** Whether calls go to another member by now; sends no request. */
@@ -317,9 +327,48 @@ public final class LeaderCache {
 
   /** This member has not answered as it should. */
   void doubt(String member) {
-    isContactDoubted = isContact(member);
     depose(member);
+    refusedBy(member);
+  }
+
+  /** This member has refused a read. A leader that closes does so while it still takes writes. */
+  void refusedBy(String member) {
+    isContactDoubted = isContact(member);
+    String leader = known.leader();
+    if (leader == null || leader.equals(member)) {
+      awaitElection(member);
+    }
     refresh();
+  }
+
+  private void awaitElection(@Nullable String besides) {
+    for (String voter : new TreeSet<>(known.voters())) {
+      if (!voter.equals(besides) && awaited.add(voter)) {
+        // A node that is away, or of an earlier release, does not wait.
+        CompletableFuture<Boolean> pause =
+            ticker.completeOnTimeout(
+                new CompletableFuture<>(), true, LEADERLESS_NANOS, TimeUnit.NANOSECONDS);
+        Peers asking =
+            (node, request) ->
+                CompletableFuture.completedFuture(node)
+                    .thenCompose(peer -> peers.ask(peer, request));
+        CompletableFuture<?> unused =
+            asking
+                .call(
+                    voter,
+                    new PeerRequest.AskMembers(ELECTION_MILLIS),
+                    ticker,
+                    ELECTION_MILLIS + ANSWER_MILLIS)
+                .thenAccept(
+                    response -> {
+                      if (response.answer().filter(PeerAnswer.Members::isFromLeader).isPresent()) {
+                        Optional<MembersReply> unusedToo = answered(voter, response);
+                      }
+                    })
+                .thenCompose(ended -> pause)
+                .whenComplete((paused, error) -> awaited.remove(voter));
+      }
+    }
   }
 
   private synchronized void depose(String member) {
@@ -341,6 +390,9 @@ public final class LeaderCache {
             .map(Set::of)
             .orElse(all)) {
       CompletableFuture<Optional<MembersReply>> unused = ask(node);
+    }
+    if (isLeaderLate || answeringLeader().isEmpty()) {
+      awaitElection(known.leader());
     }
   }
 
@@ -374,8 +426,12 @@ public final class LeaderCache {
     if (view != null && (group == null || view.group().equals(group))) {
       MembersReply reply = new MembersReply(node, view);
       errors.remove(node);
+      boolean isFound = reply.isOfLeader() && !view.self().equals(known.leader());
       if (learn(view, reply.isOfLeader())) {
         listeners.forEach(Runnable::run);
+      }
+      if (isFound) {
+        whenFound.forEach(Runnable::run);
       }
       return Optional.of(reply);
     } else if (response.failure().orElse(null) instanceof TimeoutException) {

@@ -85,6 +85,7 @@ final class RemoteFeed {
   private long declinedNanos;
   private long lastId;
   private int failures;
+  private long newsSeen; // before the last search
 
   RemoteFeed(Failover members) {
     this.members = members;
@@ -267,6 +268,7 @@ final class RemoteFeed {
       return () -> {};
     } else if (now == null) {
       isSearching = isNeeded;
+      newsSeen = scheduler.leaderNews().count();
       isDeclined &= scheduler.nanos() - declinedNanos < DECLINED_NANOS;
       boolean opens = !isDeclined;
       long ts = reached.value() + 1;
@@ -335,17 +337,23 @@ final class RemoteFeed {
 
   private void searchLater() {
     long nanos;
+    long seen;
     synchronized (this) {
-      nanos = scheduler.backoffNanos(BACKOFF, failures++);
+      nanos = failures++ == 0 ? 0 : scheduler.backoffNanos(BACKOFF, failures - 2);
+      seen = newsSeen;
     }
-    scheduler.later(
-        nanos,
-        () -> {
-          synchronized (this) {
-            isSearching = false;
-          }
-          step();
-        });
+    boolean unused =
+        scheduler
+            .leaderNews()
+            .await(
+                seen,
+                nanos,
+                () -> {
+                  synchronized (this) {
+                    isSearching = false;
+                  }
+                  step();
+                });
   }
 
   // ---- in a session --------------------------------------------------------------------------

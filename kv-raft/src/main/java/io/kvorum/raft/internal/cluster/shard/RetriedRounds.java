@@ -7,6 +7,7 @@ import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.LeaderNews;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +40,8 @@ final class RetriedRounds<T> {
   }
 
   private void attempt(int retries) {
+    LeaderNews news = scheduler.leaderNews();
+    long seen = news.count();
     CompletableFuture<Void> unused =
         scheduler
             .orTimeout(
@@ -52,8 +55,8 @@ final class RetriedRounds<T> {
                     found.complete(answer);
                   } else if (WrongShardException.isReasonOf(error)) {
                     found.completeExceptionally(WrongShardException.forCaller());
-                  } else if (!scheduler.retry(
-                      BACKOFF, retries, deadline, () -> attempt(retries + 1))) {
+                  } else if (!news.retry(
+                      seen, BACKOFF, retries, deadline, () -> attempt(retries + 1))) {
                     found.completeExceptionally(late(CompletionCause.of(error)));
                   } else if (retries == 0) {
                     endAfterDeadline(CompletionCause.of(error));

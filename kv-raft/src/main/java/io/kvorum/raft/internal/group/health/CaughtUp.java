@@ -54,6 +54,7 @@ public final class CaughtUp {
   private final Supplier<String> whyNoLeader;
   private final ReplicationLag delay;
   private final Ticker ticker;
+  private final long startNanos;
   private final AtomicBoolean asking = new AtomicBoolean();
   private final AtomicLong goal = new AtomicLong(UNKNOWN);
 
@@ -76,6 +77,7 @@ public final class CaughtUp {
     this.blobs = blobs;
     this.whyNoLeader = whyNoLeader;
     this.ticker = ticker;
+    this.startNanos = ticker.nanos();
     this.delay =
         new ReplicationLag(server::highestCommit, () -> applied.applied().index(), ticker::nanos);
   }
@@ -121,6 +123,11 @@ public final class CaughtUp {
     if (isMember() && isAdmitted.getAsBoolean()) {
       goal.compareAndSet(UNKNOWN, applied.applied().index());
     }
+  }
+
+  /** The time since the start of the replica; at least 1. */
+  long runsMillis() {
+    return Math.max(1, TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - startNanos));
   }
 
   /** A remark on the blobs that cannot be fetched; empty if there are none. */

@@ -82,6 +82,7 @@ public final class Health {
     groupsBehind().ifPresent(status::setGroupsBehind);
     ended().or(caughtUp::behind).ifPresent(status::setBehind);
     fitness.unfit().ifPresent(status::setUnfit);
+    status.setRunsMillis(caughtUp.runsMillis());
     return new PeerAnswer.NodeStatus(status.setDiskWaitMillis(fitness.waitMillis()).build());
   }
 

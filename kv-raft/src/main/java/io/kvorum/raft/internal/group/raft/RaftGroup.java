@@ -106,6 +106,14 @@ public interface RaftGroup {
    */
   CompletableFuture<Void> transferLeadership(String peer, long timeoutMillis);
 
+  /**
+   * Does ahead of a transfer what would else prolong it, on the leader and on its successor.
+   * Changes nothing in the group. The future may stay open while a peer is silent.
+   */
+  default CompletableFuture<?> prepareTransfer() {
+    return CompletableFuture.completedFuture(null);
+  }
+
   /** Whether the replica still runs. */
   boolean isAlive();
 
@@ -215,4 +223,7 @@ public interface RaftGroup {
 
   /** Replaces Raft's own connections to a peer that was away, without waiting for a backoff. */
   void redial(String peer);
+
+  /** A peer has started. If this replica leads, it sends to the peer without a backoff. */
+  default void greetedBy(String peer) {}
 }

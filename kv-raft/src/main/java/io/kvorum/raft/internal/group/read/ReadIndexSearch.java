@@ -39,6 +39,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
 
   // of the attempt under way
   private int retries;
+  private long newsSeen;
 
   ReadIndexSearch(
       Oracle oracle,
@@ -76,6 +77,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
       expire();
       return;
     }
+    newsSeen = scheduler.leaderNews().count();
     CompletableFuture<Long> answer = oracle.ask();
     if (answer == null) {
       demand.answered();
@@ -103,9 +105,8 @@ final class ReadIndexSearch extends OpenCalls.Call {
 
   private void tryLater(String why) {
     lastError = why;
-    scheduler.later(
-        Math.min(scheduler.backoffNanos(BACKOFF, retries++), deadline.remainingNanos()),
-        this::attempt);
+    long pause = Math.min(scheduler.backoffNanos(BACKOFF, retries++), deadline.remainingNanos());
+    boolean unused = scheduler.leaderNews().await(newsSeen, pause, this::attempt);
   }
 
   @Override

@@ -6,15 +6,19 @@ import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
 import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Demand;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -38,6 +42,7 @@ public final class ReadIndexes {
   private final OpenCalls<ReadIndexSearch> open;
 
   private final Demand demand;
+  private final Queue<Question> questions = new ConcurrentLinkedQueue<>(); // a few, see Pacing
   private volatile @Nullable Supplier<KvException> stopped;
 
   /**
@@ -180,8 +185,14 @@ public final class ReadIndexes {
     // The leader gets a little less time, so that its own verdict still arrives here in time.
     PeerRequest.ReadIndex question =
         new PeerRequest.ReadIndex(server.self(), millis * 9 / 10, byLease, ownTerm.apply(leader));
-    return peers
-        .call(leader, question, scheduler, millis) // the leader may have fallen silent
+    CompletableFuture<PeerAnswer> answer = peers.ask(leader, question);
+    Question asked = new Question(leader, answer);
+    questions.add(asked);
+    if (isSuperseded(asked)) {
+      followLeader();
+    }
+    return Response.to(question, scheduler.orTimeout(answer, millis, TimeUnit.MILLISECONDS))
+        .whenComplete((response, never) -> questions.remove(asked))
         .thenApply(
             response ->
                 response
@@ -189,6 +200,21 @@ public final class ReadIndexes {
                     .orElseThrow(() -> new NotConfirmedException(leader + ": " + response.why()))
                     .index());
   }
+
+  /** Gives up the questions to a replica that does not lead any more: it may never answer. */
+  public void followLeader() {
+    for (Question asked : questions) {
+      if (isSuperseded(asked)) {
+        asked.answer().completeExceptionally(new KvException("another replica leads now"));
+      }
+    }
+  }
+
+  private boolean isSuperseded(Question asked) {
+    return !server.leader().orElse(asked.leader()).equals(asked.leader());
+  }
+
+  private record Question(String leader, CompletableFuture<PeerAnswer> answer) {}
 
   /* Whichever replica leads at the moment of a question. */
   private final class Leader implements ReadIndexSearch.Oracle {

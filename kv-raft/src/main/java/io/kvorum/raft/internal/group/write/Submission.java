@@ -14,6 +14,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.LeaderNews;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.store.Platform;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import jdk.jfr.FlightRecorder;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -66,9 +68,11 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   private final CompletableFuture<Reply> result = new CompletableFuture<>();
   private final AtomicInteger holds = new AtomicInteger(1);
   private final @Nullable WriteEvent event =
-      Platform.HAS_FLIGHT_RECORDER ? WriteEvent.begun() : null;
+      // An event class costs the first write of a JVM 250 classes, also without a recording.
+      Platform.HAS_FLIGHT_RECORDER && FlightRecorder.isInitialized() ? WriteEvent.begun() : null;
   private final long begun;
   private volatile @Nullable CompletableFuture<Boolean> callInDoubt;
+  private volatile long newsSeen; // before the last attempt
   private @Nullable EntryTimes entry; // of the thread that settles it
 
   /**
@@ -117,6 +121,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       expire();
       return;
     }
+    newsSeen = news().count();
     Optional<KvException> denial = submitter.route().denial();
     if (denial.isPresent()) {
       refuse(denial.get());
@@ -163,6 +168,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   private void forward(CommandPart command, String leader) {
+    long seen = newsSeen;
     Attempt attempt = Attempt.through(this, command, leader);
     if (leaderMillis() == 0 || !becomes(attempt)) {
       return;
@@ -170,6 +176,9 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       submitter.forwarderTo(leader).add(attempt);
     } else {
       submitter.forwarderTo(leader).sendPast(attempt);
+    }
+    if (news().count() != seen) { // the submitter may have looked before there was this attempt
+      follow(submitter.route().leader());
     }
   }
 
@@ -195,11 +204,15 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   private void tryLater(String why) {
     long pause = Math.min(progress.pauseFor(why, submitter.scheduler()), deadline.remainingNanos());
-    submitter.scheduler().later(pause, this::attempt);
+    boolean unused = news().await(newsSeen, pause, this::attempt);
   }
 
-  /** Checks whether the current attempt hangs at a replica that does not lead any more. */
-  void poll(Optional<String> leader) {
+  private LeaderNews news() {
+    return submitter.scheduler().leaderNews();
+  }
+
+  /** Gives up an attempt at a replica that does not lead any more, and begins the next. */
+  void follow(Optional<String> leader) {
     if (progress.leave(leader)) {
       attempt();
     }

@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Submitter {
 
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  /* A new leader is announced. Only a client that gives up its contact is not. */
+  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final LeaderRoute route;
   private final Scheduler scheduler;
@@ -55,7 +56,7 @@ public final class Submitter {
   private final OpenCalls<Submission> open;
 
   private final Demand demand;
-  private final AtomicBoolean polls = new AtomicBoolean();
+  private final AtomicBoolean awaitsNews = new AtomicBoolean();
 
   private volatile @Nullable Supplier<KvException> stopped;
 
@@ -229,8 +230,9 @@ public final class Submitter {
 
   private Submission start(Submission submission) {
     try {
+      long seen = scheduler.leaderNews().count();
       submission.start();
-      pollLater();
+      awaitNews(seen);
     } catch (Error e) { // the caller's thread reports to nobody
       scheduler.fail(e);
       throw e;
@@ -243,18 +245,21 @@ public final class Submitter {
   }
 
   /* Only while something is under way. */
-  private void pollLater() {
-    if (!polls.get() && !polls.getAndSet(true)) {
-      scheduler.later(POLL_NANOS, this::poll);
+  private void awaitNews(long seen) {
+    if (!awaitsNews.get() && !awaitsNews.getAndSet(true)) {
+      boolean unused = scheduler.leaderNews().await(seen, POLL_NANOS, this::followLeader);
     }
   }
 
-  private void poll() {
-    Optional<String> leader = route.leader();
-    open.all().forEach(submission -> submission.poll(leader));
-    polls.set(false); // first: a later submission schedules its own check
+  private void followLeader() {
+    long seen = scheduler.leaderNews().count();
     if (!open.isEmpty()) {
-      pollLater();
+      Optional<String> leader = route.leader();
+      open.all().forEach(submission -> submission.follow(leader));
+    }
+    awaitsNews.set(false); // first: a later submission waits by itself
+    if (!open.isEmpty()) {
+      awaitNews(seen);
     }
   }
 

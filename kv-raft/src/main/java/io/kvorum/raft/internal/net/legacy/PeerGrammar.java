@@ -152,6 +152,7 @@ final class PeerGrammar {
   static boolean knows(PeerRequest request) {
     return !(request instanceof PeerRequest.AskNodeStatus
         || request instanceof PeerRequest.CloseTimestamp
+        || request instanceof PeerRequest.PrepareHandOver
         || request instanceof PeerRequest.Turn
         || request instanceof PeerRequest.Checksums
         || request instanceof PeerRequest.SubmitAll

@@ -92,6 +92,12 @@ public sealed interface PeerRequest {
   record Transfer(String to, long timeoutMillis) implements Expects<PeerAnswer.Done> {}
 
   /**
+   * I am about to hand leadership over to this replica: get ready. Releases before 0.5 refuse it as
+   * {@link Refusal#INVALID}.
+   */
+  record PrepareHandOver(String successor) implements Expects<PeerAnswer.Done> {}
+
+  /**
    * I have started: do you know a later start of mine, and what is your term? Answered with {@link
    * PeerAnswer.HandshakeResponse}, by version 0.1 with {@link Refusal#INVALID}.
    *
@@ -126,8 +132,15 @@ public sealed interface PeerRequest {
   /**
    * Who are the members of your group? Answered with {@link PeerAnswer.Members}, by version 0.1
    * with {@link Refusal#INVALID}, as the next two.
+   *
+   * @param waitMillis for so long, answer only when you lead; releases before 0.5 do not wait
    */
-  record AskMembers() implements Expects<PeerAnswer.Members> {}
+  record AskMembers(long waitMillis) implements Expects<PeerAnswer.Members> {
+    /** To be answered at once. */
+    public AskMembers() {
+      this(0);
+    }
+  }
 
   /**
    * Have you caught up, and are you fit to lead? Answered from memory with {@link

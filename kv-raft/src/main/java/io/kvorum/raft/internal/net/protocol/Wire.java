@@ -115,8 +115,10 @@ public final class Wire {
                   .addAllEarlier(greeting.earlier()));
     } else if (request instanceof PeerRequest.Clock) {
       proto.setClock(true);
-    } else if (request instanceof PeerRequest.AskMembers) {
-      proto.setMembers(true);
+    } else if (request instanceof PeerRequest.PrepareHandOver prepare) {
+      proto.setPrepareHandOver(true).setMember(prepare.successor());
+    } else if (request instanceof PeerRequest.AskMembers ask) {
+      proto.setMembers(true).setTimeoutMillis(ask.waitMillis());
     } else if (request instanceof PeerRequest.AskNodeStatus) {
       proto.setCondition(true);
     } else if (request instanceof PeerRequest.AddMember add) {
@@ -188,7 +190,8 @@ public final class Wire {
             List.copyOf(greeting.getEarlierList()));
       }
       case CLOCK -> new PeerRequest.Clock();
-      case MEMBERS -> new PeerRequest.AskMembers();
+      case MEMBERS -> new PeerRequest.AskMembers(millis);
+      case PREPARE_HAND_OVER -> new PeerRequest.PrepareHandOver(member);
       case CONDITION -> new PeerRequest.AskNodeStatus();
       case ADD_MEMBER ->
           new PeerRequest.AddMember(

@@ -91,8 +91,8 @@ public final class Keepalive {
     return changed;
   }
 
-  /* Completes with whether the peer has answered. */
-  private static CompletableFuture<Boolean> ping(ManagedChannel channel, CallOptions options) {
+  /** Completes with whether the peer has answered. */
+  public static CompletableFuture<Boolean> ping(ManagedChannel channel, CallOptions options) {
     CompletableFuture<Boolean> answered = new CompletableFuture<>();
     ClientCall<Envelope, Envelope> call =
         channel.newCall(PeerProtocol.QUICK, options.withExecutor(Runnable::run));

@@ -6,16 +6,18 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.read.ReadIndexes;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.LeaderNews;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /** Moves leadership from one replica to another. */
 public final class Leadership {
@@ -36,23 +39,37 @@ public final class Leadership {
    * meanwhile. */
   private static final long MAX_BEHIND = 1_000;
 
+  private static final long CHOICE_MILLIS = 250;
+  private static final long PREPARE_MILLIS = 1_750;
+  private static final long MOVE_MILLIS = 1_000;
+
+  /** The longest that {@link #handOverBeforeClose} takes. */
+  static final Duration BEFORE_CLOSE =
+      Duration.ofMillis(CHOICE_MILLIS + PREPARE_MILLIS + MOVE_MILLIS);
+
+  private static final Duration MAX_WAIT = Duration.ofSeconds(2);
+  private static final String NO_SUCCESSOR = "no other replica can be reached";
+
   private final RaftGroup server;
   private final PeerLinks links;
   private final ReadIndexes reads;
+  private final AppliedWaiters applied;
   private final ClosedTimestamps closed;
-  private final Ticker ticker;
+  private final Scheduler scheduler;
 
   Leadership(
       RaftGroup server,
       PeerLinks links,
       ReadIndexes reads,
+      AppliedWaiters applied,
       ClosedTimestamps closed,
-      Ticker ticker) {
+      Scheduler scheduler) {
     this.server = server;
     this.links = links;
     this.reads = reads;
+    this.applied = applied;
     this.closed = closed;
-    this.ticker = ticker;
+    this.scheduler = scheduler;
   }
 
   /**
@@ -60,18 +77,19 @@ public final class Leadership {
    * KvNode#transferLeadership}.
    */
   public void transfer(String to, Duration timeout) {
-    Deadline deadline = ticker.deadline(timeout);
+    Deadline deadline = scheduler.deadline(timeout);
     if (!server.voters().current().contains(to)) {
       throw new InvalidArgumentException(
           "peer " + to + " is not one of the replicas " + new TreeSet<>(server.voters().current()));
     }
     String why = "no leader is known";
     long absentSince = 0;
-    long next = ticker.nanos();
+    long next = scheduler.nanos();
     long poll = MIN_POLL_NANOS;
     while (!deadline.hasPassed()) {
+      long seen = scheduler.leaderNews().count();
       Optional<String> leader = server.leader();
-      long began = ticker.nanos();
+      long began = scheduler.nanos();
       if (leader.isPresent() && leader.get().equals(to)) {
         if (!to.equals(server.self()) || server.isReadyLeader()) {
           return;
@@ -88,15 +106,16 @@ public final class Leadership {
               absence.get() + "; leadership stays with " + leader.get(), null);
         }
         // Writes wait while leadership moves, so they get twice that time between two attempts.
-        next = ticker.nanos() + 2 * (ticker.nanos() - began);
+        next = scheduler.nanos() + 2 * (scheduler.nanos() - began);
         poll = MIN_POLL_NANOS;
       }
-      ticker.park(poll);
+      boolean unused =
+          Waiting.until(
+              deadline,
+              scheduler.leaderNews().next(seen, poll),
+              (late, cause) ->
+                  new UnavailableException("interrupted while leadership moved to " + to, cause));
       poll = Math.min(2 * poll, MAX_POLL_NANOS);
-      if (Thread.interrupted()) {
-        Thread.currentThread().interrupt();
-        throw new UnavailableException("interrupted while leadership moved to " + to, null);
-      }
     }
     throw new UnavailableException(
         why + "; leadership did not move to " + to + " within " + timeout, null);
@@ -109,7 +128,7 @@ public final class Leadership {
     }
     try {
       PeerAnswer unused =
-          ticker
+          scheduler
               .orTimeout(
                   links.ask(peer, new PeerRequest.TermProbe(server.self())),
                   electionNanos(),
@@ -131,11 +150,32 @@ public final class Leadership {
    * reached.
    */
   CompletableFuture<Void> handOver(Deadline deadline) {
+    return choose(deadline.remainingMillis() / 4).thenCompose(to -> prepareAndMove(to, deadline));
+  }
+
+  /**
+   * The same before a close. Each step has a time of its own, {@link #BEFORE_CLOSE} in all.
+   * Completes when the successor has committed an entry, which this replica may be the first to
+   * confirm.
+   */
+  CompletableFuture<?> handOverBeforeClose() {
+    return choose(CHOICE_MILLIS)
+        .thenCompose(to -> prepare(to, PREPARE_MILLIS).thenApply(prepared -> to))
+        .thenCompose(
+            to -> {
+              Deadline deadline = scheduler.deadline(Duration.ofMillis(MOVE_MILLIS));
+              long last = server.term();
+              return move(to, deadline)
+                  .thenCompose(moved -> until(() -> applied.applied().term() > last, deadline));
+            });
+  }
+
+  private CompletableFuture<String> choose(long millis) {
     Set<String> others = new TreeSet<>(server.others());
     others.removeAll(links.unreachable().keySet());
     others.removeAll(server.silentSince(server.electionMaxMillis()));
-    return nodeStatuses(others, deadline.remainingMillis() / 4)
-        .thenCompose(
+    return nodeStatuses(others, millis)
+        .thenApply(
             reported -> {
               Set<String> able = new TreeSet<>(reported.keySet());
               reported.forEach(
@@ -144,16 +184,88 @@ public final class Leadership {
                       able.remove(id);
                     }
                   });
-              return handOver(able.isEmpty() ? others : able, deadline);
+              return successor(able.isEmpty() ? others : able, reported)
+                  .orElseThrow(() -> new UnavailableException(NO_SUCCESSOR, null));
             });
   }
 
-  /** Moves leadership from this replica, which must lead, to the successor that is least behind. */
+  /** Moves leadership from this replica, which must lead and is unfit, without any preparation. */
   CompletableFuture<Void> handOver(Set<String> successors, Deadline deadline) {
-    return successors.stream()
-        .min(Comparator.comparingLong(server::entriesBehind))
-        .map(nearest -> move(nearest, deadline))
-        .orElseGet(() -> refused("no other replica can be reached"));
+    return successor(successors, Map.of())
+        .map(to -> move(to, deadline))
+        .orElseGet(() -> refused(NO_SUCCESSOR));
+  }
+
+  private Optional<String> successor(
+      Collection<String> among, Map<String, PeerAnswer.NodeStatus> reported) {
+    List<Successors.Candidate> all = new ArrayList<>();
+    for (String id : among) {
+      PeerAnswer.NodeStatus said = reported.get(id);
+      long runs = said == null ? 0 : said.status().getRunsMillis();
+      all.add(new Successors.Candidate(id, server.entriesBehind(id), runs));
+    }
+    return Successors.best(all);
+  }
+
+  private CompletableFuture<Void> prepareAndMove(String to, Deadline deadline) {
+    return prepare(to, Math.min(PREPARE_MILLIS, deadline.remainingMillis() / 3))
+        .thenCompose(prepared -> move(to, deadline));
+  }
+
+  /* Writes go on meanwhile. A replica that is not prepared in time takes over all the same. */
+  private CompletableFuture<Boolean> prepare(String to, long millis) {
+    if (!server.isElected() || !server.others().contains(to) || obstacle(to).isPresent()) {
+      return CompletableFuture.completedFuture(false);
+    }
+    CompletableFuture<?> successor = CompletableFuture.completedFuture(null);
+    for (String peer : new TreeSet<>(server.others())) {
+      CompletableFuture<?> prepared = links.call(peer, new PeerRequest.PrepareHandOver(to));
+      successor = peer.equals(to) ? prepared : successor;
+    }
+    return atMost(millis, CompletableFuture.allOf(successor, server.prepareTransfer()));
+  }
+
+  /**
+   * Answers {@link PeerRequest.PrepareHandOver}. Connects the successor with all voters, and has it
+   * run the code of a leader.
+   */
+  CompletableFuture<?> prepareFor(String successor) {
+    List<CompletableFuture<?>> steps = new ArrayList<>();
+    boolean succeeds = successor.equals(server.self());
+    for (String peer : new TreeSet<>(server.others())) {
+      if (succeeds || peer.equals(successor)) {
+        steps.add(
+            atMost(
+                server.electionMinMillis() / 4,
+                links.call(peer, new PeerRequest.TermProbe(server.self()))));
+      }
+    }
+    if (succeeds) {
+      steps.add(atMost(PREPARE_MILLIS, server.prepareTransfer()));
+    }
+    return CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new));
+  }
+
+  private CompletableFuture<Boolean> atMost(long millis, CompletableFuture<?> step) {
+    return scheduler.completeOnTimeout(
+        step.handle((done, error) -> true), false, millis, TimeUnit.MILLISECONDS);
+  }
+
+  /** Completes once this replica is elected, or the time has passed: 2 s at most. */
+  CompletableFuture<?> await(long millis) {
+    return millis <= 0
+        ? CompletableFuture.completedFuture(null)
+        : until(server::isElected, scheduler.deadline(MAX_WAIT).atMost(millis));
+  }
+
+  /* The condition may change only with news of a leader. Completes with its last value. */
+  private CompletableFuture<Boolean> until(BooleanSupplier condition, Deadline end) {
+    LeaderNews news = scheduler.leaderNews();
+    long seen = news.count();
+    boolean holds = condition.getAsBoolean();
+    return holds || end.hasPassed()
+        ? CompletableFuture.completedFuture(holds)
+        : news.next(seen, end.remainingNanos()).thenCompose(ended -> until(condition, end));
   }
 
   /**
@@ -176,7 +288,7 @@ public final class Leadership {
                     response.answer().ifPresent(nodeStatus -> reported.put(peer, nodeStatus));
                   }));
     }
-    return ticker
+    return scheduler
         .orTimeout(
             CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new)),
             Math.min(millis, server.electionMaxMillis()),
@@ -196,7 +308,7 @@ public final class Leadership {
                 Optional.ofNullable(reported.get(to))
                     .flatMap(PeerAnswer.NodeStatus::unfit)
                     .map(why -> refused(to + " is unfit to lead: " + why))
-                    .orElseGet(() -> move(to, deadline)));
+                    .orElseGet(() -> prepareAndMove(to, deadline)));
   }
 
   /*
@@ -204,21 +316,27 @@ public final class Leadership {
    * begun to a replica that could not take over, and a transfer ends after an election timeout.
    */
   private CompletableFuture<Void> move(String to, Deadline deadline) {
+    Optional<String> obstacle = obstacle(to);
+    return obstacle.isPresent()
+        ? refused(obstacle.get())
+        : closed.handOver(
+            deadline.atMost(server.electionMaxMillis() / 4), () -> moveNow(to, deadline));
+  }
+
+  private Optional<String> obstacle(String to) {
     if (server.silentSince(server.electionMaxMillis()).contains(to)) {
-      return refused(to + " does not answer the leader");
+      return Optional.of(to + " does not answer the leader");
     }
     long behind = server.entriesBehind(to);
-    if (behind > MAX_BEHIND) {
-      return refused(to + " is " + behind + " entries behind the leader");
-    }
-    return closed.handOver(
-        deadline.atMost(server.electionMaxMillis() / 4), () -> moveNow(to, deadline));
+    return behind > MAX_BEHIND
+        ? Optional.of(to + " is " + behind + " entries behind the leader")
+        : Optional.empty();
   }
 
   private CompletableFuture<Void> moveNow(String to, Deadline deadline) {
     reads.handingOver();
     long millis = Math.max(1, deadline.atMost(server.electionMaxMillis()).remainingMillis());
-    return ticker.orTimeout(
+    return scheduler.orTimeout(
         server.transferLeadership(to, millis), 2 * millis, TimeUnit.MILLISECONDS);
   }
 

@@ -77,21 +77,28 @@ record PeerHandlers(
         (greeting, sender) ->
             identities.isOutsider(greeting, sender)
                 ? CompletableFuture.completedFuture(handshake.answerOutsider())
-                : ids.answer(greeting));
+                : ids.answer(greeting)
+                    .whenComplete((answer, error) -> server.greetedBy(greeting.asker())));
     dispatcher.atOnce(
         PeerRequest.Clock.class,
         (clock, sender) -> new PeerAnswer.Clock(handshake.ownMillis(), replica.level().allowed()));
     dispatcher.atOnce(
         PeerRequest.AskNodeStatus.class, (ask, sender) -> replica.health().nodeStatus());
-    dispatcher.atOnce(
+    dispatcher.on(
         PeerRequest.AskMembers.class,
-        (ask, sender) ->
-            new PeerAnswer.Members(
-                server.group(),
-                server.self(),
-                FeatureLevel.NEWEST,
-                membership.memberView().seen(),
-                replica.context().directory().identity().start().toString()));
+        ask -> replica.leadership().await(ask.waitMillis()).thenApply(waited -> members()));
+    dispatcher.on(
+        PeerRequest.PrepareHandOver.class,
+        prepare -> done(replica.leadership().prepareFor(prepare.successor())));
+  }
+
+  private PeerAnswer members() {
+    return new PeerAnswer.Members(
+        replica.server().group(),
+        replica.server().self(),
+        FeatureLevel.NEWEST,
+        replica.membership().memberView().seen(),
+        replica.context().directory().identity().start().toString());
   }
 
   private static CompletableFuture<PeerAnswer> done(CompletableFuture<?> work) {

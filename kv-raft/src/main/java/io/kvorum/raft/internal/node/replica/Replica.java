@@ -91,7 +91,6 @@ import org.slf4j.LoggerFactory;
 public final class Replica {
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
-  private static final Duration HAND_OVER = Duration.ofSeconds(1);
   private static final Duration LEVEL_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration SESSIONS_TIMEOUT = Duration.ofMillis(300);
 
@@ -236,7 +235,8 @@ public final class Replica {
             reads, state.applied(), new ForkCheck(served), scheduler, lifecycle::refusal);
     this.watches =
         new Watches(context.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
-    this.leadership = new Leadership(server, links, reads, closed, context.scheduler());
+    this.leadership =
+        new Leadership(server, links, reads, state.applied(), closed, context.scheduler());
     this.probe = new ReplicaProbe(this, submitter, reads, log);
     this.progress =
         new ProgressCheck(
@@ -461,6 +461,7 @@ public final class Replica {
             this::whyRaftClosed,
             this::failed,
             () -> {
+              scheduler.later(0, reads::followLeader);
               logLeader();
               owner.statusChanged();
             },
@@ -832,9 +833,9 @@ public final class Replica {
       return;
     }
     try {
-      Deadline deadline = scheduler.deadline(HAND_OVER);
-      Void unused =
-          Waiting.until(deadline, leadership.handOver(deadline), UnavailableException::new);
+      Deadline deadline = scheduler.deadline(Leadership.BEFORE_CLOSE);
+      Object unused =
+          Waiting.until(deadline, leadership.handOverBeforeClose(), UnavailableException::new);
     } catch (KvException e) {
       // Then the others elect one when they miss this one.
       LOG.info(

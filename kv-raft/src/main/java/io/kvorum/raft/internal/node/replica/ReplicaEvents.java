@@ -14,6 +14,7 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.node.service.Caller;
 import io.kvorum.raft.internal.node.service.Dispatcher;
+import io.kvorum.raft.internal.runtime.LeaderNews;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -32,6 +33,7 @@ final class ReplicaEvents implements ReplicaListener {
   private final Runnable discardLog;
   private final Runnable noteHistory;
   private final Observation observation;
+  private final LeaderNews news;
 
   private volatile @Nullable Dispatcher service;
   private volatile @Nullable Supplier<Throwable> closeReason;
@@ -50,13 +52,15 @@ final class ReplicaEvents implements ReplicaListener {
       Lifecycle lifecycle,
       Runnable discardLog,
       Runnable noteHistory,
-      Observation observation) {
+      Observation observation,
+      LeaderNews news) {
     this.store = store;
     this.waiters = waiters;
     this.lifecycle = lifecycle;
     this.discardLog = discardLog;
     this.noteHistory = noteHistory;
     this.observation = observation;
+    this.news = news;
   }
 
   /**
@@ -86,7 +90,11 @@ final class ReplicaEvents implements ReplicaListener {
   @Override
   public void applied(LogPosition position) {
     noteHistory.run();
+    long termBefore = waiters.applied().term();
     waiters.advance(position, store.lastCommitTs());
+    if (position.term() > termBefore) { // a new leader proposes nothing before that
+      news.announce();
+    }
   }
 
   /* Every write of the group passes through its leader, also the writes of nodes that have no
@@ -116,10 +124,16 @@ final class ReplicaEvents implements ReplicaListener {
   @Override
   public void leaderChanged() {
     observation.counts().leaderFound();
+    news.announce();
     Runnable action = onLeader;
     if (action != null) {
       action.run();
     }
+  }
+
+  @Override
+  public void leaderReady() {
+    news.announce();
   }
 
   @Override

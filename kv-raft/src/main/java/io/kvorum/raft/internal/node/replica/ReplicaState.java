@@ -77,7 +77,8 @@ public record ReplicaState(
                 identity.noteHistory(store);
               }
             },
-            observation);
+            observation,
+            context.scheduler().leaderNews());
     KvStateMachine machine =
         opened.add(
             new KvStateMachine(

@@ -211,9 +211,9 @@ final class ForwarderTest {
   @Test
   void aWriteThatWaitsWhileTheLeaderChangesIsInNoLog() {
     puts(1);
-    clock.advance(Duration.ofMillis(100).minusNanos(1)); // the next poll for the leader is near
     CompletableFuture<Reply> waiting = puts(2).get(1);
     leader = "n3";
+    submitter.scheduler().leaderNews().announce();
     clock.advance(ALARM.plusNanos(1));
     assertThat(sent).extracting(Sent::peer).containsExactly("n2", "n2", "n3", "n3", "n3");
     last().answer().complete(refused(Refusal.OVERLOADED));

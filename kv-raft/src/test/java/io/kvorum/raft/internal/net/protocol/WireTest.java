@@ -49,6 +49,8 @@ class WireTest {
               "n2", "5/1/a", true, new TreeSet<>(List.of("n1", "n2")), "h:1"),
           new PeerRequest.Clock(),
           new PeerRequest.AskMembers(),
+          new PeerRequest.AskMembers(2_000),
+          new PeerRequest.PrepareHandOver("n2"),
           new PeerRequest.AskNodeStatus(),
           new PeerRequest.AddMember("a", "b:1", 5),
           new PeerRequest.RemoveMember("a", 5),

@@ -28,7 +28,8 @@ class ReplicaEventsTest {
           new Lifecycle("n1", activity),
           () -> {},
           () -> {},
-          new Observation("n1", Scheduler.SYSTEM));
+          new Observation("n1", Scheduler.SYSTEM),
+          Scheduler.SYSTEM.leaderNews());
 
   @Test
   void aNodeIsBusyWithTheWritesOfUsersAndNotWithLargeValues() {
