@@ -1,6 +1,8 @@
 # From the root folder: docker build -f samples/kubernetes/Dockerfile -t notes:1 .
 FROM eclipse-temurin:17-jre
-COPY samples/spring-boot/target/notes-1.jar /app/notes.jar
+COPY samples/spring-boot/target/notes-1.jar /app/notes-1.jar
 COPY kv-cli/target/kv.jar /app/kv.jar
+COPY samples/kubernetes/archive.sh /app/archive.sh
+RUN sh /app/archive.sh
 USER 1000
-CMD ["java", "-jar", "/app/notes.jar"]
+CMD ["java", "-XX:SharedArchiveFile=/app/notes.jsa", "-jar", "/app/notes/notes-1.jar"]

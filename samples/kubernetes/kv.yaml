@@ -122,8 +122,11 @@ spec:
             - java
             - -XX:MaxRAMPercentage=35
             - -Djava.security.properties=/config/dns.properties
+            - -XX:SharedArchiveFile=/app/notes.jsa
+            - -XX:FreqInlineSize=50 # these two halve the compiler's work after a start
+            - -XX:InlineSmallCode=1000
             - -jar
-            - /app/notes.jar
+            - /app/notes/notes-1.jar
             - --spring.config.location=file:/config/application.properties,file:/config/deployment.properties
           securityContext:
             allowPrivilegeEscalation: false

@@ -34,13 +34,15 @@ import tools.jackson.databind.JsonNode;
  * Plays the kubelets, the volumes and the DNS of one namespace, on Linux.
  *
  * <p>A container is a process with the command and the variables of its pod, and a loopback address
- * of its own. Its paths are rewritten to those of its mounts, and of the files that the Dockerfile
- * copies. Its output is in the folder target. Thread-safe.
+ * of its own. Its paths are rewritten to those of its mounts, and of a folder that is built as the
+ * Dockerfile says. Its output is in the folder target. Thread-safe.
  */
 final class Kubelet implements AutoCloseable {
 
   private static final Pattern MOUNTED = Pattern.compile("(?<![\\w./])/(config|data|tls)/");
 
+  private static final String PATH =
+      Path.of(System.getProperty("java.home"), "bin") + ":/usr/bin:/bin";
   private static final String QUICK_START =
       "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:InitialRAMPercentage=20 -XX:MetaspaceSize=256m";
 
@@ -55,11 +57,13 @@ final class Kubelet implements AutoCloseable {
       PATH=${PATH#*:} exec kubectl "$@"
       """;
 
+  private static Path image; // guarded by the class; all namespaces share it
+
   private final ControlPlane api;
   private final String namespace;
   private final Path dir;
   private final String network = "127." + ThreadLocalRandom.current().nextInt(64, 255) + ".0.";
-  private final Map<String, Path> image = new HashMap<>(); // by the path in a container
+  private final Path app;
   private final HttpClient probes = HttpClient.newHttpClient();
   private final ScheduledExecutorService loop = Executors.newSingleThreadScheduledExecutor();
   private final Future<?> rounds;
@@ -69,21 +73,35 @@ final class Kubelet implements AutoCloseable {
   private int started;
   private int mostDown;
 
-  Kubelet(ControlPlane api, String namespace, Path dir) throws IOException {
+  Kubelet(ControlPlane api, String namespace, Path dir) throws IOException, InterruptedException {
     this.api = api;
     this.namespace = namespace;
     this.dir = dir;
-    for (String line : Files.readAllLines(Path.of("Dockerfile"))) {
-      String[] words = line.split(" ");
-      if (words[0].equals("COPY")) {
-        image.put(words[2], Path.of("../..", words[1]).toRealPath());
-      }
-    }
+    this.app = build(network + 254);
     Path pods = Files.createDirectories(dir.resolve("pods"));
     Path kubectl = Files.createDirectories(bin()).resolve("kubectl");
     Files.writeString(kubectl, KUBECTL.replace("PODS", Shell.quote(pods)));
     kubectl.toFile().setExecutable(true);
     rounds = loop.scheduleWithFixedDelay(this::round, 0, 500, TimeUnit.MILLISECONDS);
+  }
+
+  /* Returns the folder that stands for /app. */
+  private static synchronized Path build(String host) throws IOException, InterruptedException {
+    if (image == null) {
+      Path target = Path.of("target").toRealPath();
+      Path app = Files.createTempDirectory(target, "app");
+      Shell shell = new Shell(target, Map.of("PATH", PATH, "TRAINING_HOST", host));
+      for (String line : Files.readAllLines(Path.of("Dockerfile"))) {
+        String[] words = line.split(" ", 3);
+        if (words[0].equals("COPY")) {
+          Files.copy(Path.of("../..", words[1]), app.resolve(words[2].replace("/app/", "")));
+        } else if (words[0].equals("RUN")) {
+          shell.ok(line.substring("RUN ".length()).replace("/app/", Shell.quote(app) + "/"));
+        }
+      }
+      image = app;
+    }
+    return image;
   }
 
   /** The folder that must be the first of the PATH. */
@@ -278,7 +296,7 @@ final class Kubelet implements AutoCloseable {
       for (JsonNode variable : container.path("env")) {
         variables.put(variable.path("name").asString(), valueOf(variable));
       }
-      variables.put("PATH", Path.of(System.getProperty("java.home"), "bin") + ":/usr/bin:/bin");
+      variables.put("PATH", PATH);
       variables.put("KVORUM_BIND", address + ":7101");
       variables.put("SERVER_ADDRESS", address);
       variables.put("AWS_EC2_METADATA_DISABLED", "true");
@@ -317,10 +335,7 @@ final class Kubelet implements AutoCloseable {
 
     private String rooted(String text) {
       text = MOUNTED.matcher(text).replaceAll(Matcher.quoteReplacement(root.toString()) + "$0");
-      for (Map.Entry<String, Path> file : image.entrySet()) {
-        text = text.replace(file.getKey(), file.getValue().toString());
-      }
-      return text;
+      return text.replace("/app/", app + "/");
     }
 
     /* For "kubectl exec POD -- sh FILE ARGUMENT...". */

@@ -1,0 +1,49 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+#
+# Runs while the image is built. Unpacks the service beside this script, because a class archive
+# needs plain jars, and records notes.jsa. The recorded instance follows two others on loopback,
+# as a pod does after its restart.
+set -eu
+app=$(cd "$(dirname "$0")" && pwd)
+host=${TRAINING_HOST:-127.0.0.1}
+work=$(mktemp -d)
+pids=
+trap 'kill $pids 2>/dev/null || true; wait; rm -rf "$work"' EXIT
+
+java -Djarmode=tools -jar "$app/notes-1.jar" extract --destination "$app/notes"
+
+# start NUMBER JVM-OPTION
+start() {
+  java -Xmx512m -XX:TieredStopAtLevel=1 "$2" -jar "$app/notes/notes-1.jar" \
+    --spring.config.location=optional:file:/none/ --server.address="$host" --server.port=0 \
+    --kvorum.id="n$1" --kvorum.group="n1=$host:7101,n2=$host:7102,n3=$host:7103" \
+    --kvorum.data-dir="$work/n$1" --notes.report-every=1s >"$work/$1.log" 2>&1 &
+  pids="$pids $!"
+}
+
+# await NUMBER: waits until that instance has started and takes a write
+await() {
+  for _ in $(seq 300); do
+    if grep -q 'Started Notes' "$work/$1.log" &&
+      java -jar "$app/kv.jar" put --at "$host:710$1" key value >"$work/kv.log" 2>&1; then
+      return
+    fi
+    sleep 1
+  done
+  tail -n 30 "$work"/*.log >&2
+  exit 1
+}
+
+start 2 -Xshare:auto
+start 3 -Xshare:auto
+await 2
+start 1 -XX:ArchiveClassesAtExit="$app/notes.jsa"
+recorded=$!
+await 1
+sleep 5 # its scheduled job writes meanwhile
+kill "$recorded"
+wait "$recorded" || true # 143, after SIGTERM
+
+# Fails unless the archive can be used.
+java -Xshare:on -Xmx512m -XX:SharedArchiveFile="$app/notes.jsa" -cp "$app/notes/notes-1.jar" -version
