@@ -331,7 +331,7 @@ public final class LeaderCache {
     refusedBy(member);
   }
 
-  /** This member has refused a read. A leader that closes does so while it still takes writes. */
+  /** This member has refused a call, and may lead all the same: as while it closes. */
   void refusedBy(String member) {
     isContactDoubted = isContact(member);
     String leader = known.leader();

@@ -44,6 +44,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto.Scope;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.protocol.Status;
 import io.kvorum.raft.internal.net.rpc.MemberLookup;
@@ -340,16 +341,22 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
       return askMember(peer, request)
           .whenComplete(
               (answer, error) -> {
+                List<PeerAnswer.Refused> refusals =
+                    error != null ? List.of() : refusalsOfReplica(commands, answer);
                 if (error != null
-                    || PeerAnswer.Answers.toEach(commands, answer).stream()
-                        .anyMatch(ToLeader::blamesReplica)) {
+                    || refusals.stream().anyMatch(no -> no.refusal() != Refusal.UNAVAILABLE)) {
                   leaderCache.doubt(peer);
+                } else if (!refusals.isEmpty()) {
+                  leaderCache.refusedBy(peer);
                 }
               });
     }
 
-    private static boolean blamesReplica(Response<?> response) {
-      return response.refusal().filter(no -> Status.isOfReplica(no.status())).isPresent();
+    private static List<PeerAnswer.Refused> refusalsOfReplica(int commands, PeerAnswer answer) {
+      return PeerAnswer.Answers.toEach(commands, answer).stream()
+          .flatMap(response -> response.refusal().stream())
+          .filter(no -> Status.isOfReplica(no.status()))
+          .toList();
     }
 
     @Override
