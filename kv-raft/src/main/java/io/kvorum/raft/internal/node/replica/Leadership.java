@@ -159,15 +159,26 @@ public final class Leadership {
    * confirm.
    */
   CompletableFuture<?> handOverBeforeClose() {
+    Deadline end = scheduler.deadline(BEFORE_CLOSE);
     return choose(CHOICE_MILLIS)
-        .thenCompose(to -> prepare(to, PREPARE_MILLIS).thenApply(prepared -> to))
+        .thenCompose(to -> prepare(to, PREPARE_MILLIS).thenCompose(prepared -> confirm(to)))
         .thenCompose(
             to -> {
-              Deadline deadline = scheduler.deadline(Duration.ofMillis(MOVE_MILLIS));
+              Deadline deadline = end.atMost(MOVE_MILLIS);
               long last = server.term();
               return move(to, deadline)
                   .thenCompose(moved -> until(() -> applied.applied().term() > last, deadline));
             });
+  }
+
+  /* Nodes are often stopped together, and a closing leader has no second attempt. */
+  private CompletableFuture<String> confirm(String successor) {
+    return nodeStatuses(Set.of(successor), CHOICE_MILLIS)
+        .thenCompose(
+            reported ->
+                able(reported).isEmpty()
+                    ? choose(CHOICE_MILLIS)
+                    : CompletableFuture.completedFuture(successor));
   }
 
   private CompletableFuture<String> choose(long millis) {
@@ -177,16 +188,21 @@ public final class Leadership {
     return nodeStatuses(others, millis)
         .thenApply(
             reported -> {
-              Set<String> able = new TreeSet<>(reported.keySet());
-              reported.forEach(
-                  (id, nodeStatus) -> {
-                    if (nodeStatus.unfit().isPresent() || nodeStatus.behind().isPresent()) {
-                      able.remove(id);
-                    }
-                  });
+              Set<String> able = able(reported);
               return successor(able.isEmpty() ? others : able, reported)
                   .orElseThrow(() -> new UnavailableException(NO_SUCCESSOR, null));
             });
+  }
+
+  private static Set<String> able(Map<String, PeerAnswer.NodeStatus> reported) {
+    Set<String> able = new TreeSet<>();
+    reported.forEach(
+        (id, nodeStatus) -> {
+          if (nodeStatus.unfit().isEmpty() && nodeStatus.behind().isEmpty()) {
+            able.add(id);
+          }
+        });
+    return able;
   }
 
   /** Moves leadership from this replica, which must lead and is unfit, without any preparation. */
