@@ -16,6 +16,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.node.service.Caller;
 import io.kvorum.raft.internal.node.service.Callers;
@@ -33,8 +34,11 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A client's feed and a member's, in one thread. */
 final class RemoteFeedTest {
@@ -54,6 +58,7 @@ final class RemoteFeedTest {
   private final RemoteFeed feed = new RemoteFeed(members);
   private Caller connection = callers.accept(PeerIdentity.TRUSTED);
   private boolean isOldMember;
+  private @Nullable Refusal refusal;
   private int sent;
   private String lastAsked = "";
 
@@ -77,6 +82,9 @@ final class RemoteFeedTest {
   private CompletableFuture<PeerAnswer> send(String to, CallProto call) {
     sent++;
     lastAsked = to;
+    if (refusal != null) {
+      return CompletableFuture.completedFuture(new PeerAnswer.Refused(refusal, "not now"));
+    }
     Caller over = connection;
     CompletableFuture<PeerAnswer> end = new CompletableFuture<>();
     Runnable disown = over.own(() -> end.completeExceptionally(new KvException("connection lost")));
@@ -248,6 +256,31 @@ final class RemoteFeedTest {
     store.put("w/0", "v");
     settle();
     assertThat(wait.woken()).isCompleted();
+  }
+
+  /** The first refusal has the search for a member pause, the second one the feed itself. */
+  @ParameterizedTest
+  @EnumSource(names = {"UNAVAILABLE", "INVALID"})
+  void aNewLeaderWakesAWatchWithoutAPause(Refusal meanwhile) {
+    ChangeWait wait = watches(1).get(0);
+    leader = "none";
+    refusal = meanwhile;
+    loseConnection();
+    pass(2);
+    store.put("w/0", "v");
+    settle();
+
+    leader = "n2";
+    refusal = null;
+    clock.advance(Duration.ZERO);
+    settle();
+    assertThat(wait.woken()).isNotDone();
+
+    assertThat(members.leaderCache().askFirst()).isCompleted();
+    clock.advance(Duration.ZERO);
+    settle();
+    assertThat(wait.woken()).isCompleted();
+    assertThat(lastAsked).isEqualTo("n2");
   }
 
   @Test
