@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.cluster.shard;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
@@ -72,9 +73,21 @@ final class Catalog {
       if (stored.isPresent() && (before == null || stored.get().version() > before.version())) {
         RouteTable newer = RouteFormat.decode(stored.get().version(), stored.get().content());
         known = newer;
-        Optional.ofNullable(copy).ifPresent(kept -> threads.execute(() -> kept.save(newer)));
+        Optional.ofNullable(copy).ifPresent(kept -> threads.execute(() -> save(kept, newer)));
       }
       return Optional.ofNullable(known);
+    }
+  }
+
+  /* A store that has failed takes no further version, and no caller waits for this one. */
+  private void save(RouteCopy kept, RouteTable table) {
+    try {
+      kept.save(table);
+    } catch (RuntimeException e) {
+      first
+          .writes()
+          .scheduler()
+          .fail(new StoreFailedException("cannot save the routes: " + e.getMessage(), e));
     }
   }
 

@@ -52,6 +52,7 @@ final class Shards implements AutoCloseable {
   private final TimestampSource globalTimestamps;
   private final Snapshots snapshots;
   private final TimestampPush pushes;
+  private volatile boolean closed;
 
   /**
    * @param first the group that holds the catalog
@@ -107,6 +108,8 @@ final class Shards implements AutoCloseable {
   private void sweep(String name, GroupClient group, Set<Long> silent) {
     try {
       recovery.sweep(group, silent);
+    } catch (IllegalStateException e) { // a received checkpoint has replaced the store's content
+      scheduler.reportStep(e);
     } catch (RuntimeException e) {
       if (replicas.apply(name).isPresent()) { // else it has stopped, and the next leader sweeps
         scheduler.report(e);
@@ -161,7 +164,11 @@ final class Shards implements AutoCloseable {
 
   /** A group as its replicas on other nodes answer. */
   RemoteGroup far(String name) {
-    return far.computeIfAbsent(name, elsewhere);
+    RemoteGroup group = far.computeIfAbsent(name, elsewhere);
+    if (closed) { // a node's own replicas close later, and their calls then come here
+      group.close();
+    }
+    return group;
   }
 
   private Shard shard(String name, GroupClient access) {
@@ -319,6 +326,7 @@ final class Shards implements AutoCloseable {
 
   @Override
   public void close() {
+    closed = true;
     far.values().forEach(RemoteGroup::close);
   }
 }
