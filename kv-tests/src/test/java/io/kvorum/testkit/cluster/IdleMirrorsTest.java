@@ -39,6 +39,9 @@ class IdleMirrorsTest {
   private static final Duration PERIOD = Duration.ofSeconds(8);
   private static final long STEP_MILLIS = 20;
 
+  /** All mirrors share two polls a second for their progress, however many they are. */
+  private static final long SHARED_BYTES_A_SECOND = 2 * 64;
+
   @TempDir Path folder;
 
   private final List<KvMirror<String, String>> mirrors = new ArrayList<>();
@@ -98,7 +101,7 @@ class IdleMirrorsTest {
     long quiet = bytesOf(() -> {});
     long busy = bytesOf(() -> writer.put(OTHER, OTHER));
 
-    assertThat(busy).isLessThan(quiet * 11 / 10);
+    assertThat(busy - quiet).isLessThan(PERIOD.toSeconds() * SHARED_BYTES_A_SECOND);
     long last = writer.put(OTHER, OTHER).timestamp();
     mirrors.forEach(mirror -> mirror.await(last, Duration.ofSeconds(1)));
   }
