@@ -6,6 +6,7 @@ import io.kvorum.raft.internal.net.rpc.Network;
 import io.kvorum.raft.internal.node.bootstrap.Environment;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
+import java.util.function.LongSupplier;
 
 /** Passes the seams to nodes, clients and tools, which users cannot. */
 public final class SimulatedStart {
@@ -14,7 +15,12 @@ public final class SimulatedStart {
 
   /** A node with a disk that never fills. */
   public static KvNode.Builder node(Scheduler scheduler, Environment environment) {
-    return new NodeBuilder().simulated(scheduler, environment).freeBytes(() -> 1L << 40);
+    return node(scheduler, environment, () -> 1L << 40);
+  }
+
+  public static KvNode.Builder node(
+      Scheduler scheduler, Environment environment, LongSupplier freeBytes) {
+    return new NodeBuilder().simulated(scheduler, environment).freeBytes(freeBytes);
   }
 
   public static KvorumClient.Builder client(Scheduler scheduler, Network network) {

@@ -95,7 +95,8 @@ final class LargeSweep {
     Progress next =
         slice.size() < SLICE
             ? new Progress(progress.target(), progress.target(), START)
-            : new Progress(progress.done(), progress.target(), after(slice.get(SLICE - 1).key()));
+            : new Progress(
+                progress.done(), progress.target(), after(slice.get(slice.size() - 1).key()));
     batch.putRecord(RecordKeys.sweep(), next.encode());
   }
 

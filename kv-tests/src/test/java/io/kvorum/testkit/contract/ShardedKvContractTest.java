@@ -29,12 +29,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Tag("long")
 @Simulated
-class ShardedKvContractTest {
+public class ShardedKvContractTest {
 
   static final List<String> GROUPS = List.of("a", "b", "c");
 
   /** What {@code KvGroups.sharded} says to differ: each group has a time of its own. */
-  private static final Set<String> OF_ONE_GROUP =
+  public static final Set<String> OF_ONE_GROUP =
       Set.of(
           "commit timestamps rise in the order of the log",
           "a value expires when a commit reaches its time",

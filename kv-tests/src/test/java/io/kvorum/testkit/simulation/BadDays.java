@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.kvorum.api.Commit;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
@@ -25,6 +27,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BadDays {
 
-  private record Day(String name, boolean needsPlacement, Runnable begin) {}
+  private record Day(String name, boolean applies, Runnable begin) {}
 
   private static final Duration HEALING = Duration.ofMinutes(2);
 
@@ -41,18 +44,24 @@ final class BadDays {
   private final Random random = kernel.random();
   private final Deployment deployment;
   private final List<Day> days;
-  private final List<Deployment> twins = new ArrayList<>();
+  private long turn = kernel.seed();
+  private Runnable rest = () -> {};
 
   BadDays(Deployment deployment) {
     this.deployment = deployment;
+    boolean isPlaced = deployment.shape.isPlaced();
     this.days =
         List.of(
-            new Day("lost disk", false, () -> replaceDisk(deployment.any(), null)),
-            new Day("old disk", false, this::bringBackOldDisk),
-            new Day("host replaced", true, this::replaceHost),
-            new Day("node added", true, () -> deployment.add().start()),
-            new Day("new addresses", true, this::changeAddresses),
-            new Day("second deployment", true, this::deployTwin));
+            new Day("lost disk", true, () -> replaceDisk(deployment.any(), null)),
+            new Day("old disk", true, this::bringBackOldDisk),
+            new Day(
+                "member replaced by hand",
+                !isPlaced && deployment.shape.groups() == 0,
+                this::replaceMember),
+            new Day("host replaced", isPlaced, this::replaceHost),
+            new Day("node added", isPlaced, () -> deployment.add().start()),
+            new Day("new addresses", isPlaced, this::changeAddresses),
+            new Day("second deployment", isPlaced, this::deployTwin));
     days.forEach(day -> kernel.expect("fault: " + day.name));
     kernel.expect("procedure: recovery");
     kernel.expect("procedure: restore");
@@ -60,21 +69,52 @@ final class BadDays {
     kernel.expect("fault: copy refused");
   }
 
-  /** Begins one of them. */
+  /**
+   * Begins the next one, if it fits this cluster. Seeds take turns, so a few seeds have them all.
+   */
   void begin() {
-    List<Day> possible =
-        days.stream().filter(day -> deployment.shape.isPlaced() || !day.needsPlacement).toList();
-    Day day = possible.get(random.nextInt(possible.size()));
+    Day day = days.get(Math.floorMod(turn++, days.size()));
+    if (!day.applies) {
+      return;
+    }
     kernel.note("FAULT " + day.name);
     kernel.count("fault: " + day.name);
 
     day.begin.run();
   }
 
-  /** Ends what a bad day has left running. */
+  /** After the faults: completes what the operator has begun. */
   void end() {
-    twins.forEach(Deployment::close);
-    twins.clear();
+    rest.run();
+    rest = () -> {};
+  }
+
+  /** The faults may break the operator's first call off, and it is repeated after them. */
+  private void replaceMember() {
+    Machine old = deployment.any();
+    Machine asked = deployment.any();
+    Machine successor = deployment.add();
+    old.isLeaving = true;
+    successor.start();
+    Function<KvNode, Boolean> replacement =
+        node -> {
+          try {
+            node.replaceMember(old.id, successor.id, successor.address, Duration.ofSeconds(10));
+          } catch (InvalidArgumentException e) {
+            throw new UnavailableException("the replacement was refused", e);
+          }
+          return true;
+        };
+    CompletableFuture<Boolean> first = asked.call(replacement).exceptionally(failed -> false);
+    rest =
+        () -> {
+          boolean isDone = first.join();
+          deployment.machines.remove(old);
+          if (!isDone) {
+            deployment.insist("replacing " + old, replacement);
+          }
+          var unused = old.stop();
+        };
   }
 
   private void replaceDisk(Machine machine, @Nullable Path other) {
@@ -130,10 +170,9 @@ final class BadDays {
    */
   private void deployTwin() {
     Deployment twin = deployment.twin();
-    twins.add(twin);
     deployment.machines.stream().limit(3).forEach(machine -> twin.add(machine.id).start());
     kernel.sleep(SECONDS.toNanos(random.nextInt(2, 12)));
-    end();
+    twin.close();
   }
 
   /** The cluster is made anew, and the old nodes come back. None of them may serve its old data. */
@@ -208,7 +247,7 @@ final class BadDays {
                       SimulatedStart.recovery(
                           left.directory(),
                           tool.scheduler("tool"),
-                          deployment.hostFor(new Endpoint(left.name, tool)))) {
+                          deployment.hostFor(new Endpoint(left.name, tool), left.disk))) {
                     recovery.begin(deployment.cluster, left.address);
                   }
                   return true;
@@ -251,7 +290,8 @@ final class BadDays {
     SimProcess tool = kernel.process("kv restore");
     KvNode.Builder builder =
         SimulatedStart.node(
-                tool.scheduler("tool"), deployment.hostFor(new Endpoint(first.name, tool)))
+                tool.scheduler("tool"),
+                deployment.hostFor(new Endpoint(first.name, tool), first.disk))
             .dataDir(first.directory())
             .cluster(deployment.cluster)
             .peer(first.id, first.address)

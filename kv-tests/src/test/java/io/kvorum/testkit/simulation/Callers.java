@@ -5,7 +5,9 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -29,9 +31,29 @@ final class Callers {
     /** The number of actions of the load that are under way. */
     int actions;
 
+    /** Its leases, mirrors and other objects that last, by name. */
+    final Map<String, Object> kept = new TreeMap<>();
+
     Caller(SimProcess process, ReplicatedKv kv) {
       this.process = process;
       this.kv = kv;
+    }
+
+    /** Blocks. Call it in the caller's process. */
+    void closeKept() {
+      List<Object> all = List.copyOf(kept.values());
+      kept.clear();
+      all.forEach(Caller::close);
+    }
+
+    static void close(Object kept) {
+      try {
+        if (kept instanceof AutoCloseable open) {
+          open.close();
+        }
+      } catch (Exception e) {
+        throw new AssertionError("a close has failed", e);
+      }
     }
   }
 
@@ -66,6 +88,11 @@ final class Callers {
 
   List<Caller> live() {
     return live;
+  }
+
+  /** Those that are gone, too. */
+  List<Caller> all() {
+    return all;
   }
 
   Optional<Function<SimProcess, Client>> clients() {

@@ -12,6 +12,7 @@ import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.world.Endpoint;
 import io.kvorum.testkit.simulation.world.Ledger;
+import io.kvorum.testkit.simulation.world.SimDisk;
 import io.kvorum.testkit.simulation.world.SimHost;
 import io.kvorum.testkit.simulation.world.SimNetwork;
 import java.time.Duration;
@@ -31,6 +32,7 @@ final class Deployment {
   private static final int SEEDS = 3;
 
   final Shape shape;
+  final Limits limits;
   final SimNetwork network;
   final List<Machine> machines = new ArrayList<>();
   final List<CompletableFuture<?>> closing = new ArrayList<>();
@@ -45,10 +47,15 @@ final class Deployment {
   private int addresses;
 
   Deployment(Shape shape, SimNetwork network) {
-    this(shape, network, null);
+    this(shape, Limits.DEFAULTS, network);
   }
 
-  private Deployment(Shape shape, SimNetwork network, @Nullable Deployment copied) {
+  Deployment(Shape shape, Limits limits, SimNetwork network) {
+    this(shape, limits, network, null);
+  }
+
+  private Deployment(Shape shape, Limits limits, SimNetwork network, @Nullable Deployment copied) {
+    this.limits = limits;
     this.shape = shape;
     this.network = network;
     this.copied = copied;
@@ -56,7 +63,7 @@ final class Deployment {
 
   /** A second deployment of the same configuration, with the seeds of this one by mistake. */
   Deployment twin() {
-    return new Deployment(shape, network, this);
+    return new Deployment(shape, limits, network, this);
   }
 
   /**
@@ -64,7 +71,7 @@ final class Deployment {
    * whose nodes are left over from then on.
    */
   Deployment makeAnew() {
-    Deployment anew = new Deployment(shape, network);
+    Deployment anew = new Deployment(shape, limits, network);
     anew.cluster = cluster;
     anew.addresses = addresses;
     anew.added = added;
@@ -114,9 +121,10 @@ final class Deployment {
         .fsmSyncMode(shape.syncMode())
         .checkpointEvery(shape.checkpointEvery())
         .startTimeout(Duration.ofSeconds(20));
+    limits.applyTo(node);
     return shape.isPlaced()
         ? node.seeds(seeds()).replicas(shape.replicas())
-        : node.group(members());
+        : node.group(machine.firstMembers());
   }
 
   String members() {
@@ -125,8 +133,8 @@ final class Deployment {
         .collect(Collectors.joining(","));
   }
 
-  SimHost hostFor(Endpoint endpoint) {
-    return new SimHost(endpoint, network, copied == null ? ledger : new Ledger());
+  SimHost hostFor(Endpoint endpoint, SimDisk disk) {
+    return new SimHost(endpoint, network, copied == null ? ledger : new Ledger(), disk);
   }
 
   /** Whether a node is right to refuse its start. */

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A leader is cut off, and reads a counter while its successor increments it. The two overlap only
- * briefly, and the load of {@link Scenario} is too sparse to hit that moment.
+ * briefly, and only some seeds of {@link Scenario} hit that moment.
  */
 @Tag("slow")
 @Tag("gate")
@@ -38,7 +38,7 @@ final class DeposedLeaderTest {
   @Test
   void theSameSeedsCatchALeaderThatAsksNoQuorum() {
     SimulationJvm.Run run =
-        SimulationJvm.of(Overlap.class).plant("targeted/LeaderReadsUnconfirmed").run(1, SEEDS);
+        SimulationJvm.of(Overlap.class).plant("LeaderReadsUnconfirmed").run(1, SEEDS);
     assertThat(run.output()).contains(STALE);
   }
 

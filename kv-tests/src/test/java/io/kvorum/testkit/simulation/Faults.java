@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The faults that may overlap in any way, also at a majority. Each one ends by itself, or at {@link
@@ -27,8 +28,13 @@ final class Faults {
   private final Clients clients;
   private final Consumer<Machine> afterFault;
   private final List<Kind> kinds = new ArrayList<>();
+
+  /** These replace a leader without its knowledge, if they last for an election. */
+  private final List<Kind> deposing = new ArrayList<>();
+
   private final List<Runnable> ends = new ArrayList<>();
   private boolean hasWrongClock;
+  private @Nullable Machine broken;
 
   /**
    * Draws the kinds of this seed. A seed with few kinds strikes each of them often.
@@ -40,6 +46,7 @@ final class Faults {
     this.deployment = deployment;
     this.clients = clients;
     SimNetwork network = deployment.network;
+    kernel.expect("fault: a minority stays broken");
     for (Kind kind :
         List.of(
             new Kind("crash", 3, machine -> down(machine, () -> machine.crash(false))),
@@ -74,8 +81,17 @@ final class Faults {
                 machine -> network.garble(machine.name, random.nextInt(5, 40))),
             new Kind("reset connections", 2, this::reset),
             new Kind("stalled disk", 1, this::stallDisk),
+            new Kind(
+                "full disk",
+                1,
+                machine -> machine.disk.fill(random.nextLong(deployment.limits.diskReserve()))),
+            new Kind("failing disk", 1, machine -> machine.disk.fail()),
+            new Kind("failing call sites", 1, machine -> machine.disk.failSomeSites()),
             new Kind("wrong clock", 1, this::shiftClock))) {
       kernel.expect("fault: " + kind.name);
+      if (List.of("pause", "isolation").contains(kind.name)) {
+        deposing.add(kind);
+      }
       if (kinds.isEmpty() || random.nextInt(3) > 0) {
         kinds.addAll(Collections.nCopies(kind.weight, kind));
       }
@@ -84,13 +100,17 @@ final class Faults {
 
   /** Begins one fault. Half of them meet a leader. */
   void strike() {
-    Kind kind = kinds.get(random.nextInt(kinds.size()));
-    List<Machine> leaders = deployment.machines.stream().filter(Faults::leads).toList();
-    Machine machine =
-        leaders.isEmpty() || random.nextBoolean()
-            ? deployment.any()
-            : leaders.get(random.nextInt(leaders.size()));
-    long millis = random.nextInt(100, List.of(1_000, 3_000, 3_000, 12_000).get(random.nextInt(4)));
+    boolean deposes = random.nextInt(6) == 0;
+    Kind kind =
+        deposes
+            ? deposing.get(random.nextInt(deposing.size()))
+            : kinds.get(random.nextInt(kinds.size()));
+    Machine machine = victim(deposes || random.nextBoolean());
+    if (machine.equals(broken)) {
+      return;
+    }
+    long drawn = random.nextInt(100, List.of(1_000, 3_000, 3_000, 12_000).get(random.nextInt(4)));
+    long millis = deposes ? 2L * deployment.limits.electionMaxMillis() + drawn % 500 : drawn;
     kernel.note("FAULT " + kind.name + ": " + machine + ", for " + millis + " ms");
     kernel.count("fault: " + kind.name);
 
@@ -102,6 +122,32 @@ final class Faults {
           end.run();
           afterFault.accept(machine);
         });
+  }
+
+  private Machine victim(boolean isLeader) {
+    List<Machine> leaders = deployment.machines.stream().filter(Faults::leads).toList();
+    return leaders.isEmpty() || !isLeader
+        ? deployment.any()
+        : leaders.get(random.nextInt(leaders.size()));
+  }
+
+  /** Breaks a machine of a healthy cluster in one way, until the result is run. */
+  Runnable breakOne() {
+    Machine machine = victim(random.nextBoolean());
+    broken = machine;
+    int way = random.nextInt(5);
+    kernel.note("FAULT for good, of kind " + way + ": " + machine);
+    kernel.count("fault: a minority stays broken");
+    if (way == 0) {
+      machine.crash(random.nextBoolean());
+      return machine::start;
+    }
+    return way == 1 ? machine.disk.fail() : cut(machine, others(machine), way != 2, way != 3);
+  }
+
+  /** The machines that {@link #breakOne} has spared. */
+  List<Machine> sound() {
+    return deployment.machines.stream().filter(machine -> !machine.equals(broken)).toList();
   }
 
   private void endIn(long millis, Runnable once) {
@@ -188,10 +234,7 @@ final class Faults {
   }
 
   private Runnable stallDisk(Machine machine) {
-    Machine.Life life = machine.life();
-    if (life != null) {
-      life.host.stallDisk(MILLISECONDS.toNanos(random.nextInt(100, 5_000)));
-    }
+    machine.disk.stall(MILLISECONDS.toNanos(random.nextInt(100, 5_000)));
     return () -> {};
   }
 

@@ -47,12 +47,14 @@ final class Lists implements Workload, Watch.Events {
   }
 
   @Override
+  public List<String> borders() {
+    return List.of("list/", "list/2", "list/4", "list0");
+  }
+
+  @Override
   public void act(Session session) {
-    if (load.random.nextInt(30) == 0) {
-      watch.moveTo(session);
-    } else {
-      var unused = client(session).call(new Calls(session));
-    }
+    watch.tend(session);
+    var unused = client(session).call(new Calls(session));
   }
 
   private ListClient client(Session session) {

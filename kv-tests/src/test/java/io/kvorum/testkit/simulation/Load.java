@@ -9,15 +9,16 @@ import io.kvorum.testkit.simulation.Callers.Client;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An action is one use of a workload through one caller. Most actions come alone. A crowd
  * repeats one workload through several callers at once, so its keys are contended. Visitors are a
- * crowd of new clients, which are closed while they work.
+ * crowd of new clients, which are closed while they work. A burst comes from all callers, at a
+ * moment that the scenario chooses. In a sprint all callers repeat one workload.
  */
 final class Load {
 
@@ -39,6 +41,9 @@ final class Load {
   private static final long STOP_NANOS = 120 * SECOND;
   private static final long HEALING_NANOS = 60 * SECOND;
   private static final int MAX_ACTIONS_OF_A_CALLER = 6;
+  private static final int SPRINT_ACTIONS = 200;
+  private static final long SPRINT_NANOS = 3 * SECOND;
+  private static final int MAX_ACTIONS_IN_A_BURST = 16;
 
   final Kernel kernel;
   final Random random;
@@ -46,56 +51,129 @@ final class Load {
   /** For each open call of a quiet stretch, the task that fails the seed if the call is slow. */
   final List<Future<?>> quietCalls = new ArrayList<>();
 
+  final Limits limits;
+
+  /** Whether the operator may balance, which splits ranges between any two keys. */
+  final boolean maySplitAnywhere;
+
+  /** Whether the seed has only one workload. */
+  final boolean isAlone;
+
+  final Promises promises;
+
   private final Callers callers;
-  private final List<Workload> workloads = new ArrayList<>();
-
-  /** Each workload as often as its weight. */
-  private final List<Workload> mix = new ArrayList<>();
-
+  private final Mix mix;
   private final long meanGapNanos;
   private final int shortTimeoutPercent;
   private long quietFrom = Long.MAX_VALUE;
   private boolean hasBeenLoud;
+  private boolean hasHadWrongClock;
   private boolean isRunning;
   private boolean isDataKept = true;
   private int actions;
+  private @Nullable Workload sprinting;
+  private long nextBurstNanos;
   private int visitors;
   private int visitorNames;
 
-  Load(Kernel kernel, Callers callers) {
+  Load(Kernel kernel, Callers callers, Limits limits) {
     this.kernel = kernel;
     this.callers = callers;
+    this.limits = limits;
     random = new Random(kernel.random().nextLong());
-    meanGapNanos = oneOf(60, 150, 300, 300) * MILLI;
+    maySplitAnywhere = random.nextInt(5) == 0;
     shortTimeoutPercent = oneOf(0, 5, 30);
-    Tallies tallies = new Tallies(this);
-    add(new Registers(this, "a/"), oneOf(1, 4, 12));
-    add(new Expiries(this), oneOf(0, 0, 1));
-    add(new Locks(this), oneOf(0, 1, 2));
-    add(new Lists(this), oneOf(1, 4, 12));
-    add(new Mirrors(this, tallies), oneOf(0, 1));
-    add(new Rows(this), oneOf(0, 2, 8));
-    add(tallies, oneOf(0, 4, 12));
-    add(new Registers(this, "z/"), oneOf(0, 4));
-    add(new Tables(this), oneOf(0, 0, 6));
-    add(new Queues(this), oneOf(0, 0, 6));
+    kernel.onCount("fault: wrong clock", () -> hasHadWrongClock = true);
+    promises = new Promises(this);
+    isAlone = random.nextInt(8) == 0;
+    mix = new Mix(this, isAlone);
+    meanGapNanos = (isAlone ? 25 : oneOf(80, 150, 300)) * MILLI;
+    kernel.note("LOAD " + mix + ", every " + meanGapNanos / MILLI + " ms");
   }
 
-  /** The keys at which ranges may begin, rising. A range must begin at no other key. */
-  static List<byte[]> splitKeys() {
-    return Stream.of(
-            "e/",
-            "kvorum.",
-            "list/2",
-            "list/4",
-            "row/1",
-            "row/2",
-            "tally/1",
-            "tbl/row/",
-            "work/live/",
-            "z/")
-        .map(Latin::bytes)
-        .toList();
+  /** The keys at which ranges may begin, rising. */
+  List<byte[]> splitKeys() {
+    return mix.borders();
+  }
+
+  /** Begins an action at every caller, now. */
+  void everywhere(Consumer<Session> action) {
+    callers.live().forEach(caller -> rush(caller, action));
+  }
+
+  private void rush(Caller caller, Consumer<Session> action) {
+    if (isRunning && !caller.isGone && caller.actions < MAX_ACTIONS_IN_A_BURST) {
+      repeat(caller, action, 1, shortTimeoutPercent);
+    }
+  }
+
+  /**
+   * Has all callers repeat one workload for a few hundred actions.
+   *
+   * @param beside is run again and again meanwhile, with the workload's borders; must take time
+   */
+  void sprint(Consumer<List<byte[]>> beside) {
+    Workload workload = mix.forBurst();
+    long think = oneOf(3, 20, 60) * MILLI;
+    long end = kernel.nanos() + SPRINT_NANOS;
+    int[] left = {SPRINT_ACTIONS};
+    kernel.note("SPRINT of " + nameOf(workload));
+    kernel.stalls().renew();
+    sprinting = workload;
+    BooleanSupplier goesOn = () -> left[0] > 0 && kernel.nanos() < end;
+    everywhere(
+        session -> {
+          while (goesOn.getAsBoolean() && session.goesOn()) {
+            left[0]--;
+            attempt(workload::rush, session);
+            kernel.sleep(random.nextLong(think));
+          }
+        });
+    while (goesOn.getAsBoolean()) {
+      beside.accept(workload.borders().stream().map(Latin::bytes).toList());
+    }
+    sprinting = null;
+  }
+
+  /** Checks some of the contract's promises side by side, and waits for that. */
+  void checkPromises(boolean ofLargeValues) {
+    if (ofLargeValues && mix.has(LargeValues.class)) {
+      return; // it has changed what is large
+    }
+    List<Caller> live = callers.live();
+    promises.inTurn(ofLargeValues).stream()
+        .map(
+            check -> {
+              Caller caller = live.get(random.nextInt(live.size()));
+              return caller.process.spawn(
+                  "promise",
+                  () -> {
+                    check.accept(new Session(this, caller, 0));
+                    return true;
+                  });
+            })
+        .toList()
+        .forEach(CompletableFuture::join);
+  }
+
+  /**
+   * Has every caller use one workload a few times within a moment. Does nothing soon after another
+   * burst, unless this one is urgent. Does not block.
+   */
+  void burst(boolean isUrgent) {
+    if (!isRunning || (!isUrgent && kernel.nanos() < nextBurstNanos)) {
+      return;
+    }
+    kernel.count("load: bursts");
+    nextBurstNanos = kernel.nanos() + random.nextLong(2 * SECOND);
+    Workload chosen = Objects.requireNonNullElseGet(sprinting, mix::forBurst);
+    long span = oneOf(3, 30, 100) * MILLI;
+    SimProcess self = kernel.process("load");
+    for (Caller caller : callers.live()) {
+      for (int i = 0; i < 2; i++) {
+        self.later(random.nextLong(span), () -> rush(caller, chosen::rush));
+      }
+    }
   }
 
   void start() {
@@ -130,6 +208,12 @@ final class Load {
   /** Begins no further action, and waits for the others. No caller's process may stay paused. */
   void stop() {
     isRunning = false;
+    awaitActions();
+    callers.all().forEach(caller -> run(caller.process, caller::closeKept));
+    awaitActions();
+  }
+
+  private void awaitActions() {
     long end = kernel.nanos() + STOP_NANOS;
     while (actions > 0) {
       if (kernel.nanos() > end) {
@@ -150,8 +234,10 @@ final class Load {
     CompletableFuture<@Nullable Void> judged = new CompletableFuture<>();
     process.execute(
         () -> {
-          Session session = new Session(this, new Caller(process, healed), 0);
-          workloads.forEach(workload -> judge(workload, session));
+          Caller caller = new Caller(process, healed);
+          Session session = new Session(this, caller, 0);
+          mix.all.forEach(workload -> judge(workload, session));
+          caller.closeKept();
           judged.complete(null);
         });
     judged.join();
@@ -186,6 +272,16 @@ final class Load {
     return isDataKept;
   }
 
+  /** Whether the watermark may have passed a commit of this seed. A wrong clock lets time leap. */
+  boolean forgets() {
+    return hasHadWrongClock || limits.retention().toNanos() < kernel.nanos();
+  }
+
+  /** A further client in the calling process. */
+  Client openClient() {
+    return callers.clients().orElseThrow().apply(SimProcess.current());
+  }
+
   /** Whether the whole time from the given moment until now was quiet. */
   boolean isQuietSince(long nanos) {
     return nanos >= quietFrom;
@@ -206,16 +302,16 @@ final class Load {
 
   // The actions
 
-  private void add(Workload workload, int weight) {
-    workloads.add(workload);
-    mix.addAll(Collections.nCopies(weight, workload));
-  }
-
   private void tick() {
     if (!isRunning) {
       return;
     }
-    Workload workload = mix.get(random.nextInt(mix.size()));
+    for (Caller caller : callers.all()) {
+      if (caller.isGone && caller.actions == 0 && !caller.kept.isEmpty()) {
+        run(caller.process, caller::closeKept);
+      }
+    }
+    Workload workload = mix.any();
     // Crowds are costly, and only a quiet stretch judges what they leave behind.
     boolean isQuiet = isQuietSince(kernel.nanos());
     int kind = random.nextInt(isQuiet ? 30 : 200);
@@ -243,26 +339,32 @@ final class Load {
     if (!live.isEmpty()) {
       Caller caller = live.get(random.nextInt(live.size()));
       if (caller.actions < MAX_ACTIONS_OF_A_CALLER) {
-        repeat(caller, workload, times, shortPercent);
+        repeat(caller, workload::act, times, shortPercent);
       }
     }
   }
 
-  private void repeat(Caller caller, Workload workload, int times, int shortPercent) {
+  private void repeat(Caller caller, Consumer<Session> action, int times, int shortPercent) {
     caller.actions++;
     run(
         caller.process,
         () -> {
           Session session = new Session(this, caller, shortPercent);
           for (int i = 0; i < times && session.goesOn(); i++) {
-            try {
-              workload.act(session);
-            } catch (KvException e) {
-              kernel.sleep(10 * MILLI); // the session has judged the exception
-            }
+            attempt(action, session);
           }
-          caller.actions--;
+          if (--caller.actions == 0 && caller.isGone) {
+            caller.closeKept();
+          }
         });
+  }
+
+  private void attempt(Consumer<Session> action, Session session) {
+    try {
+      action.accept(session);
+    } catch (KvException e) {
+      kernel.sleep(10 * MILLI); // the session has judged the exception
+    }
   }
 
   private void visit(Workload workload) {
@@ -285,12 +387,15 @@ final class Load {
     try {
       Client client = open.apply(process);
       Caller caller = new Caller(process, client.kv());
-      repeat(caller, workload, 10, shortTimeoutPercent);
-      repeat(caller, workload, 10, shortTimeoutPercent);
+      repeat(caller, workload::act, 10, shortTimeoutPercent);
+      repeat(caller, workload::act, 10, shortTimeoutPercent);
       kernel.sleep(Math.max(MILLI, leave - kernel.nanos()));
       kernel.note("closes during " + nameOf(workload));
       caller.isGone = true;
       client.close().run();
+      if (caller.actions == 0) {
+        caller.closeKept();
+      }
     } catch (KvException e) {
       kernel.remark("cannot connect: " + e);
     }

@@ -2,45 +2,63 @@
 package io.kvorum.testkit.simulation;
 
 import static io.kvorum.testkit.simulation.Load.MILLI;
-import static io.kvorum.testkit.simulation.Load.SECOND;
 
 import io.kvorum.api.Codec;
-import io.kvorum.api.Commit;
+import io.kvorum.api.KvException;
 import io.kvorum.api.KvMap;
+import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.Update;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.testkit.chaos.ChaosClients;
+import io.kvorum.testkit.history.Latin;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * Holders of a lock that raise a count without a transaction. No holder believes in its lock after
- * a later holder has got it, and without a fault no holder loses its lock.
+ * Holders of a lock, a leadership and the permits of a semaphore. No more holders believe in a lock
+ * than it has permits, and without a fault no holder loses it. The only holder raises a count
+ * without a transaction, and cannot after its release.
  */
 final class Locks implements Workload {
 
-  private static final int MAX_LEASES = 4;
+  private static final int MAX_CLAIMS = 6;
 
   /** The judges of one lock. */
   private static final class Lock {
     final String name;
+    final int permits;
     final BiConsumer<Long, Long> counts;
+    final Map<HeldLock, Session> holders = new LinkedHashMap<>();
     long highestToken;
 
-    Lock(String name) {
+    Lock(String name, int permits) {
       this.name = name;
+      this.permits = permits;
       counts = ChaosClients.guardedCounter(name);
     }
   }
 
   private final Load load;
-  private final List<Lock> locks = List.of(new Lock("one"), new Lock("two"));
-  private int leases;
+  private final Lock election = new Lock("office", 1);
+  private final List<Lock> locks = List.of(new Lock("one", 1), election, new Lock("pair", 2));
+  private int claims;
 
   Locks(Load load) {
     this.load = load;
+  }
+
+  @Override
+  public List<String> borders() {
+    return List.of("guarded/", "kvorum.", "kvorum/");
   }
 
   @Override
@@ -50,58 +68,167 @@ final class Locks implements Workload {
 
   @Override
   public void act(Session session) {
-    if (leases < MAX_LEASES) {
-      Lock lock = locks.get(load.random.nextInt(locks.size()));
-      use(session, lock, Duration.ofSeconds(load.oneOf(0, 1, 5)), load.oneOf(0, 0, 1, 6) * SECOND);
+    if (claims >= MAX_CLAIMS) {
+      return;
     }
-  }
-
-  @Override
-  public void judge(Session session) {
-    locks.forEach(lock -> use(session, lock, Duration.ofSeconds(30), 0));
-  }
-
-  private void use(Session session, Lock lock, Duration wait, long holdNanos) {
-    leases++;
-    long began = load.kernel.nanos();
-    try (Lease lease = Lease.open(session.kv(), Duration.ofSeconds(load.oneOf(1, 3, 10)))) {
-      HeldLock held =
-          load.random.nextBoolean()
-              ? session.guarded("lock", () -> lease.lock(lock.name, wait))
-              : session.guarded("lockAsync", () -> Session.join(lease.lockAsync(lock.name, wait)));
-      lock.highestToken = Math.max(lock.highestToken, held.token());
-      long end = load.kernel.nanos() + holdNanos;
-      while (load.kernel.nanos() < end && session.goesOn()) {
-        load.kernel.sleep(load.random.nextLong(400 * MILLI));
-        checkBelief(session, lock, held, began);
-      }
-      raise(session, lock, held);
-      if (load.random.nextBoolean()) {
-        held.close(); // otherwise the end of the lease releases it
+    Lock lock = locks.get(load.random.nextInt(locks.size()));
+    Duration wait = Duration.ofMillis(load.oneOf(0, 20, 1_000, 5_000));
+    long hold = load.oneOf(0, 0, 30, 1_000, 6_000) * MILLI;
+    claims++;
+    try {
+      if (load.random.nextInt(3) > 0) {
+        long began = load.kernel.nanos();
+        HeldLock held = use(session, session.lease(), lock, wait, hold);
+        held.close();
+        if (load.random.nextInt(4) == 0) {
+          writeLate(session, lock, held, began);
+        }
+      } else {
+        useAndEndLease(session, lock, wait, hold);
       }
     } finally {
-      leases--;
+      claims--;
     }
+  }
+
+  /** Nothing may be left behind, by a holder or by one who has given up. */
+  @Override
+  public void judge(Session session) {
+    try (Lease lease = Lease.open(session.kv(), Duration.ofSeconds(10))) {
+      for (Lock lock : locks) {
+        for (int i = 0; i < lock.permits; i++) {
+          HeldLock unused = use(session, lease, lock, Duration.ofSeconds(30), 0);
+        }
+      }
+    }
+  }
+
+  private void useAndEndLease(Session session, Lock lock, Duration wait, long holdNanos) {
+    HeldLock held;
+    try (Lease lease = Lease.open(session.kv(), Duration.ofSeconds(load.oneOf(1, 3, 10)))) {
+      held = use(session, lease, lock, wait, holdNanos);
+    }
+    CompletableFuture<Boolean> told = new CompletableFuture<>();
+    held.onLost(() -> told.complete(!held.isHeld()));
+    load.check(
+        told.completeOnTimeout(false, 1, TimeUnit.MINUTES).join(),
+        () -> lock.name + " is not told as lost after its lease");
+  }
+
+  private HeldLock use(Session session, Lease lease, Lock lock, Duration wait, long holdNanos) {
+    long began = load.kernel.nanos();
+    HeldLock held = take(session, lease, lock, wait);
+    try {
+      lock.highestToken = Math.max(lock.highestToken, held.token());
+      lock.holders.put(held, session);
+      checkBelief(session, lock, held, began);
+      long end = load.kernel.nanos() + holdNanos;
+      while (load.kernel.nanos() < end && session.goesOn()) {
+        load.kernel.sleep(load.random.nextLong(Math.min(holdNanos, 400 * MILLI)));
+        checkBelief(session, lock, held, began);
+      }
+      if (lock.equals(election)) {
+        Optional<String> leader = session.guarded("leader", () -> lease.leader(lock.name));
+        load.check(
+            leader.equals(Optional.of(session.name())) || !held.isHeld(),
+            () -> session.name() + " leads, but the election names " + leader);
+      }
+      if (lock.permits == 1) {
+        raise(session, lock, held);
+      }
+      return held;
+    } catch (KvException e) {
+      held.close();
+      throw e;
+    }
+  }
+
+  private HeldLock take(Session session, Lease lease, Lock lock, Duration wait) {
+    if (lock.permits > 1) {
+      return session.guarded("permit", () -> lease.permit(lock.name, lock.permits, wait));
+    } else if (lock.equals(election)) {
+      return session.guarded("lead", () -> lease.lead(lock.name, session.name(), wait));
+    } else if (load.random.nextBoolean()) {
+      return session.guarded("lock", () -> lease.lock(lock.name, wait));
+    }
+    return session.guarded(
+        "lockAsync",
+        () -> {
+          CompletableFuture<HeldLock> claim = lease.lockAsync(lock.name, wait);
+          if (load.isRunning() && load.random.nextInt(4) == 0) {
+            load.kernel.sleep(load.oneOf(0, 2, 10, 300) * MILLI);
+            if (claim.cancel(true)) {
+              throw new UnavailableException("the claim was given up", null);
+            }
+          }
+          return Session.join(claim);
+        });
   }
 
   private void checkBelief(Session session, Lock lock, HeldLock held, long began) {
     long highest = lock.highestToken;
-    if (held.isHeld()) {
-      load.check(
-          highest == held.token() || session.hasCrashed(),
-          () -> "the lock " + lock.name + " is held with " + held.token() + " and " + highest);
-    } else {
+    if (!held.isHeld()) {
+      lock.holders.remove(held);
       load.check(!session.isQuietSince(began), () -> "without a fault, " + lock.name + " was lost");
+    } else if (!session.hasCrashed()) {
+      load.check(
+          lock.permits > 1 || highest == held.token(),
+          () -> "the lock " + lock.name + " is held with " + held.token() + " and " + highest);
+      checkOthers(lock, held);
     }
+  }
+
+  /* Each holder is asked in its own process, by its own clock. Belief never returns. */
+  private void checkOthers(Lock lock, HeldLock newest) {
+    Map<HeldLock, Session> together = new LinkedHashMap<>(lock.holders);
+    if (together.size() <= lock.permits) {
+      return;
+    }
+    int[] believers = {0};
+    together.forEach(
+        (held, holder) ->
+            holder
+                .process()
+                .execute(
+                    () -> {
+                      if (!held.isHeld() || holder.hasCrashed()) {
+                        lock.holders.remove(held);
+                      } else {
+                        load.check(
+                            ++believers[0] <= lock.permits,
+                            () -> lock.name + " has too many holders, one with " + newest.token());
+                      }
+                    }));
   }
 
   private void raise(Session session, Lock lock, HeldLock held) {
     long count = session.call("get", kv -> counts(kv).getOrDefault(lock.name, 0L)) + 1;
-    Commit unused =
-        session.call("guardedBy", kv -> counts(kv.guardedBy(held)).put(lock.name, count));
+    if (load.random.nextBoolean()) {
+      session.call("guardedBy", kv -> counts(kv.guardedBy(held)).put(lock.name, count));
+    } else {
+      Update update = Update.max(Latin.bytes("guarded/" + lock.name), count);
+      session.call("guardedBy", kv -> kv.guardedBy(held).update(update));
+    }
     if (load.isDataKept()) {
       lock.counts.accept(held.token(), count);
     }
+  }
+
+  /* After a fault the release may still be on its way. */
+  private void writeLate(Session session, Lock lock, HeldLock released, long began) {
+    boolean isRefused =
+        session.call(
+            "guardedBy",
+            kv -> {
+              try {
+                counts(kv.guardedBy(released)).put("late", 0L);
+                return false;
+              } catch (LockLostException e) {
+                return true;
+              }
+            });
+    load.check(
+        isRefused || !session.isQuietSince(began), () -> lock.name + " guards after its release");
   }
 
   private static KvMap<String, Long> counts(ReplicatedKv kv) {

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.simulation;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.SimulatedStart;
+import io.kvorum.testkit.simulation.kernel.DiskFailure;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import io.kvorum.testkit.simulation.world.Endpoint;
+import io.kvorum.testkit.simulation.world.SimDisk;
 import io.kvorum.testkit.simulation.world.SimHost;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -53,7 +58,11 @@ final class Machine {
 
   final String id;
   final String name;
+  final SimDisk disk = new SimDisk();
   String address;
+
+  /** Whether the operator is removing it, so that it may stop for good. */
+  boolean isLeaving;
 
   private final Kernel kernel = Kernel.current();
   private final Deployment deployment;
@@ -61,6 +70,7 @@ final class Machine {
   private @Nullable Life life;
   private @Nullable KvNode leaving; // the last node that was stopped in order
   private CompletableFuture<?> stopped = CompletableFuture.completedFuture(null);
+  private @Nullable String firstMembers;
   private int lives;
   private int stopRequests; // since the supervisor has last stopped the node
   private int disks;
@@ -72,6 +82,7 @@ final class Machine {
     this.name = name;
     this.address = address;
     this.directory = newDirectory();
+    disk.slowDown(MILLISECONDS.toNanos(deployment.limits.slowDiskMillis()));
   }
 
   private Path newDirectory() {
@@ -116,7 +127,8 @@ final class Machine {
     }
     SimProcess process = kernel.process(name + "#" + ++lives);
     process.shiftWallClock(clockShiftMillis);
-    Life begun = new Life(process, deployment.hostFor(new Endpoint(name, process)), directory);
+    Life begun =
+        new Life(process, deployment.hostFor(new Endpoint(name, process), disk), directory);
     life = begun;
     CompletableFuture<?> before = stopped;
     var unused =
@@ -127,7 +139,9 @@ final class Machine {
                   var unusedEnd = before.join();
                   kernel.note("starts at " + address);
                   return deployment
-                      .configure(SimulatedStart.node(process.scheduler(id), begun.host), this)
+                      .configure(
+                          SimulatedStart.node(process.scheduler(id), begun.host, disk::freeBytes),
+                          this)
                       .dataDir(begun.directory)
                       .start();
                 })
@@ -153,9 +167,18 @@ final class Machine {
         () -> {
           if (watched.equals(life)) {
             node.failure()
+                .or(() -> diskFailureOfAGroup(node))
                 .ifPresentOrElse(why -> restartAfter(watched, why), () -> supervise(watched, node));
           }
         });
+  }
+
+  /* The node outlives a further group's replica. An operator restarts it once the disk works. */
+  private static Optional<Throwable> diskFailureOfAGroup(KvNode node) {
+    return node.groups().all().values().stream()
+        .flatMap(group -> group.failure().stream())
+        .filter(DiskFailure::isBehind)
+        .findFirst();
   }
 
   private void restartAfter(Life failed, Throwable why) {
@@ -166,6 +189,8 @@ final class Machine {
     String text = String.valueOf(why.getMessage());
     if (!(why instanceof UnavailableException)
         && ASKS_FOR_RESTART.stream().noneMatch(text::contains)
+        && !DiskFailure.isBehind(why)
+        && !isLeaving
         && !deployment.mayRefuse()) {
       kernel.fail(new AssertionError(name + " has stopped for good", why));
     }
@@ -235,8 +260,14 @@ final class Machine {
             "close",
             () -> {
               KvNode node = ending.started.exceptionally(failed -> null).join();
-              if (node != null) {
-                node.close();
+              try {
+                if (node != null) {
+                  node.close();
+                }
+              } catch (StoreFailedException e) {
+                if (!DiskFailure.isBehind(e)) {
+                  throw e;
+                }
               }
               return null;
             });
@@ -257,6 +288,14 @@ final class Machine {
     return copy;
   }
 
+  /** The members at the first start on this disk. Later starts must name the same ones. */
+  String firstMembers() {
+    if (firstMembers == null) {
+      firstMembers = deployment.members();
+    }
+    return firstMembers;
+  }
+
   Path directory() {
     return directory;
   }
@@ -264,6 +303,7 @@ final class Machine {
   /** Gives a node that does not run another directory; null for an empty one. */
   void replaceDisk(@Nullable Path other) {
     directory = other == null ? newDirectory() : other;
+    firstMembers = other == null ? null : firstMembers;
   }
 
   void shiftClock(long millis) {

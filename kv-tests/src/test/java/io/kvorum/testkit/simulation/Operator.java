@@ -12,6 +12,7 @@ import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.testkit.simulation.kernel.DiskFailure;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ final class Operator {
   private final Random random = kernel.random();
   private final Deployment deployment;
   private final Shape shape;
-  private final List<byte[]> splitKeys = Load.splitKeys();
+  private final List<byte[]> splitKeys;
   private final List<Procedure> procedures = new ArrayList<>();
   private final Set<String> drained = new TreeSet<>();
   private final List<CompletableFuture<?>> questions = new ArrayList<>();
@@ -50,6 +51,15 @@ final class Operator {
   private boolean isFinishing;
 
   Operator(Deployment deployment) {
+    this(deployment, List.of(), false);
+  }
+
+  /**
+   * @param splitKeys where ranges may begin, rising
+   * @param mayBalance whether they may begin elsewhere, too
+   */
+  Operator(Deployment deployment, List<byte[]> splitKeys, boolean mayBalance) {
+    this.splitKeys = splitKeys;
     this.deployment = deployment;
     this.shape = deployment.shape;
 
@@ -61,8 +71,10 @@ final class Operator {
             anyGroup(node)
                 .ifPresentOrElse(
                     group -> group.checkpoint(TIMEOUT), () -> node.checkpoint(TIMEOUT)));
-    add("move", shape.groups() > 0, this::move);
-    add("move again", shape.groups() > 0, this::move);
+    for (int i = 0; i < 4; i++) {
+      add("move", shape.groups() > 0, node -> move(node, anyRange()));
+    }
+    add("balance", shape.groups() > 0 && mayBalance, node -> node.groups().balance(TIMEOUT));
     add("split", shape.groups() > 0, node -> node.groups().split(anyKey()));
     add("drain", shape.nodes() > shape.replicas() && shape.isPlaced(), this::drain);
   }
@@ -111,8 +123,10 @@ final class Operator {
       insist("routing", node -> node.groups().route(Routes.all(KvGroups.FIRST)));
     }
     for (String group : shape.groupNames()) {
-      KeyRange range = anyRange();
-      insist("moving keys to " + group, node -> node.groups().move(range, group, TIMEOUT));
+      for (int i = 0; i < 2; i++) {
+        KeyRange range = anyRange();
+        insist("moving keys to " + group, node -> node.groups().move(range, group, TIMEOUT));
+      }
     }
   }
 
@@ -140,10 +154,13 @@ final class Operator {
 
   /** Begins a procedure at some node, unless one is under way. */
   void begin() {
+    begin(procedures.get(random.nextInt(procedures.size())));
+  }
+
+  private void begin(Procedure procedure) {
     if (!running.isDone()) {
       return;
     }
-    Procedure procedure = procedures.get(random.nextInt(procedures.size()));
     Machine machine = deployment.any();
     kernel.note("OPERATOR " + procedure.name + " at " + machine);
     running =
@@ -159,7 +176,8 @@ final class Operator {
                   Throwable cause = CompletionCause.of(error);
                   kernel.remark("OPERATOR " + procedure.name + " has failed: " + cause);
                   if (!(cause instanceof KvException
-                      || cause instanceof InvalidArgumentException)) {
+                      || cause instanceof InvalidArgumentException
+                      || DiskFailure.isBehind(cause))) {
                     kernel.fail(cause);
                   }
                   return false;
@@ -200,14 +218,31 @@ final class Operator {
 
   private KeyRange anyRange() {
     int from = random.nextInt(splitKeys.size() - 1);
-    return KeyRange.of(
-        splitKeys.get(from), splitKeys.get(random.nextInt(from + 1, splitKeys.size())));
+    int to = random.nextBoolean() ? from + 1 : random.nextInt(from + 1, splitKeys.size());
+    return KeyRange.of(splitKeys.get(from), splitKeys.get(to));
   }
 
-  private void move(KvNode node) {
-    int drawn = random.nextInt(shape.groups() + 1);
-    node.groups()
-        .move(anyRange(), drawn == 0 ? KvGroups.FIRST : shape.groupNames().get(drawn - 1), TIMEOUT);
+  private void move(KvNode node, KeyRange range) {
+    List<String> targets = new ArrayList<>(shape.groupNames());
+    targets.add(KvGroups.FIRST);
+    node.groups().routes().ifPresent(routes -> targets.remove(routes.parts(range).get(0).group()));
+    node.groups().move(range, targets.get(random.nextInt(targets.size())), TIMEOUT);
+  }
+
+  /**
+   * Moves the keys between two neighbours of these to another group, or else perhaps a leader.
+   * Waits for that, and a moment longer.
+   */
+  void stir(List<byte[]> borders) {
+    int from = random.nextInt(borders.size() - 1);
+    KeyRange range = KeyRange.of(borders.get(from), borders.get(from + 1));
+    if (shape.groups() > 0 && random.nextInt(5) > 0) {
+      begin(new Procedure("move", node -> move(node, range)));
+    } else if (random.nextInt(3) == 0) {
+      begin(new Procedure("transfer", this::transfer));
+    }
+    var unused = running.join();
+    kernel.sleep(MILLISECONDS.toNanos(random.nextInt(1, 200)));
   }
 
   private void drain(KvNode node) {

@@ -36,6 +36,9 @@ final class Queues implements Workload {
   private static final List<String> KINDS = List.of("a", "a", "b", UNORDERED, PLAIN);
   private static final int MAX_SHIFTS = 3;
 
+  /** The workers are slow, and a backlog would only make the seed long. */
+  private static final int MAX_JOBS = 400;
+
   /** The jobs of a kind are numbered in the order of their commits. */
   private record Task(String kind, long number) {}
 
@@ -43,6 +46,7 @@ final class Queues implements Workload {
   private final Map<String, WorkQueue<Task>> byCaller = new HashMap<>();
   private final Set<Long> plainRuns = new TreeSet<>();
   private int shifts;
+  private int attempts;
 
   Queues(Load load) {
     this.load = load;
@@ -51,6 +55,11 @@ final class Queues implements Workload {
   @Override
   public boolean isBrief() {
     return false;
+  }
+
+  @Override
+  public List<String> borders() {
+    return List.of("done/", "sent/", "work/", "work/live/", "work0");
   }
 
   @Override
@@ -65,6 +74,9 @@ final class Queues implements Workload {
       }
       workers.close(Duration.ofSeconds(load.oneOf(0, 3)));
       shifts--;
+      return;
+    }
+    if (attempts++ > MAX_JOBS) {
       return;
     }
     String kind = KINDS.get(load.random.nextInt(KINDS.size()));

@@ -25,6 +25,12 @@ final class RarePaths {
             "a replica catches up before it votes", "EligibilityCheck.beginToLearn")
         .forEach((what, method) -> kernel.countCalls("rare: " + what, method));
     kernel.expect("rare: a log is truncated");
+    kernel.expect("rare: the watermark overtakes a watch");
+    kernel.expect("rare: a file cannot be written");
+    kernel.expect("rare: a store fails");
+    kernel.countCalls("rare: a session expires", "interpret.Sessions.due");
+    kernel.expect("load: OverloadedException");
+    kernel.expect("load: DiskFullException");
     kernel.expect("rare: a checkpoint is installed");
   }
 }

@@ -47,11 +47,13 @@ final class Registers implements Workload, Watch.Events {
   }
 
   @Override
+  public List<String> borders() {
+    return List.of(prefix, prefix + "~~");
+  }
+
+  @Override
   public void act(Session session) {
-    if (load.random.nextInt(20) == 0) {
-      watch.moveTo(session);
-      return;
-    }
+    watch.tend(session);
     next = new AnyCall(session, load.random);
     clients.computeIfAbsent(session.name(), this::client).run();
   }

@@ -5,8 +5,10 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
+import io.kvorum.testkit.simulation.world.Ledger;
 import io.kvorum.testkit.simulation.world.SimNetwork;
 import java.time.Duration;
 import java.util.HashMap;
@@ -26,6 +28,11 @@ final class Scenario {
 
   private static final Duration MAX_PREPARED = Duration.ofMillis(1_500);
 
+  /** The longest stall of a call site, in a storm and between storms. */
+  private static final long LONG_STALL_NANOS = SECONDS.toNanos(2);
+
+  private static final long SHORT_STALL_NANOS = MILLISECONDS.toNanos(5);
+
   private final Kernel kernel;
   private final Random random;
   private final Deployment deployment;
@@ -34,16 +41,26 @@ final class Scenario {
   private final Operator operator;
   private final Faults faults;
   private final BadDays badDays;
+  private final Replicas replicas;
   private boolean mayStrike;
 
   private Scenario(Kernel kernel) {
     this.kernel = kernel;
     this.random = kernel.random();
-    this.deployment = new Deployment(Shape.draw(random), new SimNetwork(kernel));
+    this.deployment =
+        new Deployment(Shape.draw(random), Limits.draw(random), new SimNetwork(kernel));
     this.clients = new Clients(deployment, deployment.callers);
-    this.load = new Load(kernel, deployment.callers);
-    this.operator = new Operator(deployment);
-    this.faults = new Faults(deployment, clients, operator::askWhatCanStop);
+    this.load = new Load(kernel, deployment.callers, deployment.limits);
+    this.operator = new Operator(deployment, load.splitKeys(), load.maySplitAnywhere);
+    this.faults =
+        new Faults(
+            deployment,
+            clients,
+            machine -> {
+              operator.askWhatCanStop(machine);
+              load.burst(false);
+            });
+    this.replicas = new Replicas(deployment);
     this.badDays = new BadDays(deployment);
   }
 
@@ -53,14 +70,11 @@ final class Scenario {
   }
 
   private void run() {
-    kernel.note(deployment.shape.toString());
-    strikeAt("step: a move has closed its range", "RangeMigration.give");
-    operator.setUp();
-    strike(random.nextInt(4), () -> {});
-    faults.endAll();
-    operator.finish();
-    heal();
-    operator.configure();
+    kernel.note(deployment.shape + ", " + deployment.limits);
+    Limits.drawSizes(kernel);
+    kernel.stalls().pick(List.of(0, 2, 3, 6).get(random.nextInt(4)));
+    meetSteps();
+    form();
     boolean isSpreadEarly = random.nextInt(3) > 0;
     if (isSpreadEarly) {
       operator.spread();
@@ -71,35 +85,96 @@ final class Scenario {
     kernel.sleep(SECONDS.toNanos(1));
     load.quiet(true);
     load.start();
-    stayQuiet(MILLISECONDS.toNanos(random.nextInt(12_000)));
+    load.checkPromises(false);
+    stayQuiet(MILLISECONDS.toNanos(random.nextInt(random.nextInt(4) == 0 ? 10_000 : 2_000)));
     load.quiet(false);
     if (!isSpreadEarly) {
       operator.spread();
     }
-    for (int storms = random.nextInt(1, 4); storms > 0; storms--) {
+    for (int storms = random.nextInt(4) == 0 ? 2 : 1; storms > 0; storms--) {
+      kernel.stalls().limit(LONG_STALL_NANOS);
+      for (int sprints = load.isAlone ? 3 : 2; sprints > 0; sprints--) {
+        load.sprint(operator::stir);
+      }
       storm();
     }
-    if (random.nextInt(8) == 0) { // nothing that the faults have left may hold a call up for long
-      load.quiet(true);
-      kernel.sleep(Load.SETTLING_NANOS + SECONDS.toNanos(3));
-    }
-    load.stop();
-    load.judge(Objects.requireNonNull(deployment.any().node()).kv());
-    clients.stop();
-
-    if (deployment.shape.isPlaced() && deployment.shape.groups() == 0 && random.nextBoolean()) {
-      badDays.recover();
-    } else if (deployment.shape.isPlaced() && random.nextInt(3) == 0) {
-      if (random.nextInt(3) == 0) {
-        badDays.leaveVolumesOver();
-      } else if (deployment.shape.groups() > 0) {
-        badDays.refuseCopies();
-      } else {
-        badDays.restore();
-      }
+    if (random.nextInt(5) == 0) {
+      endWithBrokenMinority();
+    } else {
+      endHealthy();
     }
     kernel.note("STOP");
     deployment.close();
+  }
+
+  private void form() {
+    operator.setUp();
+    strike(random.nextInt(4), () -> {});
+    faults.endAll();
+    operator.finish();
+    heal();
+    operator.configure();
+  }
+
+  /* The judges make calls on all keys, and fail the seed unless these succeed within a minute. */
+  private void endWithBrokenMinority() {
+    Runnable mend = faults.breakOne();
+    strike(random.nextInt(6), () -> {});
+    faults.endAll();
+    load.stop();
+    judge(faults.sound());
+    clients.stop();
+    mend.run();
+    operator.finish();
+  }
+
+  private void endHealthy() {
+    if (random.nextInt(8) == 0) { // nothing that the faults have left may hold a call up for long
+      kernel.stalls().limit(0);
+      load.quiet(true);
+      kernel.sleep(Load.SETTLING_NANOS + SECONDS.toNanos(3));
+      load.quiet(false);
+    }
+    load.stop();
+    judge(deployment.machines);
+    clients.stop();
+    replicas.compareAtOnePosition(deployment.machines);
+
+    Shape shape = deployment.shape;
+    if (shape.isPlaced() && shape.groups() == 0 && random.nextInt(4) > 0) {
+      load.mayLoseCommits();
+      load.start();
+      if (random.nextBoolean()) {
+        badDays.recover();
+      } else {
+        badDays.restore();
+      }
+      load.stop();
+      judge(deployment.machines);
+      replicas.compareAtOnePosition(deployment.machines);
+    } else if (shape.isPlaced() && random.nextInt(4) == 0) {
+      if (shape.groups() > 0 && random.nextBoolean()) {
+        badDays.refuseCopies();
+      } else {
+        badDays.leaveVolumesOver();
+      }
+    } else {
+      load.checkPromises(true);
+    }
+  }
+
+  private void judge(List<Machine> sound) {
+    long end = kernel.nanos() + HEALING.toNanos();
+    Machine machine = sound.get(random.nextInt(sound.size()));
+    KvNode node;
+    while ((node = machine.node()) == null
+        || !machine.call(started -> started.live().isYes()).join()) {
+      if (kernel.nanos() > end) {
+        throw new AssertionError(machine + " does not run, though a majority is sound");
+      }
+      kernel.sleep(MILLISECONDS.toNanos(500));
+    }
+    load.judge(node.kv());
   }
 
   /* Without a fault no transaction holds its locks for long, whatever its caller does. */
@@ -124,30 +199,32 @@ final class Scenario {
   }
 
   private void storm() {
-    if (random.nextBoolean()) {
-      String seeds = deployment.seeds();
-      badDays.begin();
-      if (!seeds.equals(deployment.seeds())) {
-        clients.stop();
-        clients.start();
-      }
+    String seeds = deployment.seeds();
+    badDays.begin();
+    if (!seeds.equals(deployment.seeds())) {
+      clients.stop();
+      clients.start();
     }
+    kernel.stalls().renew();
     strike(
-        random.nextInt(5, 30),
+        random.nextInt(5, 22),
         () -> {
-          if (random.nextInt(3) == 0) {
+          if (random.nextBoolean()) {
             operator.begin();
           } else if (random.nextInt(3) == 0) {
             operator.askWhatCanStop(deployment.any());
           }
         });
+    kernel.stalls().limit(SHORT_STALL_NANOS);
     faults.endAll();
     operator.finish();
+    badDays.end();
     heal();
+    replicas.compare(deployment.machines);
   }
 
   private void strike(int count, Runnable between) {
-    int longestPause = List.of(300, 1_500, 3_000).get(random.nextInt(3));
+    int longestPause = List.of(300, 1_500, 2_500).get(random.nextInt(3));
     for (int i = 0; i < count; i++) {
       faults.strike();
       mayStrike = true;
@@ -157,20 +234,32 @@ final class Scenario {
     }
   }
 
-  /* A step of a few milliseconds would hardly ever meet a fault by chance. */
-  private void strikeAt(String step, String method) {
+  /* A step of a few milliseconds would hardly ever meet a fault or a second call by chance. */
+  private void meetSteps() {
+    kernel.onCount(Ledger.ELECTED, () -> load.burst(true));
+    at("a lease ends", "interpret.Leases.end", () -> load.burst(false));
+    at("a move catches up", "RangeMigration.catchUp", () -> load.burst(true));
+    at("a move has closed its range", "RangeMigration.give", () -> strikeOneIn(2));
+    at("a move has a step", "RangeMigration.step", () -> load.burst(false));
+    at(
+        "a commit over groups is decided",
+        "TwoPhaseCommit.sendDecision",
+        () -> {
+          strikeOneIn(100);
+          load.burst(false);
+        });
+  }
+
+  private void at(String step, String method, Runnable reaction) {
     SimProcess world = SimProcess.current();
-    kernel.countCalls(step, method);
-    kernel.onCount(
-        step,
-        () ->
-            world.later(
-                0,
-                () -> {
-                  if (mayStrike) {
-                    faults.strike();
-                  }
-                }));
+    kernel.countCalls("step: " + step, method);
+    kernel.onCount("step: " + step, () -> world.later(0, reaction));
+  }
+
+  private void strikeOneIn(int times) {
+    if (mayStrike && random.nextInt(times) == 0) {
+      faults.strike();
+    }
   }
 
   private void heal() {

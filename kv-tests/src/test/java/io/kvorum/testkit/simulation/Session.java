@@ -7,12 +7,15 @@ import static io.kvorum.testkit.simulation.Load.SECOND;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.lock.Lease;
 import io.kvorum.testkit.simulation.Callers.Caller;
+import io.kvorum.testkit.simulation.kernel.SimProcess;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -61,6 +64,35 @@ final class Session {
     return caller.process.name();
   }
 
+  SimProcess process() {
+    return caller.process;
+  }
+
+  /** An object that lives as long as this caller, or the load. The first call makes it. */
+  @SuppressWarnings("unchecked") // a name has one type
+  <T> T kept(String name, Supplier<T> maker) {
+    Object kept = caller.kept.get(name);
+    if (kept == null) {
+      T made = maker.get();
+      kept = caller.kept.putIfAbsent(name, made); // the maker may have waited
+      if (kept == null) {
+        kept = made;
+      } else {
+        Caller.close(made);
+      }
+    }
+    return (T) kept;
+  }
+
+  /** The lease of this caller. */
+  Lease lease() {
+    return kept("lease", () -> Lease.open(kv(), Duration.ofSeconds(load.oneOf(1, 3, 10))));
+  }
+
+  boolean isGone() {
+    return caller.isGone;
+  }
+
   @Nullable RuntimeException lastFailure() {
     return lastFailure;
   }
@@ -89,7 +121,7 @@ final class Session {
     boolean isShort = load.random.nextInt(100) < shortTimeoutPercent;
     long millis = isShort ? 1 + load.random.nextInt(longestShortMillis()) : LONG_TIMEOUT.toMillis();
     long began = load.kernel.nanos();
-    long paused = caller.process.pausedNanos();
+    long paused = heldUpNanos();
     Future<?> alarm = isQuietSince(began) ? failIfSlow(name, began) : null;
     if (alarm != null) {
       load.quietCalls.add(alarm);
@@ -106,9 +138,13 @@ final class Session {
         alarm.cancel(false);
         load.quietCalls.removeIf(Future::isDone);
       }
-      long took = load.kernel.nanos() - began - (caller.process.pausedNanos() - paused);
+      long took = load.kernel.nanos() - began - (heldUpNanos() - paused);
       judge(name, began, took, millis, failure);
     }
+  }
+
+  private long heldUpNanos() {
+    return caller.process.pausedNanos() + caller.process.stalledNanos();
   }
 
   private int longestShortMillis() {
@@ -166,6 +202,7 @@ final class Session {
     if (caller.hasCrashed || e instanceof StoreFailedException) {
       return new OutcomeUnknownException("the caller has crashed or failed: " + e, e);
     } else if (e instanceof ReadTimestampCompactedException) {
+      load.check(load.forgets(), () -> name + " ends within the retention: " + e);
       return new UnavailableException(e.toString(), e);
     } else if (e instanceof TryLaterException
         || e instanceof ConflictException
@@ -181,6 +218,7 @@ final class Session {
     boolean isUnserved =
         failure != null
             && isLong
+            && !(failure instanceof OverloadedException && load.limits.areTight())
             && !(failure.getCause() instanceof ReadTimestampCompactedException);
     String broken = null;
     if (took > timeoutMillis * MILLI + GRACE_NANOS && !caller.hasCrashed) {

@@ -30,7 +30,7 @@ record Shape(
     return new Shape(
         isPlaced ? replicas + random.nextInt(replicas == 5 ? 2 : 3) : replicas,
         isPlaced ? replicas : 0,
-        random.nextInt(3),
+        isPlaced || random.nextBoolean() ? List.of(0, 1, 1, 2).get(random.nextInt(4)) : 0,
         isPlaced && random.nextInt(3) == 0 ? 3 : 0,
         random.nextInt(4),
         random.nextBoolean() ? SyncMode.SYNC : SyncMode.NOWAL,

@@ -49,6 +49,11 @@ final class Tables implements Workload {
   }
 
   @Override
+  public List<String> borders() {
+    return List.of("tbl/", "tbl/row/", "tbl0");
+  }
+
+  @Override
   public void act(Session session) {
     int id = load.random.nextInt(ROWS);
     int kind = load.random.nextInt(30);

@@ -45,6 +45,13 @@ final class Watch {
     this.events = events;
   }
 
+  /** Comes to this caller if the watch has ended, and now and then. */
+  void tend(Session session) {
+    if (load.random.nextInt(current == null || current.session.isGone() ? 3 : 40) == 0) {
+      moveTo(session);
+    }
+  }
+
   /** Subscribes and returns. The subscription lasts until the next one, or until it fails. */
   void moveTo(Session session) {
     if (isBusy) {
@@ -107,7 +114,9 @@ final class Watch {
   private final class Subscriber implements Flow.Subscriber<CommitEvent> {
     private final Session session;
     private final SimProcess process = SimProcess.current();
-    private final boolean asksOneByOne = load.random.nextBoolean();
+    private final long demand = load.oneOf(1, 1, 3, 1_000_000);
+    private final int slowMillis = load.oneOf(0, 0, 0, 30);
+    private long asked;
     private Flow.@Nullable Subscription subscription;
 
     Subscriber(Session session) {
@@ -118,7 +127,7 @@ final class Watch {
     public void onSubscribe(Flow.Subscription given) {
       subscription = given;
       if (current == this) {
-        given.request(asksOneByOne ? 1 : Long.MAX_VALUE);
+        ask();
       } else {
         given.cancel();
       }
@@ -133,9 +142,17 @@ final class Watch {
       load.check(event.commitTs() > seen, () -> "after " + seen + " a watch delivers " + event);
       seen = event.commitTs();
       events.next(event);
-      if (asksOneByOne) {
-        Objects.requireNonNull(subscription).request(1);
+      load.check(--asked >= 0, () -> "a watch delivers more than was asked for");
+      if (asked == 0 && slowMillis > 0 && load.isRunning()) {
+        process.later(load.random.nextLong(slowMillis * MILLI), this::ask);
+      } else if (asked == 0) {
+        ask();
       }
+    }
+
+    private void ask() {
+      asked += demand;
+      Objects.requireNonNull(subscription).request(demand);
     }
 
     @Override
@@ -146,7 +163,8 @@ final class Watch {
       current = null;
       load.kernel.remark("the watch of " + range + " ends with " + error);
       if (error instanceof ReadTimestampCompactedException) {
-        load.kernel.count("load: watches behind the watermark");
+        load.kernel.count("rare: the watermark overtakes a watch");
+        load.check(load.forgets(), () -> "a watch ends within the retention: " + error);
         seen = -1;
       } else if (!(error instanceof KvException) && !session.hasCrashed()) {
         load.kernel.fail(new AssertionError("a watch has ended with " + error, error));

@@ -119,7 +119,7 @@ final class BlobWrite {
       byte[] next = value.readNBytes(SHORT_BYTES);
       if (next.length == SHORT_BYTES) {
         byte[] blob = Arrays.copyOf(next, BlobStore.BLOB_BYTES);
-        int more = value.readNBytes(blob, SHORT_BYTES, BlobStore.BLOB_BYTES - SHORT_BYTES);
+        int more = value.readNBytes(blob, SHORT_BYTES, blob.length - SHORT_BYTES);
         int length = SHORT_BYTES + more;
         next = length == blob.length ? blob : Arrays.copyOf(blob, length);
       }

@@ -51,6 +51,8 @@ final class Dispatcher extends JdkHooks {
   /** Counts down when the seed has ended, well or badly. */
   final CountDownLatch end = new CountDownLatch(1);
 
+  final Stalls stalls;
+
   private final Random random;
   private final int stepsPerPreemption;
   private final PriorityQueue<Alarm> alarms = new PriorityQueue<>();
@@ -76,7 +78,8 @@ final class Dispatcher extends JdkHooks {
   private int threadCount;
   private boolean isOver;
 
-  Dispatcher(Random random) {
+  Dispatcher(Random random, Stalls stalls) {
+    this.stalls = stalls;
     this.random = random;
     stepsPerPreemption = STEPS_PER_PREEMPTION[random.nextInt(STEPS_PER_PREEMPTION.length)];
     stepsToPreemption = 1 + random.nextInt(2 * stepsPerPreemption);
@@ -208,11 +211,26 @@ final class Dispatcher extends JdkHooks {
     addWork();
     if (--stepsToPreemption == 0) {
       stepsToPreemption = 1 + random.nextInt(2 * stepsPerPreemption);
-      Alarm task = running.task;
-      if ((task == null || task.isPreemptible) && Preemption.isAllowed()) {
+      if (mayPreempt()) {
         block(Wait.KERNEL, null, random.nextInt(STALL_NANOS[random.nextInt(STALL_NANOS.length)]));
       }
     }
+  }
+
+  /** A call site at which the seed may stall the running thread. */
+  void passSite(int site) {
+    long nanos = running.unobserved > 0 ? 0 : stalls.nanosAt(site);
+    if (nanos > 0 && mayPreempt()) {
+      long began = now;
+      SimProcess process = running.process;
+      block(Wait.KERNEL, null, nanos);
+      process.stalledNanos += now - began;
+    }
+  }
+
+  private boolean mayPreempt() {
+    Alarm task = running.task;
+    return (task == null || task.isPreemptible) && Preemption.isAllowed();
   }
 
   private void addWork() {

@@ -65,6 +65,32 @@ public final class Hooks {
     }
   }
 
+  public static void site(int site) {
+    if (JdkHooks.hasTurn()) {
+      dispatcher().passSite(site);
+    }
+  }
+
+  public static void changeFile(int site) throws DiskFailure {
+    if (JdkHooks.hasTurn() && dispatcher().running.unobserved == 0) {
+      DiskFailure failure = SimProcess.current().fileErrors.apply(site);
+      if (failure != null && Preemption.isCalledByProduct()) {
+        Kernel.current().count("rare: a file cannot be written");
+        throw failure;
+      }
+    }
+  }
+
+  public static int constant(int inProduct, String knob) {
+    return (int) constant((long) inProduct, knob);
+  }
+
+  public static long constant(long inProduct, String knob) {
+    return JdkHooks.hasTurn()
+        ? Kernel.current().constants.getOrDefault(knob, inProduct)
+        : inProduct;
+  }
+
   public static void beginInitialiser() {
     if (JdkHooks.hasTurn()) {
       dispatcher().running.unobserved++;
@@ -92,7 +118,9 @@ public final class Hooks {
   }
 
   public static void backgroundTaskFailed(Throwable failure) {
-    Kernel.current().fail(new AssertionError("a background task has failed", failure));
+    if (!DiskFailure.isBehind(failure)) {
+      Kernel.current().fail(new AssertionError("a background task has failed", failure));
+    }
   }
 
   public static long seed() {

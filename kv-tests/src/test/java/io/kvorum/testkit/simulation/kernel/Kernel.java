@@ -47,6 +47,7 @@ public final class Kernel {
   static @Nullable Kernel active;
 
   final Dispatcher dispatcher;
+  final Map<String, Long> constants = new HashMap<>();
   private final long seed;
   private final Random random;
   private final Random processSeeds;
@@ -66,7 +67,8 @@ public final class Kernel {
   private Kernel(long seed) {
     this.seed = seed;
     Random seeds = new SeededRandom(seed);
-    dispatcher = new Dispatcher(new SeededRandom(seeds.nextLong()));
+    dispatcher =
+        new Dispatcher(new SeededRandom(seeds.nextLong()), new Stalls(new SeededRandom(~seed)));
     random = new SeededRandom(seeds.nextLong());
     processSeeds = new SeededRandom(seeds.nextLong());
   }
@@ -201,6 +203,23 @@ public final class Kernel {
   public void countCalls(String what, String method) {
     expect(what);
     unobserved(() -> Probes.add(what, method));
+  }
+
+  /**
+   * Gives a constant of the product another value in this seed; see {@link Knobs}.
+   *
+   * @param value null for that of the product
+   */
+  public void setConstant(String name, @Nullable Integer value) {
+    unobserved(() -> Knobs.add(name));
+    if (value != null) {
+      note(name + " is " + value);
+      constants.put(name, (long) value);
+    }
+  }
+
+  public Stalls stalls() {
+    return dispatcher.stalls;
   }
 
   /** Ends the seed when the calling thread next blocks. The first failure is kept. */

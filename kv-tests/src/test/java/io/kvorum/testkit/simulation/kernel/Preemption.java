@@ -20,6 +20,14 @@ final class Preemption {
     return STACK.walk(frames -> isAllowed(frames.iterator()));
   }
 
+  /**
+   * False if the running code works for the simulated log or store, which use the product's files.
+   */
+  static boolean isCalledByProduct() {
+    return STACK.walk(
+        frames -> frames.noneMatch(frame -> frame.getClassName().matches(".*\\.Sim(Log|Host).*")));
+  }
+
   private static boolean isAllowed(Iterator<StackWalker.StackFrame> innermostFirst) {
     boolean isInTestkit = false;
     while (innermostFirst.hasNext()) {

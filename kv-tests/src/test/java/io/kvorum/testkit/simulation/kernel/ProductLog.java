@@ -7,6 +7,7 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -48,6 +49,9 @@ final class ProductLog extends UnsynchronizedAppenderBase<ILoggingEvent> {
     line.append(": ").append(event.getFormattedMessage());
     for (IThrowableProxy e = event.getThrowableProxy(); e != null; e = e.getCause()) {
       line.append(" <- ").append(e.getClassName()).append(": ").append(e.getMessage());
+      if (e.getMessage() == null) {
+        line.append(Stream.of(e.getStackTraceElementProxyArray()).limit(3).toList());
+      }
     }
     return line.toString();
   }

@@ -13,6 +13,7 @@ import static org.objectweb.asm.Opcodes.CHECKCAST;
 import static org.objectweb.asm.Opcodes.F_FULL;
 import static org.objectweb.asm.Opcodes.GETSTATIC;
 import static org.objectweb.asm.Opcodes.H_INVOKESTATIC;
+import static org.objectweb.asm.Opcodes.INVOKEINTERFACE;
 import static org.objectweb.asm.Opcodes.INVOKESTATIC;
 import static org.objectweb.asm.Opcodes.IRETURN;
 import static org.objectweb.asm.Opcodes.MONITORENTER;
@@ -28,6 +29,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassVisitor;
@@ -57,6 +59,12 @@ final class ProductRewriter extends ClassVisitor {
           "io/kvorum/raft/KvorumClient.builder",
           "io/kvorum/raft/Recovery.open",
           TESTKIT + "FreePorts.choose");
+
+  /** The calls that a failing disk refuses. All of them declare an IOException. */
+  private static final Pattern FILE_CHANGES =
+      Pattern.compile(
+          "java/nio/file/Files\\.(write.*|newOutputStream|move|copy|create.*|delete.*)"
+              + "|java/nio/channels/FileChannel\\.(write|force|truncate)");
 
   private static final String INITIALISER = "<clinit>";
 
@@ -187,6 +195,7 @@ final class ProductRewriter extends ClassVisitor {
     private final boolean isInitialiser;
     private final boolean isBridge;
     private final Label begin = new Label();
+    private int sites;
 
     Body(MethodVisitor writer, int access, String method, String descriptor) {
       super(ASM9, writer);
@@ -251,6 +260,30 @@ final class ProductRewriter extends ClassVisitor {
     }
 
     @Override
+    public void visitIntInsn(int opcode, int operand) {
+      super.visitIntInsn(opcode, operand);
+      knob(operand, "(ILjava/lang/String;)I");
+    }
+
+    @Override
+    public void visitLdcInsn(Object value) {
+      super.visitLdcInsn(value);
+      if (value instanceof Integer number) {
+        knob(number, "(ILjava/lang/String;)I");
+      } else if (value instanceof Long number) {
+        knob(number, "(JLjava/lang/String;)J");
+      }
+    }
+
+    private void knob(long value, String hookDescriptor) {
+      String knob = isInitialiser ? null : Knobs.of(owner, value);
+      if (knob != null) {
+        mv.visitLdcInsn(knob);
+        hook("constant", hookDescriptor);
+      }
+    }
+
+    @Override
     public void visitTypeInsn(int opcode, String type) {
       super.visitTypeInsn(opcode, opcode == NEW ? subclassOf(type) : type);
     }
@@ -273,6 +306,12 @@ final class ProductRewriter extends ClassVisitor {
     @Override
     public void visitMethodInsn(
         int opcode, String type, String name, String callee, boolean isInterface) {
+      if (opcode == INVOKEINTERFACE && type.startsWith("io/kvorum/")) {
+        site("site");
+      } else if (type.startsWith("java/nio/")
+          && FILE_CHANGES.matcher(key(type, name, "")).matches()) {
+        site("changeFile");
+      }
       if (owner.startsWith(TESTKIT) && REAL_WORLD.contains(key(type, name, ""))) {
         String replacement = name + "Of" + type.substring(type.lastIndexOf('/') + 1);
         super.visitMethodInsn(INVOKESTATIC, SIMULATION + "TestWorld", replacement, callee, false);
@@ -342,6 +381,14 @@ final class ProductRewriter extends ClassVisitor {
     private void step() {
       if (isProduct) {
         hook("step", "()V");
+        site("site");
+      }
+    }
+
+    private void site(String name) {
+      if (isProduct) {
+        mv.visitLdcInsn(key(owner, method, descriptor + sites++).hashCode());
+        hook(name, "(I)V");
       }
     }
 

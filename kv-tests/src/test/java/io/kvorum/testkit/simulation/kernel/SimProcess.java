@@ -14,6 +14,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,8 @@ public final class SimProcess {
   final Deque<Alarm> heldTasks = new ArrayDeque<>();
   final List<SimThread> heldThreads = new ArrayList<>();
   boolean isPaused;
+  long stalledNanos;
+  Function<Integer, @Nullable DiskFailure> fileErrors = site -> null;
 
   private final Dispatcher dispatcher;
   private final String name;
@@ -116,6 +119,16 @@ public final class SimProcess {
   /** The sum of the pauses that have ended. */
   public long pausedNanos() {
     return pausedNanos;
+  }
+
+  /** The sum of its threads' {@link Stalls}. */
+  public long stalledNanos() {
+    return stalledNanos;
+  }
+
+  /** Sets what the product gets when it changes a file, by the call site; null for no error. */
+  public void failFiles(Function<Integer, @Nullable DiskFailure> errors) {
+    fileErrors = errors;
   }
 
   /** Sets the wall clock forward, or back. Shifts add up. */

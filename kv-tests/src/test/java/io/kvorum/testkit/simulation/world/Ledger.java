@@ -18,6 +18,9 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
  */
 public final class Ledger {
 
+  /** What the kernel counts for each new leader. */
+  public static final String ELECTED = "step: a leader is elected";
+
   private static final class Group {
     final Map<Long, String> leaders = new HashMap<>();
     final Map<Long, LogEntryProto> entries = new HashMap<>();
@@ -44,6 +47,7 @@ public final class Ledger {
     if (where.isGone) {
       return;
     }
+    Kernel.current().count(ELECTED);
     Group group = groups.computeIfAbsent(name, unused -> new Group());
     String other = group.leaders.put(term, leader.self());
     if (other != null) {

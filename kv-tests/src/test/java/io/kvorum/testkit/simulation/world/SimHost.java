@@ -3,6 +3,7 @@ package io.kvorum.testkit.simulation.world;
 
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.fsm.interpret.StateReads;
@@ -18,10 +19,13 @@ import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.memory.InMemoryMvccStore;
+import io.kvorum.testkit.simulation.kernel.DiskFailure;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +33,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The environment of one life of a node: the simulated Raft and network, and stores in memory. A
@@ -43,9 +49,15 @@ public final class SimHost implements Environment {
   private final Ledger ledger;
   private final List<SimRaft> rafts = new ArrayList<>();
   private final Map<Path, InMemoryMvccStore> stores = new TreeMap<>();
-  private long diskStalledUntil;
+  private final SimDisk disk;
 
   public SimHost(Endpoint endpoint, SimNetwork network, Ledger ledger) {
+    this(endpoint, network, ledger, new SimDisk());
+  }
+
+  public SimHost(Endpoint endpoint, SimNetwork network, Ledger ledger, SimDisk disk) {
+    this.disk = disk;
+    endpoint.process.failFiles(site -> endpoint.isGone ? null : disk.errorAt(site));
     this.endpoint = endpoint;
     this.network = network;
     this.ledger = ledger;
@@ -117,18 +129,66 @@ public final class SimHost implements Environment {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {CheckpointableStore.class},
-            (self, method, arguments) -> {
-              if (method.getName().equals("close")
-                  && stores.remove(directory, store)
-                  && !endpoint.isGone) {
-                save(directory, store);
-              }
-              try {
-                return method.invoke(store, arguments);
-              } catch (InvocationTargetException e) {
-                throw e.getCause();
-              }
-            });
+            new OnDisk(directory, store));
+  }
+
+  /** The call site that stands for all calls of a store's method. */
+  public static int siteOf(String method) {
+    return method.hashCode();
+  }
+
+  /** As on a real disk, a store stops for good at its first failed write. */
+  private final class OnDisk implements InvocationHandler {
+    private final Path directory;
+    private final InMemoryMvccStore store;
+    private Consumer<StoreFailedException> listener = failure -> {};
+    private @Nullable StoreFailedException failure;
+
+    OnDisk(Path directory, InMemoryMvccStore store) {
+      this.directory = directory;
+      this.store = store;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // the parameter of onFailure
+    public Object invoke(Object self, Method method, Object[] arguments) throws Throwable {
+      switch (method.getName()) {
+        case "close" -> close();
+        case "onFailure" -> listener = (Consumer<StoreFailedException>) arguments[0];
+        case "openRaftBatch", "applyMutations", "compact" -> write(method);
+        default -> checkNotFailed();
+      }
+      try {
+        return method.invoke(store, arguments);
+      } catch (InvocationTargetException e) {
+        throw e.getCause();
+      }
+    }
+
+    private void write(Method method) {
+      checkNotFailed();
+      DiskFailure error = endpoint.isGone ? null : disk.errorAt(siteOf(method.getName()));
+      if (error != null) {
+        Kernel.current().count("rare: a store fails");
+        failure = new StoreFailedException("the store has failed: " + error.getMessage(), error);
+        listener.accept(failure);
+        throw failure;
+      }
+    }
+
+    private void checkNotFailed() {
+      if (failure != null) {
+        throw new StoreFailedException(String.valueOf(failure.getMessage()), failure);
+      }
+    }
+
+    private void close() {
+      if (stores.remove(directory, store)
+          && !endpoint.isGone
+          && (failure == null || store.syncMode() == SyncMode.SYNC)) {
+        save(directory, store);
+      }
+    }
   }
 
   private static void save(Path directory, InMemoryMvccStore store) {
@@ -165,13 +225,8 @@ public final class SimHost implements Environment {
     return rafts.stream().anyMatch(SimRaft::leadsAGroup);
   }
 
-  /** No fsync of a log ends before this time has passed. */
-  public void stallDisk(long nanos) {
-    diskStalledUntil = Kernel.current().nanos() + nanos;
-  }
-
   long diskStallNanos() {
-    return Math.max(0, diskStalledUntil - Kernel.current().nanos());
+    return disk.delayNanos();
   }
 
   public Endpoint endpoint() {

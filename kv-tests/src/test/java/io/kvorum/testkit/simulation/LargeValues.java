@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.simulation;
+
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.testkit.GeneratedValue;
+import io.kvorum.testkit.history.Latin;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Streams that overwrite two keys. A read finds a whole value, which was neither refused nor
+ * overwritten before the read began.
+ */
+final class LargeValues implements Workload {
+
+  private static final int MAX_WRITES = 100;
+
+  /** Values differ in their lengths by multiples of this, from chunks in the log to five blobs. */
+  private static final int STEP_BYTES = 101;
+
+  private final Load load;
+  private final List<Overwrites> keys;
+  private int writes;
+
+  LargeValues(Load load) {
+    this.load = load;
+    // Megabytes in each checkpoint would take most of a seed's time.
+    load.kernel.setConstant("LargeWrite.CHUNK_BYTES", 20);
+    load.kernel.setConstant("BlobWrite.SHORT_BYTES", 500);
+    load.kernel.setConstant("BlobStore.BLOB_BYTES in BlobWrite", 2_000);
+    this.keys = List.of(new Overwrites(load, "large/0"), new Overwrites(load, "large/1"));
+  }
+
+  @Override
+  public List<String> borders() {
+    return List.of("large/", "large/1", "large0");
+  }
+
+  @Override
+  public boolean isBrief() {
+    return false;
+  }
+
+  @Override
+  public void act(Session session) {
+    Overwrites key = keys.get(load.random.nextInt(keys.size()));
+    if (load.random.nextInt(3) == 0 && writes < MAX_WRITES) {
+      writes++;
+      key.write(
+          number ->
+              session.guarded(
+                  "putStream",
+                  () -> session.kv().putStream(Latin.bytes(key.name), valueOf(number).stream())));
+    } else {
+      read(session, key, load.random.nextBoolean());
+    }
+  }
+
+  @Override
+  public void judge(Session session) {
+    keys.forEach(key -> read(session, key, true));
+  }
+
+  private void read(Session session, Overwrites key, boolean toItsEnd) {
+    key.read(() -> session.guarded("openStream", () -> numberAt(session.kv(), key.name, toItsEnd)));
+  }
+
+  private static int numberAt(ReplicatedKv kv, String key, boolean toItsEnd) {
+    try (LargeValue value = kv.openStream(Latin.bytes(key))) {
+      int number = value == null ? 0 : (int) value.length() / STEP_BYTES;
+      if (value != null && toItsEnd) {
+        valueOf(number).check(value);
+      }
+      return number;
+    } catch (IOException e) {
+      throw new UnavailableException("a stream was broken off", e);
+    }
+  }
+
+  private static GeneratedValue valueOf(int number) {
+    return new GeneratedValue(number, (long) STEP_BYTES * number);
+  }
+}
