@@ -63,7 +63,7 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
           }
           position = event.commitTs();
           inbox.subscription.join().request(1);
-        } else if (loop.failure().isPresent()) { // a watch is silent in an outage, too
+        } else { // a watch is silent in an outage, too
           long unused = kv.readTimestamp(format.range(), ReadOptions.linearizable());
         }
         loop.succeeded();
