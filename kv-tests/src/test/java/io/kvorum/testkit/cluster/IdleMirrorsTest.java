@@ -39,8 +39,11 @@ class IdleMirrorsTest {
   private static final Duration PERIOD = Duration.ofSeconds(8);
   private static final long STEP_MILLIS = 20;
 
-  /** All mirrors share two polls a second for their progress, however many they are. */
-  private static final long SHARED_BYTES_A_SECOND = 2 * 64;
+  /**
+   * All mirrors share two polls a second for their progress, however many they are. A poll has 50
+   * to 70 bytes; it is longer if it names a further group.
+   */
+  private static final long SHARED_BYTES_A_SECOND = 2 * 80;
 
   @TempDir Path folder;
 

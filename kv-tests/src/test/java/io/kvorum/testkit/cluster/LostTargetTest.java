@@ -87,6 +87,8 @@ final class LostTargetTest {
     beginMove(n2, "b");
     assertThat(reached.await(30, TimeUnit.SECONDS)).isTrue();
     cluster.stop("n3");
+    // Until the mover sees its connection end, it may send a step whose outcome stays unknown.
+    Thread.sleep(100);
     lost.countDown();
     return cluster;
   }
