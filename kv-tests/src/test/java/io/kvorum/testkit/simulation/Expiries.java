@@ -16,6 +16,7 @@ import io.kvorum.testkit.history.Latin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Values with a time to live. A read at any timestamp shows a value exactly from its commit to its
@@ -28,7 +29,9 @@ final class Expiries implements Workload {
     final long timeToLive;
     final long written;
     final long commitTs;
-    boolean isGone;
+
+    /** Who has first seen that it is gone. No read may show it from then on. */
+    @Nullable String goneAt;
 
     Value(String name, long timeToLive, long written, long commitTs) {
       this.name = name;
@@ -79,7 +82,10 @@ final class Expiries implements Workload {
 
   @Override
   public void judge(Session session) {
-    values.stream().filter(value -> value.isGone).limit(20).forEach(value -> check(session, value));
+    values.stream()
+        .filter(value -> value.goneAt != null)
+        .limit(20)
+        .forEach(value -> check(session, value));
   }
 
   private void write(Session session) {
@@ -167,21 +173,32 @@ final class Expiries implements Workload {
                   + ", which expired at "
                   + value.expiryTs());
       if (!isShown && ts >= value.commitTs) {
-        value.isGone = true; // no read may show it from now on
+        value.goneAt =
+            value.goneAt != null ? value.goneAt : "the mirror of " + session.name() + " at " + ts;
       }
     }
   }
 
   private void check(Session session, Value value) {
-    boolean wasGone = value.isGone;
+    String goneAt = value.goneAt;
     long asked = load.kernel.nanos() - value.written;
     boolean exists =
         load.random.nextBoolean()
             ? session.call("exists", kv -> kv.exists(value.key()))
             : session.call("expiryOf", kv -> kv.expiryOf(value.key())).isPresent();
     long answered = load.kernel.nanos() - value.written;
-    value.isGone |= !exists;
-    load.check(!(exists && wasGone), () -> value.name + " has expired, and is there again");
+    value.goneAt = exists ? value.goneAt : "a read at " + session.name();
+    load.check(
+        !exists || goneAt == null,
+        () ->
+            value.name
+                + ", of "
+                + value.commitTs
+                + " to "
+                + value.expiryTs()
+                + ", was gone in "
+                + goneAt
+                + ", and is there again");
     // After a wrong clock, the time of a log may pass at half speed, or leap to another group's.
     boolean isOnTime =
         exists

@@ -81,7 +81,7 @@ final class StoppingNodeTest {
           "sharding is closed",
           () -> {
             if (SimProcess.current().equals(process)) {
-              reads.add(kv.getAsync(KEY));
+              reads.add(CompletableFuture.completedFuture(KEY).thenCompose(kv::getAsync));
               for (Machine other : cluster.machines) {
                 Runnable unusedMend = cluster.network.cut(other.name, closing.name);
               }
