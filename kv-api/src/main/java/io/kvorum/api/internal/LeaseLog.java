@@ -37,6 +37,8 @@ public interface LeaseLog {
   /**
    * The group whose state machine can keep these keys for a lease. Null if there is none: a member
    * runs an earlier release, or the keys lie in several groups.
+   *
+   * @throws io.kvorum.api.UnavailableException if that is not known yet
    */
   @Nullable String groupOf(KeyRange keys);
 

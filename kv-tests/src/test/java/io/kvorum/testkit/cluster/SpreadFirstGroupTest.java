@@ -281,9 +281,47 @@ final class SpreadFirstGroupTest {
     }
   }
 
+  @Test
+  void theFirstClaimOfANewClientKeepsItsPlaceInTheQueueOfAFurtherGroup() {
+    try (KvNode node = withGroup("locks");
+        Lease local = Lease.open(node.kv(), PATIENCE)) {
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      node.groups().move(MOVED, "b", PATIENCE);
+      HeldLock held = local.lock("lock", PATIENCE);
+      for (int round = 0; round < 10; round++) {
+        try (KvorumClient client = KvorumClient.builder().seeds(addressOf(node)).start();
+            Lease remote = Lease.open(client.kv(), PATIENCE)) {
+          CompletableFuture<HeldLock> first = remote.lockAsync("lock", PATIENCE);
+          awaitWaiters(node, 1);
+          CompletableFuture<HeldLock> second = local.lockAsync("lock", PATIENCE);
+          awaitWaiters(node, 2);
+
+          held.close();
+
+          HeldLock next = first.applyToEither(second, lock -> lock).join();
+          assertThat(second).as("the later claim").isNotDone();
+          next.close();
+          held = second.join();
+        }
+      }
+    }
+  }
+
+  private static void awaitWaiters(KvNode node, int count) {
+    KeyRange queue = KeyRange.prefix(bytes("kvorum.lock/queue/"));
+    await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> node.kv().scan(queue, 9).size() == count);
+  }
+
+  private static String addressOf(KvNode node) {
+    return node.members().values().iterator().next().address();
+  }
+
   private KvNode withGroup(String folder) {
     KvNode node = KvNode.open(dir.resolve(folder));
-    String member = node.id() + "=" + node.members().values().iterator().next().address();
+    String member = node.id() + "=" + addressOf(node);
     var unused = node.groups().add("b", member).awaitLeader(PATIENCE);
     return node;
   }

@@ -266,13 +266,24 @@ public final class GroupWrites {
         : submitter.writeAfter(() -> level.reach(request.level(), deadline), encoded, deadline);
   }
 
-  /** Whether the group's state machine keeps leases, as far as this node knows. */
+  /**
+   * Whether the group's state machine keeps leases, as far as this node knows.
+   *
+   * @throws UnavailableException while the group is first asked. A claim that used a transaction
+   *     meanwhile would let later claims pass.
+   */
   boolean keepsLeases() {
+    boolean isPending = level.isPending(); // before the level, which an answer raises first
+    boolean keeps;
     try {
-      return level.has(Request.LEASE_LEVEL);
+      keeps = level.has(Request.LEASE_LEVEL);
     } catch (UnavailableException noRight) {
       return false; // the lease's transaction meets the same refusal, and tells the caller
     }
+    if (!keeps && isPending) {
+      throw new UnavailableException("the group has not told its feature level yet", null);
+    }
+    return keeps;
   }
 
   /** Submits a batch of a lease, see {@link Submitter#lease}. */

@@ -21,6 +21,7 @@ final class RemoteLevel implements GroupLevel.Stored {
   private final Failover members;
   private final AtomicBoolean asking = new AtomicBoolean();
   private final AtomicInteger known = new AtomicInteger(FeatureLevel.FIRST);
+  private volatile boolean isPending = true;
 
   RemoteLevel(Failover members) {
     this.members = members;
@@ -34,9 +35,18 @@ final class RemoteLevel implements GroupLevel.Stored {
       CompletableFuture<Integer> unused =
           CompletableFuture.completedFuture(members.scheduler().deadline(TIMEOUT))
               .thenCompose(this::ask)
-              .whenComplete((level, error) -> asking.set(false));
+              .whenComplete(
+                  (level, error) -> {
+                    isPending = false;
+                    asking.set(false);
+                  });
     }
     return known.get();
+  }
+
+  @Override
+  public boolean isPending() {
+    return isPending;
   }
 
   @Override

@@ -55,6 +55,11 @@ public final class GroupLevel {
     default int asked(Deadline deadline) {
       return known();
     }
+
+    /** Whether a node without a replica has yet to see the end of its first question. */
+    default boolean isPending() {
+      return false;
+    }
   }
 
   /** The bound that a node sets to the level of one of its groups. */
@@ -166,6 +171,11 @@ public final class GroupLevel {
       reached = stored.known();
     }
     return reached >= level;
+  }
+
+  /** Whether {@link #has(int)} may deny a level only because nobody has answered yet. */
+  public boolean isPending() {
+    return stored.isPending();
   }
 
   /** Like {@link #has(int)}, for a thread that may wait, see {@link Stored#asked}. */
