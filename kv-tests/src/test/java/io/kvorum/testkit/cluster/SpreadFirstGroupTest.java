@@ -307,6 +307,21 @@ final class SpreadFirstGroupTest {
     }
   }
 
+  @Test
+  void aMoveWaitsAtTheLimitOfWritesInFlight() {
+    KvNode.Builder tight = KvNode.builder().dataDir(dir).maxInFlight(1, 64L << 20);
+    try (KvNode node = withGroup(tight.start())) {
+      for (int i = 0; i < 40; i++) { // several batches
+        node.kv().put(bytes("z" + i), new byte[60_000]);
+      }
+      node.groups().route(Routes.all(KvGroups.FIRST));
+
+      node.groups().move(MOVED, "b", PATIENCE);
+
+      assertThat(node.groups().get("b").kv().scan(MOVED, 99)).hasSize(40);
+    }
+  }
+
   private static void awaitWaiters(KvNode node, int count) {
     KeyRange queue = KeyRange.prefix(bytes("kvorum.lock/queue/"));
     await()
@@ -320,7 +335,10 @@ final class SpreadFirstGroupTest {
   }
 
   private KvNode withGroup(String folder) {
-    KvNode node = KvNode.open(dir.resolve(folder));
+    return withGroup(KvNode.open(dir.resolve(folder)));
+  }
+
+  private static KvNode withGroup(KvNode node) {
     String member = node.id() + "=" + addressOf(node);
     var unused = node.groups().add("b", member).awaitLeader(PATIENCE);
     return node;

@@ -5,12 +5,12 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
-import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.UploadChecksum;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -147,13 +147,7 @@ public final class LargeWrite {
     Deadline deadline = ticker.deadline(timeout);
     while (true) {
       try {
-        return way.submit(deadline).await();
-      } catch (OverloadedException e) {
-        long pause = e.retryAfter().toNanos();
-        if (deadline.remainingNanos() <= pause) {
-          throw e;
-        }
-        ticker.pause(pause, "while too much was in flight");
+        return Waiting.forRoom(deadline, ticker, () -> way.submit(deadline).await());
       } catch (KeyLockedException e) {
         if (deadline.remainingNanos() <= LOCKED_NANOS) {
           throw e;

@@ -3,11 +3,13 @@ package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
+import io.kvorum.api.OverloadedException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** How a calling thread waits for a future of the node. */
@@ -37,6 +39,21 @@ public final class Waiting {
       throw late.apply("there was no answer before the deadline", e);
     } catch (ExecutionException e) {
       throw forCaller(e.getCause() == null ? e : e.getCause());
+    }
+  }
+
+  /** Repeats a call until the deadline while too much is in flight; a refusal changes nothing. */
+  public static <T> T forRoom(Deadline deadline, Ticker ticker, Supplier<T> call) {
+    while (true) {
+      try {
+        return call.get();
+      } catch (OverloadedException e) {
+        long pause = e.retryAfter().toNanos();
+        if (deadline.remainingNanos() <= pause) {
+          throw e;
+        }
+        ticker.pause(pause, "while too much was in flight");
+      }
     }
   }
 

@@ -12,6 +12,7 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
@@ -62,11 +63,13 @@ final class RangeMigration {
   private static final int EVENTS = 64;
   private static final byte[] NO_BYTES = {};
 
+  private record Sent(Request request, CompletableFuture<Long> end) {}
+
   private final Shard from;
   private final Shard to;
   private final KeyRange range;
   private final long number;
-  private final List<CompletableFuture<Long>> underWay = new ArrayList<>();
+  private final List<Sent> underWay = new ArrayList<>();
   private final Batch waiting = new Batch();
 
   /** When the range must be open again; null: it is. */
@@ -200,7 +203,13 @@ final class RangeMigration {
   private static long step(
       Shard shard, Step step, KeyRange range, long number, long after, Deadline deadline) {
     Request request = new Request.HandOver(step, List.of(range), number, after);
-    return await(carryOut(shard, request, deadline), deadline);
+    return commit(shard, request, deadline);
+  }
+
+  /* A move is most needed under full load, and a refusal must not make it copy everything anew. */
+  private static long commit(Shard shard, Request request, Deadline deadline) {
+    return Waiting.forRoom(
+        deadline, shard.scheduler(), () -> await(carryOut(shard, request, deadline), deadline));
   }
 
   private static CompletableFuture<Long> carryOut(Shard shard, Request request, Deadline deadline) {
@@ -297,10 +306,19 @@ final class RangeMigration {
   /* Sends the gathered changes; fewer entries than this are under way afterwards. */
   private void send(int entries) {
     if (!waiting.isEmpty()) {
-      underWay.add(carryOut(to, new Request.Received(number, waiting.take()), deadline()));
+      Request request = new Request.Received(number, waiting.take());
+      Deadline deadline = deadline();
+      CompletableFuture<Long> end =
+          Waiting.forRoom(deadline, to.scheduler(), () -> carryOut(to, request, deadline));
+      underWay.add(new Sent(request, end));
     }
     while (underWay.size() >= entries) {
-      long unused = await(underWay.remove(0), deadline());
+      Sent oldest = underWay.remove(0);
+      try {
+        long unused = await(oldest.end(), deadline());
+      } catch (OverloadedException atTheLeader) {
+        long unused = commit(to, oldest.request(), deadline());
+      }
     }
   }
 
@@ -353,6 +371,6 @@ final class RangeMigration {
   }
 
   private static void delete(Shard shard, List<Mutation> deletes, long number, Deadline deadline) {
-    long unused = await(carryOut(shard, new Request.Received(number, deletes), deadline), deadline);
+    long unused = commit(shard, new Request.Received(number, deletes), deadline);
   }
 }
