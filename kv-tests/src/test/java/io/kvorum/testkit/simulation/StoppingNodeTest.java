@@ -50,7 +50,7 @@ final class StoppingNodeTest {
   }
 
   /** Its keys are in a further group. */
-  private static Deployment sharded(Kernel kernel) {
+  static Deployment sharded(Kernel kernel) {
     Deployment cluster =
         new Deployment(
             new Shape(3, 0, 1, 0, 0, SyncMode.SYNC, 1_000, Duration.ofSeconds(30)),

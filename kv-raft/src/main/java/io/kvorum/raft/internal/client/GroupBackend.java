@@ -12,6 +12,7 @@ import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -74,11 +75,13 @@ final class GroupBackend implements TransactionBackend<GroupBackend.Snapshot, Op
   }
 
   @Override
-  public CompletableFuture<Snapshot> confirm(
+  public CompletableFuture<Optional<Snapshot>> confirm(
       Snapshot start, OpenTransaction run, Deadline deadline) {
     return start.isConfirmed() && !run.hasReadAhead()
-        ? CompletableFuture.completedFuture(start)
-        : newest(deadline).thenApply(newest -> newest.readTs() == start.readTs() ? start : newest);
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : newest(deadline)
+            .thenApply(
+                newest -> Optional.of(newest).filter(next -> next.readTs() != start.readTs()));
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import io.kvorum.raft.internal.client.txn.RunningTransaction;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -39,10 +40,12 @@ public interface TransactionBackend<S, V extends RunningTransaction> {
   V open(S start, Deadline deadline);
 
   /**
-   * The state at which a run without writes should have begun: its result or exception must come
-   * from a state that was the newest. Returns the same start if that start was right.
+   * Confirms a run without writes: its result or exception must come from a state that was the
+   * newest.
+   *
+   * @return empty if the run counts; else the start of the next run, which may equal this one
    */
-  CompletableFuture<S> confirm(S start, V run, Deadline deadline);
+  CompletableFuture<Optional<S>> confirm(S start, V run, Deadline deadline);
 
   /**
    * Whether a run that writes can be committed. If not, it runs again where {@link #confirm} says.

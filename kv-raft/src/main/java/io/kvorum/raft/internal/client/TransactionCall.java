@@ -216,10 +216,8 @@ final class TransactionCall<S, V extends RunningTransaction, T extends @Nullable
     return CompletableFuture.completedFuture(run.start())
         .thenCompose(start -> backend.confirm(start, run.transaction(), deadline))
         .thenCompose(
-            newest ->
-                newest.equals(run.start())
-                    ? CompletableFuture.completedFuture(run)
-                    : runAt(newest, true));
+            next ->
+                next.isEmpty() ? CompletableFuture.completedFuture(run) : runAt(next.get(), true));
   }
 
   private CompletableFuture<Run<S, V, T>> commit(

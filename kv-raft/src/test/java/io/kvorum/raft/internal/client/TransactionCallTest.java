@@ -12,6 +12,7 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -98,7 +99,7 @@ final class TransactionCallTest {
     }
 
     @Override
-    public CompletableFuture<Snapshot> confirm(
+    public CompletableFuture<Optional<Snapshot>> confirm(
         Snapshot start, OpenTransaction run, Deadline deadline) {
       return group.confirm(start, run, deadline);
     }

@@ -216,8 +216,8 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
   }
 
   /** The current routes; after a pause if they are unchanged. */
-  CompletableFuture<RouteTable> newer(RouteTable than, Deadline deadline) {
-    return newer(than, 0, deadline, WrongShardException.forCaller());
+  CompletableFuture<RouteTable> newer(RouteTable than, int retries, Deadline deadline) {
+    return newer(than, retries, deadline, WrongShardException.forCaller());
   }
 
   private CompletableFuture<RouteTable> newer(

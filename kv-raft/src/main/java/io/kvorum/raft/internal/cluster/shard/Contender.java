@@ -127,7 +127,7 @@ final class Contender implements Committer<DistributedTransaction> {
                     WrongShardException.isReasonOf(error)
                         ? shards
                             .routes()
-                            .newer(shards.table(), submitted.deadline())
+                            .newer(shards.table(), 0, submitted.deadline())
                             .thenCompose(
                                 table ->
                                     CompletableFuture.failedFuture(WriteResults.startTooOld(0)))

@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -57,12 +58,18 @@ final class DistributedBackend
    * @param confirmed the keys of which these timestamps show one moment of the call
    * @param isFirst whether it is the first run, in which a follower that keeps up asks no other
    *     replica
+   * @param moves how many runs in a row have met keys on their way to another group
    */
   record Start(
-      RouteTable table, long cut, Map<String, Long> timestamps, KeySet confirmed, boolean isFirst) {
+      RouteTable table,
+      long cut,
+      Map<String, Long> timestamps,
+      KeySet confirmed,
+      boolean isFirst,
+      int moves) {
 
     Start(RouteTable table, long cut, Map<String, Long> timestamps, KeySet confirmed) {
-      this(table, cut, timestamps, confirmed, false);
+      this(table, cut, timestamps, confirmed, false, 0);
     }
 
     Start(RouteTable table, long cut) {
@@ -78,7 +85,7 @@ final class DistributedBackend
   @Override
   public CompletableFuture<Start> beginFirst(Deadline deadline) {
     return CompletableFuture.completedFuture(
-        new Start(shards.table(), 0, Map.of(), KeySet.NONE, true));
+        new Start(shards.table(), 0, Map.of(), KeySet.NONE, true, 0));
   }
 
   @Override
@@ -144,14 +151,18 @@ final class DistributedBackend
   }
 
   @Override
-  public CompletableFuture<Start> confirm(
+  public CompletableFuture<Optional<Start>> confirm(
       Start start, DistributedTransaction run, Deadline deadline) {
     return newest(start, run, deadline)
         .thenComposeAsync( // it may ask other nodes
-            newest ->
-                !newest.equals(start) || isHeld(run, deadline)
-                    ? CompletableFuture.completedFuture(newest)
-                    : moved(start, deadline),
+            newest -> {
+              if (!newest.equals(start)) {
+                return CompletableFuture.completedFuture(Optional.of(newest));
+              }
+              return isHeld(run, deadline)
+                  ? CompletableFuture.completedFuture(Optional.<Start>empty())
+                  : moved(start, deadline);
+            },
             shards.threads().background())
         .exceptionallyCompose(
             error ->
@@ -238,15 +249,17 @@ final class DistributedBackend
   }
 
   /* Some keys are on their way: the body runs again where they are, or nearly so. */
-  private CompletableFuture<Start> moved(Start start, Deadline deadline) {
+  private CompletableFuture<Optional<Start>> moved(Start start, Deadline deadline) {
     return shards
         .routes()
-        .newer(start.table(), deadline)
+        .newer(start.table(), start.moves(), deadline)
         .thenCompose(
             table ->
                 start.cut() == 0
-                    ? CompletableFuture.completedFuture(new Start(table, 0))
-                    : cut(deadline));
+                    ? CompletableFuture.completedFuture(
+                        new Start(table, 0, Map.of(), KeySet.NONE, false, start.moves() + 1))
+                    : cut(deadline))
+        .thenApply(Optional::of);
   }
 
   @Override

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.simulation;
+
+import static io.kvorum.testkit.history.Latin.bytes;
+import static io.kvorum.testkit.simulation.Load.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.raft.KvGroups;
+import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.simulation.kernel.Kernel;
+import io.kvorum.testkit.simulation.kernel.SimProcess;
+import io.kvorum.testkit.simulation.kernel.SimulationJvm;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Reads of a range that has changed its group, while the catalog does not say so yet. */
+@Tag("slow")
+final class ReadDuringMoveTest {
+
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+  @Test
+  void aTransactionWithoutWritesSeesOneMoment() {
+    SimulationJvm.Run run = SimulationJvm.of(CatalogIsLate.class).run(1, 1);
+    assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  static final class CatalogIsLate {
+    static void run(Kernel kernel) {
+      Deployment cluster = StoppingNodeTest.sharded(kernel);
+      Machine machine = cluster.any();
+      KvNode node = Objects.requireNonNull(machine.node());
+      ReplicatedKv kv = node.kv().withTimeout(PATIENCE);
+      node.groups().move(KeyRange.only(bytes("a")), KvGroups.FIRST, PATIENCE);
+      CompletableFuture<Boolean> taken = new CompletableFuture<>();
+      kernel.countCalls("the range is taken", "MigrationScheduler.end");
+      kernel.onCount(
+          "the range is taken",
+          () -> {
+            taken.complete(true);
+            kernel.sleep(2 * SECOND);
+          });
+      CompletableFuture<Boolean> moved =
+          machine.call(
+              mover -> {
+                mover.groups().move(KeyRange.from(bytes("z")), KvGroups.FIRST, PATIENCE);
+                return true;
+              });
+      var unused = taken.join();
+
+      AtomicInteger runs = new AtomicInteger();
+      boolean areEqual =
+          kv.transact(
+              tx -> {
+                byte[] inFirst = tx.get(bytes("a"));
+                writeBoth(kv, bytes("run " + runs.incrementAndGet()));
+                byte[] inFurther = tx.get(bytes("b"));
+                byte[] unusedMoving = tx.get(bytes("z"));
+                return Arrays.equals(inFirst, inFurther);
+              });
+
+      assertThat(areEqual).as("two keys that are always written together").isTrue();
+      assertThat(runs.get()).as("the runs, which back off").isBetween(2, 100);
+      var unusedEnd = moved.join();
+      cluster.close();
+    }
+
+    private static void writeBoth(ReplicatedKv kv, byte[] value) {
+      List<Mutation> both =
+          List.of(Mutation.put(bytes("a"), value), Mutation.put(bytes("b"), value));
+      var unused = SimProcess.current().spawn("writer", () -> kv.write(both)).join();
+    }
+  }
+}
