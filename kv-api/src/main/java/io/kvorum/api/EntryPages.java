@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.FetchingCursor;
 import io.kvorum.api.internal.Ranges;
 import java.util.ArrayList;
@@ -55,7 +56,8 @@ final class EntryPages implements Spliterator<KeyValue> {
     List<KeyValue> entries = new ArrayList<>();
     long bytes = 0;
     rest = null;
-    try (MvccCursor cursor = kv.openCursor(range, reverse, ReadOptions.at(timestamp))) {
+    try (MvccCursor cursor =
+        CallCursor.of(kv.openCursor(range, reverse, ReadOptions.at(timestamp)))) {
       while (cursor.next()) {
         KeyValue entry = cursor.entry();
         entries.add(entry);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.StoreLifeCycle;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -411,7 +412,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
     long begun = System.nanoTime();
     long loadedTs = from.kv().readTimestamp(from.format().range(), ReadOptions.linearizable());
     try (MvccCursor cursor =
-        from.kv().openCursor(from.format().range(), false, ReadOptions.at(loadedTs))) {
+        CallCursor.of(
+            from.kv().openCursor(from.format().range(), false, ReadOptions.at(loadedTs)))) {
       synchronized (entries) {
         entries.load(
             cursor,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.RetryLoop;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,7 +96,8 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
 
   private void reload(long timestamp) throws Exception {
     mustReload = true;
-    try (MvccCursor cursor = kv.openCursor(format.range(), ReadOptions.at(timestamp))) {
+    try (MvccCursor cursor =
+        CallCursor.of(kv.openCursor(format.range(), ReadOptions.at(timestamp)))) {
       var entries =
           new Spliterators.AbstractSpliterator<MapChange<K, V>>(
               Long.MAX_VALUE, Spliterator.ORDERED) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.Ranges;
 import java.util.List;
 import java.util.Spliterator;
@@ -48,7 +49,7 @@ sealed interface RangeReader {
     @Override
     public long count(KeyRange range, Predicate<byte[]> filter) {
       long count = 0;
-      try (MvccCursor cursor = kv.openCursor(range, options)) {
+      try (MvccCursor cursor = CallCursor.of(kv.openCursor(range, options))) {
         while (cursor.next()) {
           count += filter.test(cursor.key()) ? 1 : 0;
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.DefaultRead;
 import java.io.InputStream;
 import java.time.Duration;
@@ -265,7 +266,7 @@ public interface ReplicatedKv {
    * no value, or its value never expires. {@link Update#expireAfter} changes the expiry.
    */
   default Optional<Instant> expiryOf(byte[] key) {
-    try (MvccCursor cursor = openCursor(KeyRange.only(key))) {
+    try (MvccCursor cursor = CallCursor.of(openCursor(KeyRange.only(key)))) {
       return MapFormat.expiry(cursor.next() ? cursor.expireAt() : 0);
     }
   }

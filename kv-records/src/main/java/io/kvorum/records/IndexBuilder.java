@@ -17,6 +17,7 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
+import io.kvorum.api.internal.CallCursor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -100,7 +101,7 @@ final class IndexBuilder {
     List<byte[]> keys = new ArrayList<>();
     Set<ByteBuffer> expiring = new HashSet<>();
     byte[] next = null;
-    try (MvccCursor cursor = kv.openCursor(rest)) {
+    try (MvccCursor cursor = CallCursor.of(kv.openCursor(rest))) {
       for (long bytes = 0; next == null && cursor.next(); ) {
         if (keys.size() == maxRows || bytes >= STEP_BYTES) {
           next = cursor.key();

@@ -10,6 +10,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.CallCursor;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ final class SessionIndex {
   List<String> ids(String user, long timestamp) {
     List<String> ids = new ArrayList<>();
     KeyRange range = KeyRange.of(first(user), first(user + '\0'));
-    try (MvccCursor cursor = kv.openCursor(range, ReadOptions.at(timestamp))) {
+    try (MvccCursor cursor = CallCursor.of(kv.openCursor(range, ReadOptions.at(timestamp)))) {
       while (cursor.next()) {
         byte[] key = cursor.key();
         ids.add(LOGIN.decode(Arrays.copyOfRange(key, PREFIX.length(), key.length)).id());

@@ -8,6 +8,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.spring.SessionEvents.Kind;
 import java.time.Duration;
 import java.time.Instant;
@@ -75,7 +76,8 @@ final class WholeSessions {
   private @Nullable Instant signAmong(long count) {
     Instant now = Instant.now();
     Instant last = Instant.EPOCH;
-    try (MvccCursor cursor = kv.openCursor(KeyRange.prefix(Codec.utf8().encode(PREFIX)))) {
+    try (MvccCursor cursor =
+        CallCursor.of(kv.openCursor(KeyRange.prefix(Codec.utf8().encode(PREFIX))))) {
       for (long i = 0; i < count && cursor.next(); i++) {
         SessionState state = SessionState.CODEC.decode(cursor.value());
         Instant shared = state.shared();

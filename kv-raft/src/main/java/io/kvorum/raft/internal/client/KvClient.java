@@ -24,6 +24,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
 import io.kvorum.api.internal.AsyncCall;
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.CallSteps;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.api.internal.Ranges;
@@ -365,7 +366,8 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
   private Commit deleteEach(byte[] prefix, PrefixAudit audit, Deadline deadline) {
     byte[] first = prefix.length == 0 ? FIRST_KEY : prefix;
     try (MvccCursor cursor =
-        within(deadline).openCursor(KeyRange.prefix(prefix), ReadOptions.linearizable())) {
+        CallCursor.of(
+            within(deadline).openCursor(KeyRange.prefix(prefix), ReadOptions.linearizable()))) {
       audit.deletesStateOf(cursor.readTimestamp());
       return deleteRest(cursor, commit(List.of(new Mutation.Delete(first)), deadline), deadline);
     }

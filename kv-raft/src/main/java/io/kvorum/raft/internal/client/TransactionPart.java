@@ -6,6 +6,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
@@ -91,7 +92,10 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
   /* Each request has a timestamp of its own. A value may expire at just that timestamp. */
   private Mutation stateBefore(byte[] key, long ts, Deadline deadline) {
     try (MvccCursor version =
-        group.reads().openCursor(KeyRange.only(key), false, ReadOptions.at(ts - 1), deadline)) {
+        CallCursor.of(
+            group
+                .reads()
+                .openCursor(KeyRange.only(key), false, ReadOptions.at(ts - 1), deadline))) {
       return version.next() && version.expireAt() != ts
           ? new Mutation.Put(key, version.value(), Math.max(0, version.expireAt()))
           : new Mutation.Delete(key);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.KeyText;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.internal.LockKeys.Seat;
@@ -66,7 +67,7 @@ final class StuckLocks {
 
   private static Collection<Queue> queues(ReplicatedKv kv) {
     Map<String, Queue> queues = new TreeMap<>();
-    try (MvccCursor cursor = kv.openCursor(LockKeys.TICKETS)) {
+    try (MvccCursor cursor = CallCursor.of(kv.openCursor(LockKeys.TICKETS))) {
       for (int read = 0; read < MAX_TICKETS && cursor.next(); read++) {
         Ticket ticket = Ticket.decode(cursor.key());
         if (ticket != null && !LockKeys.isOfCandidate(ticket.id())) {
@@ -83,7 +84,7 @@ final class StuckLocks {
     Set<String> holders = new TreeSet<>();
     long since = 0;
     boolean isKnown = true;
-    try (MvccCursor cursor = kv.openCursor(LockKeys.seats(queue.lock()))) {
+    try (MvccCursor cursor = CallCursor.of(kv.openCursor(LockKeys.seats(queue.lock())))) {
       while (cursor.next()) {
         Seat seat = cursor.isLarge() ? null : Seat.decode(cursor.value());
         if (seat != null && !seat.isFree()) {

@@ -7,6 +7,7 @@ import io.kvorum.api.LargeReference;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.util.List;
 import java.util.function.Supplier;
@@ -22,13 +23,13 @@ final class ServedStore implements StoreReader {
   private final Lifecycle lifecycle;
   private final boolean coversCursors;
 
-  private ServedStore(StoreReader store, Lifecycle lifecycle, boolean coversCursors) {
+  ServedStore(StoreReader store, Lifecycle lifecycle, boolean coversCursors) {
     this.store = store;
     this.lifecycle = lifecycle;
     this.coversCursors = coversCursors;
   }
 
-  /** For calls that close their cursors before they return. */
+  /** For calls that close their cursors before they return, see {@link CallCursor}. */
   static StoreReader of(ReplicaState state) {
     return new ServedStore(state.store(), state.lifecycle(), true);
   }
@@ -100,71 +101,13 @@ final class ServedStore implements StoreReader {
   @Override
   public MvccCursor openCursor(KeyRange range, long ts, boolean reverse) {
     MvccCursor cursor = read(() -> store.openCursor(range, ts, reverse));
-    return coversCursors ? new Keys(cursor) : cursor;
+    return coversCursors ? new CallCursor(cursor, lifecycle::checkQuietly) : cursor;
   }
 
   @Override
   public RecordCursor openRecords(KeyRange range) {
     RecordCursor cursor = read(() -> store.openRecords(range));
     return coversCursors ? new Records(cursor) : cursor;
-  }
-
-  private final class Keys implements MvccCursor {
-    private final MvccCursor cursor;
-
-    Keys(MvccCursor cursor) {
-      this.cursor = cursor;
-    }
-
-    @Override
-    public boolean next() {
-      return read(cursor::next);
-    }
-
-    @Override
-    public byte[] key() {
-      return read(cursor::key);
-    }
-
-    @Override
-    public byte[] value() {
-      return read(cursor::value);
-    }
-
-    @Override
-    public long readTimestamp() {
-      return read(cursor::readTimestamp);
-    }
-
-    @Override
-    public boolean isLarge() {
-      return read(cursor::isLarge);
-    }
-
-    @Override
-    public long valueLength() {
-      return read(cursor::valueLength);
-    }
-
-    @Override
-    public KeyValue entry() {
-      return read(cursor::entry);
-    }
-
-    @Override
-    public long commitTs() {
-      return read(cursor::commitTs);
-    }
-
-    @Override
-    public long expireAt() {
-      return read(cursor::expireAt);
-    }
-
-    @Override
-    public void close() {
-      cursor.close();
-    }
   }
 
   private final class Records implements RecordCursor {
@@ -176,17 +119,17 @@ final class ServedStore implements StoreReader {
 
     @Override
     public boolean next() {
-      return read(cursor::next);
+      return CallCursor.step(cursor::next, lifecycle::checkQuietly);
     }
 
     @Override
     public byte[] key() {
-      return read(cursor::key);
+      return CallCursor.step(cursor::key, lifecycle::checkQuietly);
     }
 
     @Override
     public byte[] value() {
-      return read(cursor::value);
+      return CallCursor.step(cursor::value, lifecycle::checkQuietly);
     }
 
     @Override
