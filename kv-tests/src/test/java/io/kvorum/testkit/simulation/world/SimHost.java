@@ -205,15 +205,16 @@ public final class SimHost implements Environment {
    * to where it was opened, and its replica replays checkpoint and log.
    */
   public void crash() throws IOException {
-    for (SimRaft raft : rafts) {
+    new TreeMap<>(stores)
+        .forEach(
+            (directory, store) -> {
+              if (store.syncMode() == SyncMode.SYNC) {
+                save(directory, store);
+              }
+            });
+    for (SimRaft raft : rafts) { // last: a store's code can stall, and the node goes on meanwhile
       raft.crash();
     }
-    stores.forEach(
-        (directory, store) -> {
-          if (store.syncMode() == SyncMode.SYNC) {
-            save(directory, store);
-          }
-        });
   }
 
   /** The transactions that are prepared in any of its stores. */
