@@ -7,7 +7,10 @@ import static io.kvorum.testkit.simulation.Load.SECOND;
 import io.kvorum.api.Codec;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.lock.Announcement;
+import io.kvorum.api.lock.HeldLock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -44,17 +47,52 @@ final class Announcements implements Workload {
     if (open < MAX_OPEN) {
       open++;
       try {
-        announce(session, load.random.nextInt(4) + "." + names++);
+        String name = load.random.nextInt(4) + "." + names++;
+        switch (load.random.nextInt(4)) {
+          case 0 -> replace(session, name);
+          case 1 -> announceUnderLock(session, name);
+          default -> announce(session, map(session.kv()), name);
+        }
       } finally {
         open--;
       }
     }
   }
 
-  private void announce(Session session, String name) {
+  private void replace(Session session, String name) {
+    try (Announcement<Long> unusedEarlier = register(session, map(session.kv()), name, -1)) {
+      announce(session, map(session.kv()), name);
+    }
+  }
+
+  private void announceUnderLock(Session session, String name) {
     long began = load.kernel.nanos();
-    try (Announcement<Long> entry =
-        session.guarded("register", () -> session.lease().register(map(session.kv()), name, 0L))) {
+    KvMap<String, Long> guarded;
+    try (HeldLock lock = session.guarded("lock", () -> session.lease().lock(name, Duration.ZERO))) {
+      guarded = map(session.kv()).guardedBy(lock);
+      announce(session, guarded, name);
+    }
+    try (Announcement<Long> unusedLate = register(session, guarded, name, -1)) {
+      load.check(!session.isQuietSince(began), () -> name + " is announced under a lost lock");
+    }
+  }
+
+  private Announcement<Long> register(
+      Session session, KvMap<String, Long> map, String name, long value) {
+    long began = load.kernel.nanos();
+    try {
+      return session.guarded("register", () -> session.lease().register(map, name, value));
+    } catch (UnavailableException e) {
+      load.check(
+          !session.isQuietSince(began) || load.limits.areTight(),
+          () -> "without a fault, " + name + " is not announced: " + e);
+      throw e;
+    }
+  }
+
+  private void announce(Session session, KvMap<String, Long> map, String name) {
+    long began = load.kernel.nanos();
+    try (Announcement<Long> entry = register(session, map, name, 0)) {
       for (long value = 0, last = load.random.nextInt(4); session.goesOn(); value++) {
         load.kernel.sleep(load.oneOf(1, 100, 2_000) * MILLI);
         expect(session, name, value, began);

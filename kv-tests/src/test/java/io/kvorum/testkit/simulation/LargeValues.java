@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.simulation;
 
+import io.kvorum.api.Commit;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.history.Latin;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.List;
 
 /**
@@ -17,8 +20,8 @@ final class LargeValues implements Workload {
 
   private static final int MAX_WRITES = 100;
 
-  /** Values differ in their lengths by multiples of this, from chunks in the log to five blobs. */
-  private static final int STEP_BYTES = 101;
+  /** A length is the value's number and a multiple of this: from chunks in the log to 3 blobs. */
+  private static final int STEP_BYTES = 1_500;
 
   private final Load load;
   private final List<Overwrites> keys;
@@ -53,6 +56,8 @@ final class LargeValues implements Workload {
               session.guarded(
                   "putStream",
                   () -> session.kv().putStream(Latin.bytes(key.name), valueOf(number).stream())));
+    } else if (load.random.nextInt(8) == 0) {
+      breakOff(session, key);
     } else {
       read(session, key, load.random.nextBoolean());
     }
@@ -63,13 +68,46 @@ final class LargeValues implements Workload {
     keys.forEach(key -> read(session, key, true));
   }
 
+  /* A read would find a number that was never written. */
+  private void breakOff(Session session, Overwrites key) {
+    InputStream failing =
+        new InputStream() {
+          private int left = load.oneOf(0, 1, 3) * STEP_BYTES + 2 * MAX_WRITES;
+
+          @Override
+          public int read() throws IOException {
+            if (left-- <= 0) {
+              throw new IOException("the caller's stream fails");
+            }
+            return 0;
+          }
+
+          @Override
+          public int read(byte[] into, int offset, int length) throws IOException {
+            return length == 0 ? 0 : read() + 1; // the inherited method would hide the exception
+          }
+        };
+    boolean isRefused =
+        session.guarded(
+            "putStream",
+            () -> {
+              try {
+                Commit unused = session.kv().putStream(Latin.bytes(key.name), failing);
+                return false;
+              } catch (UncheckedIOException e) {
+                return true;
+              }
+            });
+    load.check(isRefused, () -> "half of a stream is committed as " + key.name);
+  }
+
   private void read(Session session, Overwrites key, boolean toItsEnd) {
     key.read(() -> session.guarded("openStream", () -> numberAt(session.kv(), key.name, toItsEnd)));
   }
 
   private static int numberAt(ReplicatedKv kv, String key, boolean toItsEnd) {
     try (LargeValue value = kv.openStream(Latin.bytes(key))) {
-      int number = value == null ? 0 : (int) value.length() / STEP_BYTES;
+      int number = value == null ? 0 : (int) value.length() % STEP_BYTES;
       if (value != null && toItsEnd) {
         valueOf(number).check(value);
       }
@@ -80,6 +118,6 @@ final class LargeValues implements Workload {
   }
 
   private static GeneratedValue valueOf(int number) {
-    return new GeneratedValue(number, (long) STEP_BYTES * number);
+    return new GeneratedValue(number, number + (long) STEP_BYTES * (number % 4));
   }
 }

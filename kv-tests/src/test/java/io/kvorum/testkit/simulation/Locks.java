@@ -3,6 +3,7 @@ package io.kvorum.testkit.simulation;
 
 import static io.kvorum.testkit.simulation.Load.MILLI;
 
+import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
 import io.kvorum.api.KvException;
 import io.kvorum.api.KvMap;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 
 /**
@@ -76,7 +78,9 @@ final class Locks implements Workload {
     long hold = load.oneOf(0, 0, 30, 1_000, 6_000) * MILLI;
     claims++;
     try {
-      if (load.random.nextInt(3) > 0) {
+      if (lock.equals(election) && load.random.nextInt(3) == 0) {
+        boolean unused = runAsLeader(session, wait);
+      } else if (load.random.nextInt(3) > 0) {
         long began = load.kernel.nanos();
         HeldLock held = use(session, session.lease(), lock, wait, hold);
         held.close();
@@ -94,12 +98,36 @@ final class Locks implements Workload {
   /** Nothing may be left behind, by a holder or by one who has given up. */
   @Override
   public void judge(Session session) {
+    if (!runAsLeader(session, Duration.ofSeconds(30))) {
+      throw new UnavailableException("the task of a leader has not run", null);
+    }
     try (Lease lease = Lease.open(session.kv(), Duration.ofSeconds(10))) {
       for (Lock lock : locks) {
         for (int i = 0; i < lock.permits; i++) {
           HeldLock unused = use(session, lease, lock, Duration.ofSeconds(30), 0);
         }
       }
+    }
+  }
+
+  /* True if the task has run twice within the time. */
+  private boolean runAsLeader(Session session, Duration wait) {
+    AtomicInteger runs = new AtomicInteger();
+    CompletableFuture<Boolean> repeated = new CompletableFuture<>();
+    Lease.LeaderTask task =
+        held -> {
+          election.highestToken = Math.max(election.highestToken, held.token());
+          election.holders.put(held, session);
+          if (held.isHeld() && !session.hasCrashed()) {
+            checkOthers(election, held);
+          }
+          if (runs.incrementAndGet() == 2) {
+            repeated.complete(true);
+          }
+        };
+    try (BackgroundTask unused =
+        session.lease().runAsLeader(election.name, session.name(), Duration.ofMillis(50), task)) {
+      return repeated.completeOnTimeout(false, wait.toMillis(), TimeUnit.MILLISECONDS).join();
     }
   }
 

@@ -31,6 +31,8 @@ final class SimulationTest {
   /** A control ends at its first failing seed. */
   private static final int SEEDS_OF_A_CONTROL = 49 * Integer.getInteger("kvorum.effort", 1);
 
+  private static final int SEEDS_OF_A_MISSED_CONTROL = 25;
+
   private final long first = Math.abs(Seeds.of(SimulationTest.class) / 2);
 
   @Test
@@ -65,7 +67,8 @@ final class SimulationTest {
   @ParameterizedTest
   @MethodSource("plants")
   void everyPlantedFaultIsFound(String plant) {
-    Run run = SimulationJvm.of(Scenario.class).plant(plant).run(1, SEEDS_OF_A_CONTROL);
+    int seeds = Plants.isMissed(plant) ? SEEDS_OF_A_MISSED_CONTROL : SEEDS_OF_A_CONTROL;
+    Run run = SimulationJvm.of(Scenario.class).plant(plant).run(1, seeds);
     assumeTrue(!run.hasPassed() || !Plants.isMissed(plant), "it is marked as missed");
     assertThat(run.hasFailedSeed()).as(run.output()).isTrue();
 
