@@ -50,10 +50,11 @@ final class StoppingNodeTest {
   }
 
   /** Its keys are in a further group. */
-  static Deployment sharded(Kernel kernel) {
+  static Deployment sharded(Kernel kernel, Limits limits) {
     Deployment cluster =
         new Deployment(
             new Shape(3, 0, 1, 0, 0, SyncMode.SYNC, 1_000, Duration.ofSeconds(30)),
+            limits,
             new SimNetwork(kernel));
     Operator operator = new Operator(cluster);
     operator.setUp();
@@ -71,7 +72,7 @@ final class StoppingNodeTest {
 
   static final class ReadsDuringClose {
     static void run(Kernel kernel) {
-      Deployment cluster = sharded(kernel);
+      Deployment cluster = sharded(kernel, Limits.DEFAULTS);
       Machine closing = cluster.any();
       SimProcess process = Objects.requireNonNull(closing.life()).process;
       ReplicatedKv kv = Objects.requireNonNull(closing.node()).kv();
@@ -103,7 +104,7 @@ final class StoppingNodeTest {
 
   static final class RoutesOnBadDisk {
     static void run(Kernel kernel) {
-      Deployment cluster = sharded(kernel);
+      Deployment cluster = sharded(kernel, Limits.DEFAULTS);
       Machine failing = cluster.machines.get(0);
       KvNode node = Objects.requireNonNull(failing.node());
       failing.disk.failSites(site -> site == SimHost.siteOf("applyMutations"));

@@ -121,6 +121,14 @@ public interface GroupClient {
    */
   CompletableFuture<@Nullable Void> audit(AuditEvent event);
 
+  /**
+   * Keeps the commits from a timestamp on beyond the retention, while this node's replica leads and
+   * until the result is run, once.
+   */
+  default Runnable retain(long ts) {
+    return () -> {};
+  }
+
   /** The clock that the log goes by. */
   long millis();
 }

@@ -90,6 +90,15 @@ final class RangeMigration {
    * @return the timestamp at which the target has taken the range: all reads above it go there
    */
   long run(long after) {
+    Runnable release = from.access().retain(from.lastCommitTs()); // the copy may take longer
+    try {
+      return bringOver(after);
+    } finally {
+      release.run();
+    }
+  }
+
+  private long bringOver(long after) {
     step(to, Step.RECEIVE, after);
     clear(to, range, number, this::deadline);
     long copied = settle(from);

@@ -14,7 +14,9 @@ import io.kvorum.raft.internal.runtime.Worker;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -61,6 +63,8 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
   private final long periodNanos;
   private final Worker worker;
   private final Scheduler scheduler;
+
+  private final Queue<Long> retained = new ConcurrentLinkedQueue<>();
 
   private volatile @Nullable Quiet quiet;
 
@@ -122,11 +126,19 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
   @Override
   public CompletableFuture<?> afterSkip() {
     Optional<Request> raise =
-        server.isReadyLeader()
-            ? due.raise(
-                clock.millis(), newestCommits.seen(retentionNanos(), due.store().lastCommitTs()))
-            : Optional.empty();
+        server.isReadyLeader() ? due.raise(clock.millis(), highestWatermark()) : Optional.empty();
     return raise.isPresent() ? propose(raise.get()) : CompletableFuture.completedFuture(raise);
+  }
+
+  /** Proposes no watermark above a timestamp, until the result is run, once. Any thread. */
+  public Runnable retain(long ts) {
+    retained.add(ts);
+    return () -> retained.remove(ts);
+  }
+
+  private long highestWatermark() {
+    long seen = newestCommits.seen(retentionNanos(), due.store().lastCommitTs());
+    return retained.stream().reduce(seen, Math::min);
   }
 
   /* The monotonic time by which the retention passes. */
@@ -202,7 +214,7 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
    */
   private boolean propose(boolean leads) {
     long newest = due.store().lastCommitTs();
-    long newestBefore = newestCommits.seen(retentionNanos(), newest); // of followers, too
+    long highest = highestWatermark(); // of followers, too
     if (!leads) {
       return false;
     }
@@ -212,7 +224,7 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
     clock.logIsAt(LogTime.millisOf(newest));
     long millis = clock.millis();
     boolean mayRaise = scheduler.nanos() - nextRaise >= 0;
-    Optional<Request> raise = mayRaise ? due.raise(millis, newestBefore) : Optional.empty();
+    Optional<Request> raise = mayRaise ? due.raise(millis, highest) : Optional.empty();
     if (raise.isPresent()) {
       nextRaise = scheduler.nanos() + periodNanos;
     }

@@ -37,6 +37,11 @@ public record LocalGroup(Replica replica) implements GroupClient {
   }
 
   @Override
+  public Runnable retain(long ts) {
+    return replica.maintenance().retain(ts);
+  }
+
+  @Override
   public long number() {
     return replica.server().group().getMostSignificantBits();
   }

@@ -648,6 +648,10 @@ public final class Replica {
     return context.group().join().isEmpty() && !context.directory().identity().isAdmitted();
   }
 
+  Maintenance maintenance() {
+    return maintenance;
+  }
+
   public ReplicaState state() {
     return state;
   }

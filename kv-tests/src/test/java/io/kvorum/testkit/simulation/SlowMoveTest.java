@@ -4,9 +4,12 @@ package io.kvorum.testkit.simulation;
 import static io.kvorum.testkit.history.Latin.bytes;
 import static io.kvorum.testkit.simulation.Load.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
@@ -22,9 +25,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Reads of a range that has changed its group, while the catalog does not say so yet. */
+/** Moves of a range that stall between their steps. */
 @Tag("slow")
-final class ReadDuringMoveTest {
+final class SlowMoveTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -34,9 +37,47 @@ final class ReadDuringMoveTest {
     assertThat(run.hasPassed()).as(run.output()).isTrue();
   }
 
+  @Test
+  void aMoveMayTakeLongerThanTheRetention() {
+    SimulationJvm.Run run = SimulationJvm.of(CopyIsSlow.class).run(1, 1);
+    assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  static final class CopyIsSlow {
+    static void run(Kernel kernel) {
+      Duration second = Duration.ofSeconds(1);
+      Limits brief =
+          new Limits(second, PATIENCE, PATIENCE, 4_096, 64 << 20, 1 << 20, 600, 1_100, 0);
+      Deployment cluster = StoppingNodeTest.sharded(kernel, brief);
+      KvNode node = Objects.requireNonNull(cluster.any().node());
+      ReplicatedKv kv = node.kv().withTimeout(PATIENCE);
+      long first = kv.put(bytes("k"), bytes("old")).timestamp();
+      kernel.countCalls("the range is copied", "RangeMigration.catchUp");
+      kernel.onCount("the range is copied", () -> writeFor(kernel, kv, 4));
+
+      node.groups().move(KeyRange.all(), KvGroups.FIRST, PATIENCE);
+
+      assertThat(kv.get(bytes("k"))).isEqualTo(bytes("new"));
+      kernel.sleep(4 * SECOND);
+      ReplicatedKv source = node.groups().get("g1").kv();
+      assertThatThrownBy(() -> source.get(bytes("k"), ReadOptions.at(first)))
+          .as("the retention counts again")
+          .isInstanceOf(ReadTimestampCompactedException.class);
+      cluster.close();
+    }
+
+    private static void writeFor(Kernel kernel, ReplicatedKv kv, int seconds) {
+      for (int i = 0; i < seconds; i++) {
+        kv.put(bytes("k"), bytes("new"));
+        kernel.sleep(SECOND);
+      }
+    }
+  }
+
+  /** The range has changed its group, and the catalog does not say so yet. */
   static final class CatalogIsLate {
     static void run(Kernel kernel) {
-      Deployment cluster = StoppingNodeTest.sharded(kernel);
+      Deployment cluster = StoppingNodeTest.sharded(kernel, Limits.DEFAULTS);
       Machine machine = cluster.any();
       KvNode node = Objects.requireNonNull(machine.node());
       ReplicatedKv kv = node.kv().withTimeout(PATIENCE);
