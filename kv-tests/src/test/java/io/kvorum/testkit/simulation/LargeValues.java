@@ -13,8 +13,8 @@ import java.io.UncheckedIOException;
 import java.util.List;
 
 /**
- * Streams that overwrite two keys. A read finds a whole value, which was neither refused nor
- * overwritten before the read began.
+ * Streams and long puts that overwrite two keys. A read finds a whole value, which was neither
+ * refused nor overwritten before the read began.
  */
 final class LargeValues implements Workload {
 
@@ -33,6 +33,10 @@ final class LargeValues implements Workload {
     load.kernel.setConstant("LargeWrite.CHUNK_BYTES", 20);
     load.kernel.setConstant("BlobWrite.SHORT_BYTES", 500);
     load.kernel.setConstant("BlobStore.BLOB_BYTES in BlobWrite", 2_000);
+    // Callers then take 1,000 bytes of a further group's 2 MiB for a value, and stage longer ones.
+    load.kernel.setConstant("WriteLimits.COMMAND_SLACK_BYTES", (2 << 20) - 1_000);
+    load.kernel.setConstant("LargeWrite.CHUNK_BYTES in StagedWrite", 20);
+    load.kernel.countCalls("load: steps of staged writes", "StagedWrite.send");
     this.keys = List.of(new Overwrites(load, "large/0"), new Overwrites(load, "large/1"));
   }
 
@@ -51,11 +55,7 @@ final class LargeValues implements Workload {
     Overwrites key = keys.get(load.random.nextInt(keys.size()));
     if (load.random.nextInt(3) == 0 && writes < MAX_WRITES) {
       writes++;
-      key.write(
-          number ->
-              session.guarded(
-                  "putStream",
-                  () -> session.kv().putStream(Latin.bytes(key.name), valueOf(number).stream())));
+      key.write(number -> write(session, Latin.bytes(key.name), valueOf(number)));
     } else if (load.random.nextInt(8) == 0) {
       breakOff(session, key);
     } else {
@@ -66,6 +66,18 @@ final class LargeValues implements Workload {
   @Override
   public void judge(Session session) {
     keys.forEach(key -> read(session, key, true));
+  }
+
+  private Commit write(Session session, byte[] key, GeneratedValue value) {
+    if (load.random.nextInt(3) > 0) {
+      return session.guarded("putStream", () -> session.kv().putStream(key, value.stream()));
+    }
+    try (InputStream content = value.stream()) {
+      byte[] whole = content.readAllBytes();
+      return session.call("put", kv -> kv.put(key, whole));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /* A read would find a number that was never written. */
