@@ -108,8 +108,7 @@ final class Shards implements AutoCloseable {
   private void sweep(String name, GroupClient group, Set<Long> silent) {
     try {
       recovery.sweep(group, silent);
-    } catch (
-        UnavailableException e) { // as when a received checkpoint has replaced the store's content
+    } catch (UnavailableException e) { // as when a checkpoint has replaced the store's content
       scheduler.reportStep(e);
     } catch (RuntimeException e) {
       if (replicas.apply(name).isPresent()) { // else it has stopped, and the next leader sweeps
