@@ -194,7 +194,9 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   private boolean becomes(Attempt attempt) {
-    holds.incrementAndGet();
+    if (holds.getAndUpdate(count -> count == 0 ? 0 : count + 1) == 0) {
+      return false; // it has ended meanwhile, and must not leave its place a second time
+    }
     boolean current = progress.next(attempt);
     if (!current) {
       release();

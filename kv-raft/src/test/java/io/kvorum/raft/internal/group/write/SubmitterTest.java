@@ -8,6 +8,7 @@ import io.kvorum.api.DiskFullException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
@@ -39,6 +40,8 @@ final class SubmitterTest {
   private final List<String> asked = new ArrayList<>();
   private final CompletableFuture<PeerAnswer> answer = new CompletableFuture<>();
   private final Submitter submitter = withFreeBytes(1);
+
+  private Runnable atLookupOfLeader = () -> {};
 
   private Submitter withFreeBytes(long free) {
     return new Submitter(
@@ -106,6 +109,18 @@ final class SubmitterTest {
     assertThat(inFlight.join()).isZero();
   }
 
+  @Test
+  void aWriteThatEndsWhileItsAttemptIsPreparedLeavesOnce() {
+    Submitter roomy = withFreeBytes(1L << 40);
+    ByteString put = Commands.write(List.of(Mutation.put(new byte[1], new byte[1])));
+    atLookupOfLeader = () -> roomy.stop(() -> new UnavailableException("it stops", null));
+
+    assertThat(roomy.submit(put, deadline())).isCompletedExceptionally();
+
+    assertThat(asked).isEmpty();
+    assertThat(roomy.inFlight()).isEqualTo(new NodeStatistics.InFlight(0, 10, 0, 1_000));
+  }
+
   private static Deadline deadline() {
     return Scheduler.SYSTEM.deadline(Duration.ofMinutes(1));
   }
@@ -119,6 +134,7 @@ final class SubmitterTest {
 
     @Override
     public Optional<String> leader() {
+      atLookupOfLeader.run();
       return Optional.of("n2");
     }
 
