@@ -53,6 +53,19 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <!-- The simulation shares the invariants of the state records. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals><goal>add-test-source</goal></goals>
+            <configuration>
+              <sources><source>src/fixtures/java</source></sources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin><groupId>org.xolstice.maven.plugins</groupId><artifactId>protobuf-maven-plugin</artifactId></plugin>
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>

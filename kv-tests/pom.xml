@@ -65,7 +65,10 @@
           <execution>
             <goals><goal>add-test-source</goal></goals>
             <configuration>
-              <sources><source>../kv-store/src/fixtures/java</source></sources>
+              <sources>
+                <source>../kv-store/src/fixtures/java</source>
+                <source>../kv-fsm/src/fixtures/java</source>
+              </sources>
             </configuration>
           </execution>
         </executions>

@@ -5,9 +5,6 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.testkit.LocalCluster;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +40,7 @@ class LocksByTransactionsTest {
   @TestFactory
   Stream<DynamicTest> promises() {
     ReplicatedKv log = cluster.awaitKv();
-    ReplicatedKv plain = decorated(log);
+    ReplicatedKv plain = Decorated.of(log);
     return Stream.of(
             Map.entry("transactions", List.of(plain)),
             Map.entry("transactions, then the log", List.of(plain, log)),
@@ -58,20 +55,6 @@ class LocksByTransactionsTest {
                           return dynamicTest(
                               name, () -> promise.check(stores.getValue(), name + "/"));
                         }));
-  }
-
-  /* As a user's own implementation of the interface. */
-  private static ReplicatedKv decorated(ReplicatedKv kv) {
-    InvocationHandler forward =
-        (proxy, method, arguments) -> {
-          try {
-            return method.invoke(kv, arguments);
-          } catch (InvocationTargetException e) {
-            throw e.getCause();
-          }
-        };
-    Class<?>[] types = {ReplicatedKv.class};
-    return (ReplicatedKv) Proxy.newProxyInstance(types[0].getClassLoader(), types, forward);
   }
 
   /* The log serves its own claims first. */

@@ -154,7 +154,7 @@ record AnyCall(Session session, Random random) implements BasicKv {
             : session.await("scanPageAsync", kv -> kv.scanPageAsync(range, reverse, size, options));
     List<KeyValue> found = new ArrayList<>(page.entries());
     while (page.next().isPresent()) {
-      ScanToken token = page.next().get();
+      ScanToken token = ScanToken.fromBytes(page.next().get().toBytes());
       page =
           waits
               ? session.call("scanPage of a token", kv -> kv.scanPage(token, size))

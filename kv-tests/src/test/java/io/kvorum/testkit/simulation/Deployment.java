@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.kvorum.api.KvException;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
@@ -39,6 +40,9 @@ final class Deployment {
   Ledger ledger = new Ledger();
   String cluster = "kvorum";
   final Callers callers = new Callers();
+
+  /** Whether the nodes hold the feature level of the previous release, as during an upgrade. */
+  boolean holdsLevel;
 
   private final Kernel kernel = Kernel.current();
   private final @Nullable Deployment copied;
@@ -122,6 +126,9 @@ final class Deployment {
         .checkpointEvery(shape.checkpointEvery())
         .startTimeout(Duration.ofSeconds(20));
     limits.applyTo(node);
+    if (holdsLevel) {
+      node.holdFeatureLevel(FeatureLevel.NEWEST - 1);
+    }
     return shape.isPlaced()
         ? node.seeds(seeds()).replicas(shape.replicas())
         : node.group(machine.firstMembers());

@@ -60,6 +60,13 @@ record Limits(
           "CommitRecords.FULL_BYTES",
           "IndexBuilder.STEP_ROWS",
           "LargeSweep.SLICE",
+          "InterpreterLimits.READ_RANGES in OpenTransaction",
+          "InterpreterLimits.READ_RANGES in GroupWrites",
+          "InterpreterLimits.MANY_READ_RANGES in GroupWrites",
+          "InterpreterLimits.RESERVED_RANGES in interpret.Reservations",
+          "LeaseBatch.MAX_STEPS in LogChannel",
+          "Snapshots.MAX_RANGES",
+          "BlobWrite.REFERRED_AT_ONCE",
           "DueRecords.AT_ONCE");
 
   static Limits draw(Random random) {

@@ -67,7 +67,7 @@ final class Load {
   private final int shortTimeoutPercent;
   private long quietFrom = Long.MAX_VALUE;
   private boolean hasBeenLoud;
-  private boolean hasHadWrongClock;
+  private boolean mayLoseOldVersions;
   private boolean isRunning;
   private boolean isDataKept = true;
   private int actions;
@@ -83,7 +83,7 @@ final class Load {
     random = new Random(kernel.random().nextLong());
     maySplitAnywhere = random.nextInt(5) == 0;
     shortTimeoutPercent = oneOf(0, 5, 30);
-    kernel.onCount("fault: wrong clock", () -> hasHadWrongClock = true);
+    kernel.onCount("fault: wrong clock", this::mayLoseOldVersions); // it lets time leap
     promises = new Promises(this);
     isAlone = random.nextInt(8) == 0;
     mix = new Mix(this, isAlone);
@@ -137,8 +137,8 @@ final class Load {
 
   /** Checks some of the contract's promises side by side, and waits for that. */
   void checkPromises(boolean ofLargeValues) {
-    if (ofLargeValues && mix.has(LargeValues.class)) {
-      return; // it has changed what is large
+    if (ofLargeValues) {
+      LargeValues.restoreSizes(kernel);
     }
     List<Caller> live = callers.live();
     promises.inTurn(ofLargeValues).stream()
@@ -198,6 +198,11 @@ final class Load {
       quietFrom = Long.MAX_VALUE;
       hasBeenLoud = true;
     }
+  }
+
+  /** From now on, a read may find its timestamp gone before the retention has passed. */
+  void mayLoseOldVersions() {
+    mayLoseOldVersions = true;
   }
 
   /** Call this before a recovery or a restore. Only progress is judged from then on. */
@@ -272,9 +277,9 @@ final class Load {
     return isDataKept;
   }
 
-  /** Whether the watermark may have passed a commit of this seed. A wrong clock lets time leap. */
+  /** Whether the watermark may have passed a commit of this seed. */
   boolean forgets() {
-    return hasHadWrongClock || limits.retention().toNanos() < kernel.nanos();
+    return mayLoseOldVersions || limits.retention().toNanos() < kernel.nanos();
   }
 
   /** A further client in the calling process. */

@@ -7,6 +7,7 @@ import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
 import io.kvorum.api.KvException;
 import io.kvorum.api.KvMap;
+import io.kvorum.api.LockBusyException;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
@@ -133,7 +134,7 @@ final class Locks implements Workload {
 
   private void useAndEndLease(Session session, Lock lock, Duration wait, long holdNanos) {
     HeldLock held;
-    try (Lease lease = Lease.open(session.kv(), Duration.ofSeconds(load.oneOf(1, 3, 10)))) {
+    try (Lease lease = session.openLease()) {
       held = use(session, lease, lock, wait, holdNanos);
     }
     CompletableFuture<Boolean> told = new CompletableFuture<>();
@@ -161,6 +162,9 @@ final class Locks implements Workload {
             leader.equals(Optional.of(session.name())) || !held.isHeld(),
             () -> session.name() + " leads, but the election names " + leader);
       }
+      if (lock.equals(election) && load.random.nextInt(3) == 0) {
+        checkRefusal(session, held);
+      }
       if (lock.permits == 1) {
         raise(session, lock, held);
       }
@@ -168,6 +172,26 @@ final class Locks implements Workload {
     } catch (KvException e) {
       held.close();
       throw e;
+    }
+  }
+
+  /* A rival is told who leads. Under faults the lookup of the name may fail. */
+  private void checkRefusal(Session session, HeldLock held) {
+    long began = load.kernel.nanos();
+    List<String> told;
+    try (Lease rival = session.openLease()) {
+      told = session.guarded("lead", () -> holdersTold(rival));
+    }
+    load.check(
+        told.equals(List.of(session.name())) || !held.isHeld() || !session.isQuietSince(began),
+        () -> session.name() + " leads, but a rival is told of " + told);
+  }
+
+  private List<String> holdersTold(Lease rival) {
+    try (HeldLock unused = rival.lead(election.name, "rival", Duration.ZERO)) {
+      return List.of("rival");
+    } catch (LockBusyException e) {
+      return e.holders();
     }
   }
 

@@ -1,29 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.simulation;
 
+import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
+import io.kvorum.api.FeedHandler;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
+import io.kvorum.api.KvMirror;
 import io.kvorum.api.KvPage;
+import io.kvorum.api.MapChange;
 import io.kvorum.api.TransactionMap;
 import java.math.BigDecimal;
+import java.time.DayOfWeek;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of a typed map, alone, through its view and in transactions, compared with a {@link
- * TreeMap}. Each action has a new map to itself, and ends at its first failure.
+ * The calls of a typed map, alone, through its view and in transactions, and its mirror and feed,
+ * compared with a {@link TreeMap}. Each action has a new map to itself, and ends at its first
+ * failure.
  */
 final class Maps implements Workload {
 
@@ -33,7 +43,20 @@ final class Maps implements Workload {
   private static final List<String> SHOPS = List.of("", "a", "a\0", "ab");
   private static final List<String> PRICES = List.of("-20", "-0.5", "0", "0.01", "3", "3.5");
 
-  record Key(String shop, BigDecimal price) {
+  /** Follows from the price, so it has no part in the order. */
+  record Details(double rough, boolean isFree, @Nullable DayOfWeek day, Instant at, UUID id) {
+    static Details of(BigDecimal price) {
+      int whole = price.intValue();
+      return new Details(
+          price.doubleValue(),
+          price.signum() == 0,
+          whole == 0 ? null : DayOfWeek.MONDAY.plus(whole),
+          Instant.ofEpochSecond(whole, whole),
+          new UUID(whole, -whole));
+    }
+  }
+
+  record Key(String shop, BigDecimal price, Details details) {
     static final Comparator<Key> ORDER = Comparator.comparing(Key::shop).thenComparing(Key::price);
 
     Key {
@@ -87,16 +110,82 @@ final class Maps implements Workload {
       model.put(anyKey(), anyValue());
     }
     session.guarded("putAll", () -> map.putAll(model));
-    for (int i = 0; i < STEPS && session.goesOn(); i++) {
-      switch (load.random.nextInt(5)) {
-        case 0 -> view(session, map, model);
-        case 1 -> list(session, map, model);
-        default -> call(session, map, model);
+    Copy fed = new Copy();
+    try (KvMirror<Key, Long> mirror =
+            session.guarded("mirror", () -> map.mirror(100, Session.LONG_TIMEOUT));
+        BackgroundTask unused = map.feed(fed)) {
+      for (int i = 0; i < STEPS && session.goesOn(); i++) {
+        switch (load.random.nextInt(5)) {
+          case 0 -> view(session, map, model);
+          case 1 -> list(session, map, model);
+          default -> call(session, map, model);
+        }
       }
+      compareAll(session, map, mirror, fed, model);
+      session.guarded("clear", map::clear);
+      model.clear();
+      compareAll(session, map, mirror, fed, model);
     }
-    compare(session, "the entries", () -> map.stream().toList(), List.copyOf(model.entrySet()));
     session.guarded("clear", map::clear);
-    compare(session, "the size after a clear", map::size, 0L);
+  }
+
+  /* The commit of a last put tells how far the followers must come. */
+  private void compareAll(
+      Session session,
+      KvMap<Key, Long> map,
+      KvMirror<Key, Long> mirror,
+      Copy fed,
+      NavigableMap<Key, Long> model) {
+    Key key = anyKey();
+    model.put(key, 7L);
+    long ts = session.guarded("a map", () -> map.put(key, 7L)).timestamp();
+    List<Map.Entry<Key, Long>> entries = List.copyOf(model.entrySet());
+    compare(session, "the entries", () -> map.stream().toList(), entries);
+    compare(session, "the size", map::size, (long) model.size());
+    compare(
+        session,
+        "a mirror",
+        () -> {
+          mirror.await(ts, Session.LONG_TIMEOUT);
+          return mirror.stream().toList();
+        },
+        entries);
+    long end = load.kernel.nanos() + Session.LONG_TIMEOUT.toNanos();
+    while (fed.position < ts && load.kernel.nanos() < end) {
+      load.kernel.sleep(20 * Load.MILLI);
+    }
+    if (fed.position >= ts) { // Mirrors judges the progress of feeds
+      compare(session, "a feed", () -> fed.entries, model);
+    }
+  }
+
+  private static final class Copy implements FeedHandler<Key, Long> {
+    final Map<Key, Long> entries = new HashMap<>();
+    long position;
+
+    @Override
+    public long position() {
+      return position;
+    }
+
+    @Override
+    public void reload(Stream<MapChange<Key, Long>> all, long at) {
+      List<MapChange<Key, Long>> loaded = all.toList();
+      entries.clear();
+      apply(loaded, at);
+    }
+
+    @Override
+    public void apply(List<MapChange<Key, Long>> changes, long at) {
+      for (MapChange<Key, Long> change : changes) {
+        if (change.isRemoval()) {
+          entries.remove(change.key());
+        } else {
+          entries.put(change.key(), change.value());
+        }
+      }
+      position = at;
+    }
   }
 
   private void compare(
@@ -204,6 +293,7 @@ final class Maps implements Workload {
 
   private void view(Session session, KvMap<Key, Long> map, NavigableMap<Key, Long> model) {
     Key key = anyKey();
+    Key other = anyKey();
     Long value = anyValue();
     List<Function<Map<Key, Long>, @Nullable Object>> calls =
         List.of(
@@ -211,6 +301,7 @@ final class Maps implements Workload {
             view -> view.remove(key),
             view -> view.replace(key, value),
             view -> view.containsValue(value),
+            view -> view.equals(new HashMap<>(view)),
             view -> view.computeIfAbsent(key, absent -> value),
             view -> view.computeIfPresent(key, (same, found) -> sumOrNone(found, value)),
             view -> view.keySet().remove(key),
@@ -218,6 +309,24 @@ final class Maps implements Workload {
             view -> view.values().retainAll(List.of(value, 0L, 1L)),
             view -> view.entrySet().contains(Map.entry(key, value)),
             view -> view.entrySet().remove(Map.entry(key, value)),
+            view -> view.entrySet().removeAll(List.of(Map.entry(key, value), Map.entry(other, 1L))),
+            view -> view.entrySet().retainAll(List.of(Map.entry(key, value), Map.entry(other, 1L))),
+            view -> view.values().removeAll(List.of(value)),
+            view -> {
+              view.putAll(Map.of(key, value));
+              List<Long> seen = new ArrayList<>();
+              view.forEach((each, found) -> seen.add(found));
+              return seen;
+            },
+            view -> {
+              var entries = view.entrySet().iterator();
+              Long first = entries.hasNext() ? entries.next().setValue(value) : null;
+              if (entries.hasNext()) {
+                var unusedSecond = entries.next();
+                entries.remove();
+              }
+              return first;
+            },
             view -> {
               view.replaceAll((each, found) -> each.equals(key) ? value : found);
               return view.size();
@@ -280,9 +389,8 @@ final class Maps implements Workload {
   }
 
   private Key anyKey() {
-    return new Key(
-        SHOPS.get(load.random.nextInt(SHOPS.size())),
-        new BigDecimal(PRICES.get(load.random.nextInt(PRICES.size()))));
+    BigDecimal price = new BigDecimal(PRICES.get(load.random.nextInt(PRICES.size())));
+    return new Key(SHOPS.get(load.random.nextInt(SHOPS.size())), price, Details.of(price));
   }
 
   private Long anyValue() {

@@ -49,6 +49,7 @@ final class Mirrors implements Workload {
 
   @Override
   public void judge(Session session) {
+    tallies.judge(session); // the mix may lack them
     if (!load.isDataKept()) {
       return;
     }

@@ -24,12 +24,13 @@ final class Mix {
           new Kind(Lists.class, mix -> new Lists(mix.load), 0, 4, 12),
           new Kind(Rows.class, mix -> new Rows(mix.load), 0, 2, 8),
           new Kind(Documents.class, mix -> new Documents(mix.load), 0, 4, 12),
+          new Kind(Skews.class, mix -> new Skews(mix.load), 0, 3, 8),
           new Kind(Maps.class, mix -> new Maps(mix.load), 0, 1, 3),
           new Kind(Expiries.class, mix -> new Expiries(mix.load), 0, 1, 4),
           new Kind(Locks.class, mix -> new Locks(mix.load), 0, 2, 4),
           new Kind(Announcements.class, mix -> new Announcements(mix.load), 0, 1, 2),
           new Kind(Mirrors.class, mix -> new Mirrors(mix.load, mix.tallies), 0, 1, 3),
-          new Kind(LargeValues.class, mix -> new LargeValues(mix.load), 0, 0, 3),
+          new Kind(LargeValues.class, mix -> new LargeValues(mix.load), 0, 2, 3),
           new Kind(Promises.class, mix -> mix.load.promises, 0, 1),
           new Kind(Tables.class, mix -> new Tables(mix.load), 0, 0, 6),
           new Kind(Queues.class, mix -> new Queues(mix.load), 0, 0, 6));
@@ -61,10 +62,6 @@ final class Mix {
         weighted.addAll(Collections.nCopies(weight, workload));
       }
     }
-  }
-
-  boolean has(Class<? extends Workload> type) {
-    return all.stream().anyMatch(type::isInstance);
   }
 
   Workload any() {

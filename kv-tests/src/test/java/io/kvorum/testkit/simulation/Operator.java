@@ -7,6 +7,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Routes;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvGroups;
@@ -38,6 +39,7 @@ final class Operator {
   private record Procedure(String name, Consumer<KvNode> steps) {}
 
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
+  private static final String RETIREMENT = "retiring a group";
 
   private final Kernel kernel = Kernel.current();
   private final Random random = kernel.random();
@@ -77,6 +79,11 @@ final class Operator {
     add("balance", shape.groups() > 0 && mayBalance, node -> node.groups().balance(TIMEOUT));
     add("split", shape.groups() > 0, node -> node.groups().split(anyKey()));
     add("drain", shape.nodes() > shape.replicas() && shape.isPlaced(), this::drain);
+    add(
+        "raising the feature level",
+        deployment.holdsLevel,
+        node -> node.cluster().raiseFeatureLevel(FeatureLevel.NEWEST, TIMEOUT));
+    kernel.expect("procedure: " + RETIREMENT);
   }
 
   private void add(String name, boolean applies, Consumer<KvNode> steps) {
@@ -243,6 +250,21 @@ final class Operator {
     }
     var unused = running.join();
     kernel.sleep(MILLISECONDS.toNanos(random.nextInt(1, 200)));
+  }
+
+  /** Begins to move all keys to the first group, and to retire another. */
+  void beginToRetire() {
+    begin(new Procedure(RETIREMENT, Operator::retire));
+  }
+
+  /** Completes that. */
+  void retire() {
+    insist(RETIREMENT, Operator::retire);
+  }
+
+  private static void retire(KvNode node) {
+    node.groups().move(KeyRange.all(), KvGroups.FIRST, TIMEOUT);
+    node.groups().retire("g1", TIMEOUT);
   }
 
   private void drain(KvNode node) {

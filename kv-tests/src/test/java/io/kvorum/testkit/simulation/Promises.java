@@ -58,7 +58,7 @@ final class Promises implements Workload {
           "large value|megabytes|^streams|a stream |open value|live begins|cannot show");
 
   /** Every seed checks this many promises without faults, the next seed the next ones. */
-  private static final int IN_TURN = 4;
+  private static final int IN_TURN = 7;
 
   private static final List<KvPromise> ALL = ReplicatedKvContract.promises();
 

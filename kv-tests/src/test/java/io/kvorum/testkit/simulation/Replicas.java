@@ -12,11 +12,15 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** Compares the stores of a deployment's replicas: equal positions must have equal hashes. */
+/**
+ * Compares the stores of a deployment's replicas: equal positions must have equal hashes. Each
+ * store's state records must fit together.
+ */
 final class Replicas {
 
   private record Place(String group, LogPosition position) {}
@@ -37,6 +41,10 @@ final class Replicas {
   boolean compare(List<Machine> machines) {
     Map<Machine, CompletableFuture<Map<String, ReplicaHash>>> answers = new LinkedHashMap<>();
     machines.forEach(machine -> answers.put(machine, machine.call(Replicas::hashes)));
+    machines.stream()
+        .map(Machine::life)
+        .filter(Objects::nonNull)
+        .forEach(life -> life.host.checkRecords());
     Set<Place> places = new HashSet<>();
     boolean areComplete = true;
     for (var answer : answers.entrySet()) {

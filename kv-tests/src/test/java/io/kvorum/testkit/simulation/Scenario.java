@@ -49,6 +49,7 @@ final class Scenario {
     this.random = kernel.random();
     this.deployment =
         new Deployment(Shape.draw(random), Limits.draw(random), new SimNetwork(kernel));
+    deployment.holdsLevel = random.nextInt(4) == 0;
     this.clients = new Clients(deployment, deployment.callers);
     this.load = new Load(kernel, deployment.callers, deployment.limits);
     this.operator = new Operator(deployment, load.splitKeys(), load.maySplitAnywhere);
@@ -70,7 +71,8 @@ final class Scenario {
   }
 
   private void run() {
-    kernel.note(deployment.shape + ", " + deployment.limits);
+    kernel.note(
+        deployment.shape + ", " + deployment.limits + ", holdsLevel=" + deployment.holdsLevel);
     Limits.drawSizes(kernel);
     kernel.stalls().pick(List.of(0, 2, 3, 6).get(random.nextInt(4)));
     meetSteps();
@@ -98,6 +100,9 @@ final class Scenario {
       }
       storm();
     }
+    if (deployment.shape.groups() > 0 && random.nextInt(4) == 0) {
+      retireGroup();
+    }
     if (random.nextInt(5) == 0) {
       endWithBrokenMinority();
     } else {
@@ -114,6 +119,16 @@ final class Scenario {
     operator.finish();
     heal();
     operator.configure();
+  }
+
+  private void retireGroup() {
+    load.mayLoseOldVersions();
+    operator.beginToRetire();
+    strike(random.nextInt(4), () -> {});
+    faults.endAll();
+    operator.finish();
+    operator.retire();
+    heal();
   }
 
   /* The judges make calls on all keys, and fail the seed unless these succeed within a minute. */
@@ -138,6 +153,7 @@ final class Scenario {
     load.stop();
     judge(deployment.machines);
     clients.stop();
+    Leftovers.awaitNone(deployment.machines);
     replicas.compareAtOnePosition(deployment.machines);
 
     Shape shape = deployment.shape;

@@ -14,12 +14,16 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.lock.Lease;
+import io.kvorum.testkit.contract.Decorated;
 import io.kvorum.testkit.simulation.Callers.Caller;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -86,7 +90,15 @@ final class Session {
 
   /** The lease of this caller. */
   Lease lease() {
-    return kept("lease", () -> Lease.open(kv(), Duration.ofSeconds(load.oneOf(1, 3, 10))));
+    return kept("lease", this::openLease);
+  }
+
+  /** A new lease, which either the log or its own transactions keep. */
+  Lease openLease() {
+    // A renewing transaction has a quarter of the lease's time, and may span groups on slow disks.
+    return load.random.nextInt(3) == 0
+        ? Lease.open(Decorated.of(kv()), Duration.ofSeconds(load.oneOf(5, 10)))
+        : Lease.open(kv(), Duration.ofSeconds(load.oneOf(1, 3, 10)));
   }
 
   boolean isGone() {
@@ -170,8 +182,20 @@ final class Session {
   /** As {@link #call}, for a call that returns a future. */
   <T extends @Nullable Object> T await(
       String name, Function<ReplicatedKv, CompletableFuture<T>> call) {
-    // A dependent action needs a thread of the library, which a plain join does not.
-    return call(name, kv -> join(call.apply(kv).thenApply(result -> result)));
+    // A dependent action needs a thread of the library, which a plain wait does not.
+    return switch (load.random.nextInt(4)) {
+      case 0 -> call(name, kv -> get(call.apply(kv), load.random.nextBoolean()));
+      case 1 -> call(name, kv -> join(call.apply(kv)));
+      default -> call(name, kv -> join(call.apply(kv).thenApply(result -> result)));
+    };
+  }
+
+  private static <T extends @Nullable Object> T get(Future<T> future, boolean isTimed) {
+    try {
+      return isTimed ? future.get(1, TimeUnit.HOURS) : future.get();
+    } catch (ExecutionException | InterruptedException | TimeoutException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    }
   }
 
   /** As {@link #call}, for a call that has a bound of its own, or may wait for other users. */

@@ -215,6 +215,8 @@ public final class Kernel {
     if (value != null) {
       note(name + " is " + value);
       constants.put(name, (long) value);
+    } else {
+      constants.remove(name);
     }
   }
 
@@ -233,7 +235,7 @@ public final class Kernel {
   }
 
   /** Runs code that must not shape the schedule. It must not block. */
-  void unobserved(Runnable code) {
+  public void unobserved(Runnable code) {
     SimThread self = dispatcher.running;
     self.unobserved++;
     try {

@@ -59,6 +59,7 @@ public final class Mutants {
       List<String> classes =
           ProductMethod.classes().stream()
               .filter(type -> ("/" + type.substring(0, type.lastIndexOf('/'))).endsWith(end))
+              .filter(type -> type.contains("/specimen/") || !isOfATest(type))
               .distinct()
               .toList();
       if (classes.isEmpty()) {
@@ -79,8 +80,18 @@ public final class Mutants {
         + lines(file).get(mutant.line() - 1).strip();
   }
 
+  private static boolean isOfATest(String type) {
+    return fileOf(type)
+        .filter(file -> file.endsWith("test/java/" + sourceOf(type) + ".java"))
+        .isPresent();
+  }
+
+  private static String sourceOf(String type) {
+    return type.replaceFirst("\\$.*", "");
+  }
+
   private static Optional<Path> fileOf(String type) {
-    return Plants.sourceFile(type.replaceFirst("\\$.*", ""));
+    return Plants.sourceFile(sourceOf(type));
   }
 
   private static List<String> lines(Path file) {

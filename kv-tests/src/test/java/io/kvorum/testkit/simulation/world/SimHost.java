@@ -6,6 +6,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.fsm.interpret.RecordInvariants;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.net.rpc.Connection;
@@ -19,6 +20,7 @@ import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.memory.InMemoryMvccStore;
+import io.kvorum.store.memory.OpenHandles;
 import io.kvorum.testkit.simulation.kernel.DiskFailure;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import java.io.IOException;
@@ -34,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -220,6 +223,34 @@ public final class SimHost implements Environment {
   /** The transactions that are prepared in any of its stores. */
   public List<TransactionId> prepared() {
     return stores.values().stream().flatMap(store -> StateReads.prepared(store).stream()).toList();
+  }
+
+  /** Fails unless the state records of each store fit together. */
+  public void checkRecords() {
+    Kernel.current()
+        .unobserved(() -> stores.values().forEach(store -> RecordInvariants.check(store, true)));
+  }
+
+  /** What its stores hold for callers, counted by kind. */
+  public Map<String, Long> held() {
+    Map<String, ToLongFunction<InMemoryMvccStore>> kinds =
+        Map.of(
+            "open cursors",
+            OpenHandles::of,
+            "prepared transactions",
+            store -> StateReads.prepared(store).size(),
+            "decisions to tell",
+            store -> StateReads.unsettled(store, 1_000).size(),
+            "leases",
+            RecordInvariants::leases);
+    Map<String, Long> held = new TreeMap<>();
+    Kernel.current()
+        .unobserved(
+            () ->
+                kinds.forEach(
+                    (what, count) ->
+                        held.put(what, stores.values().stream().mapToLong(count).sum())));
+    return held;
   }
 
   public boolean leadsAGroup() {
