@@ -18,20 +18,36 @@ import io.kvorum.testkit.simulation.world.SimNetwork;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Raft takes one change at a time, and waits a minute for a new voter that is silent. */
+/** The addition of a voter is broken off, because the newcomer or the leader falls silent. */
 @Tag("slow")
 final class DeadNewcomerTest {
 
+  /* Raft takes one change at a time, and waits a minute for a new voter that is silent. */
   @Test
   void theNextChangeTakesItsPlace() {
     SimulationJvm.Run run = SimulationJvm.of(Simulated.class).run(1, 2);
     assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  @Test
+  void aNewcomerThatHasCaughtUpOutlivesItsLeader() {
+    SimulationJvm.Run run = SimulationJvm.of(LostLeader.class).run(1, 2);
+    assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  static final class LostLeader {
+    static void run(Kernel kernel) {
+      new Simulated().loseLeader();
+    }
   }
 
   static final class Simulated {
@@ -46,14 +62,52 @@ final class DeadNewcomerTest {
       new Simulated().check();
     }
 
-    private void check() {
+    private List<RaftGroup> found() {
       List<RaftGroup> founders = new ArrayList<>();
       for (int i = 1; i <= 3; i++) {
         founders.add(SimulatedStart.raft(start(i, node -> node.group(GROUP)).join()));
       }
       await(1_000, () -> founders.stream().anyMatch(RaftGroup::isReadyLeader));
       kernel.sleep(SECONDS.toNanos(5));
+      return founders;
+    }
 
+    private void loseLeader() {
+      List<RaftGroup> founders = found();
+      RaftGroup leader = founders.stream().filter(RaftGroup::isReadyLeader).findAny().orElseThrow();
+      KvNode asked = nodes.get(founders.indexOf(leader)).join();
+      KvNode newcomer = start(4, node -> node.group(GROUP + ",n4=192.0.2.4:7000")).join();
+      SimProcess process = kernel.process(asked.id());
+      RaftGroup.Configuration from = leader.configuration();
+      SortedMap<String, String> to = new TreeMap<>(from.voters());
+      to.put("n4", "192.0.2.4:7000");
+
+      leader.heldBack().put("n4", "it fetches large values");
+      process.execute(
+          () -> {
+            var unused = leader.change(from, to, from.learners());
+          });
+      kernel.sleep(SECONDS.toNanos(8));
+      assertThat(newcomer.appliedPosition().index()).isPositive();
+      assertThat(leader.voters().current()).doesNotContain("n4");
+      process.pause();
+      kernel.sleep(SECONDS.toNanos(20));
+      process.resume();
+
+      assertThat(newcomer.failure()).isEmpty();
+      leader.heldBack().clear();
+      Supplier<Boolean> addition =
+          () -> {
+            asked.addMember("n4", "192.0.2.4:7000", Duration.ofSeconds(20));
+            return true;
+          };
+      boolean unused = process.spawn("test", addition::get).join();
+      await(100_000, () -> newcomer.ready().isYes());
+      closeAll();
+    }
+
+    private void check() {
+      List<RaftGroup> founders = found();
       var dead = start(4, node -> node.join("192.0.2.1:7000"));
       await(50, () -> founders.stream().anyMatch(raft -> raft.progress("n4").isPresent()));
       kernel.process("n4").pause();
@@ -63,6 +117,10 @@ final class DeadNewcomerTest {
 
       kernel.process("n4").resume();
       CompletableFuture.allOf(dead, next).join();
+      closeAll();
+    }
+
+    private void closeAll() {
       for (CompletableFuture<KvNode> started : nodes) {
         KvNode node = started.join();
         var unused = kernel.process(node.id()).spawn("test", () -> close(node)).join();

@@ -59,6 +59,11 @@ public final class EligibilityCheck implements AutoCloseable {
      * @throws KvException if the entry was not committed; the call may be tried again
      */
     LogPosition pass(BooleanSupplier goOn, ObjLongConsumer<String> committedBefore);
+
+    /** False if the replica has got this entry from a leader that was only about to add it. */
+    default boolean isMemberAt(LogPosition entry) {
+      return true;
+    }
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(EligibilityCheck.class);
@@ -548,6 +553,12 @@ public final class EligibilityCheck implements AutoCloseable {
         LogPosition passed =
             barrier.pass(
                 () -> !worker.isStopping(), (leader, index) -> joinBehind(worker, leader, index));
+        if (!barrier.isMemberAt(passed)) {
+          // An admitted replica that is no member would take itself for removed.
+          joinBehind(worker, passed.term(), passed.index());
+          worker.rest(LONG_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+          continue;
+        }
         synchronized (this) {
           if (!worker.isStopping()) {
             LOG.info("{}: caught up, and votes again", self);
@@ -582,12 +593,14 @@ public final class EligibilityCheck implements AutoCloseable {
             refused ->
                 new UnavailableException(
                     leader + " does not tell its term: " + refused.why(), null));
-    LogPosition committed = new LogPosition(Math.max(eligibility.floor(), known.term()), index);
-    synchronized (this) {
-      if (!worker.isStopping()) {
-        memory.joinBehind(committed);
-        eligibility.learnUpTo(committed);
-      }
+    joinBehind(worker, known.term(), index);
+  }
+
+  private synchronized void joinBehind(Worker worker, long term, long index) {
+    LogPosition committed = new LogPosition(Math.max(eligibility.floor(), term), index);
+    if (!worker.isStopping()) {
+      memory.joinBehind(committed);
+      eligibility.learnUpTo(committed);
     }
   }
 

@@ -129,9 +129,12 @@ public final class VotingEligibility {
     outlivesRemoval = true;
   }
 
-  /** Whether the replica stays open when a leader says that it was removed. */
+  /**
+   * Whether the replica stays open when a leader says that it was removed. One that is not admitted
+   * may stand for election because of a change of the members that was never committed.
+   */
   public boolean outlivesRemoval() {
-    return outlivesRemoval;
+    return outlivesRemoval || !isComplete();
   }
 
   boolean standsBack() {

@@ -40,7 +40,8 @@
  * count only for leaders that have it among their members. The present leader has not, so every
  * entry that was committed with the replica's help is committed by now. A candidate that still has
  * the replica among its members, because the candidate missed the change by which this replica had
- * left, lacks that change, and gets no vote.
+ * left, lacks that change, and gets no vote. A newcomer gets entries before it is a member. It is
+ * admitted only when its membership is committed, because the addition can still be broken off.
  *
  * <p>A group that starts for the first time has nothing to remember. When a majority of the
  * members, this replica included, was never admitted, and all others can be reached and say the

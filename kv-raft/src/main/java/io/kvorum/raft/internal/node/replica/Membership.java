@@ -133,6 +133,13 @@ public final class Membership {
     return peers.ask(member, new PeerRequest.AskNodeStatus());
   }
 
+  /** Whether this replica is a member by an entry at or before this index. */
+  boolean namesSelfSince(long index) {
+    RaftGroup.Configuration now = server.configuration();
+    return now.index() <= index
+        && (now.voters().containsKey(server.self()) || now.learners().containsKey(server.self()));
+  }
+
   /** The index of the log entry that names the members; negative while only the settings do. */
   public long index() {
     return members.index();

@@ -63,4 +63,9 @@ record NoOpBarrier(
 
     return entry;
   }
+
+  @Override
+  public boolean isMemberAt(LogPosition entry) {
+    return joinAddress != null || membership.namesSelfSince(entry.index());
+  }
 }
