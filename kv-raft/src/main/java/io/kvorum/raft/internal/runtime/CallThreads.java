@@ -82,12 +82,12 @@ public final class CallThreads implements UserCode {
 
   /** Where the library reads the store for an asynchronous call; never for code of a user. */
   public Executor readers() {
-    return readers;
+    return task -> runOn(readers, task);
   }
 
   /** Where the library does work that may wait for other nodes; never for code of a user. */
   public Executor background() {
-    return this::runInBackground;
+    return task -> runOn(background, task);
   }
 
   /** As {@link Scheduler#worker(Runnable)}, for a worker that {@link #end} stops and waits for. */
@@ -98,9 +98,9 @@ public final class CallThreads implements UserCode {
   }
 
   /* After the end a task finds its group closed, and fails its call. */
-  private void runInBackground(Runnable task) {
+  private void runOn(Executor pool, Runnable task) {
     try {
-      background.execute(task);
+      pool.execute(task);
     } catch (RejectedExecutionException e) {
       scheduler.start("kvorum-closed-background", task);
     }

@@ -41,6 +41,13 @@ class CallThreadsTest {
   }
 
   @Test
+  void aReadThatComesAfterTheEndStillRunsAndCanFailItsCall() throws InterruptedException {
+    assertThat(threads.end(LONG.toSeconds())).isTrue();
+
+    assertThat(CompletableFuture.supplyAsync(() -> "read", threads.readers())).succeedsWithin(LONG);
+  }
+
+  @Test
   void dependentsThatAreHandedOverTogetherMayWaitForEachOther() {
     AtomicInteger missing = new AtomicInteger(30);
     CompletableFuture<String> allRun = new CompletableFuture<>();
