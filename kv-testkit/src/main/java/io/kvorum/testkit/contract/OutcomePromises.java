@@ -78,10 +78,12 @@ final class OutcomePromises {
 
   private static void unknown(List<ReplicatedKv> replicas, String prefix) {
     Commit commit = replicas.get(0).put(bytes(prefix), bytes("v"));
+    // Another group may have opened a session at that timestamp, but not so many ticks after it.
+    long session = commit.timestamp() + 30_000;
     for (ReplicatedKv kv : replicas) {
       equal(
           new RequestOutcome.Forgotten(),
-          kv.outcomeOf(new RequestId(commit.timestamp(), 1)),
+          kv.outcomeOf(new RequestId(session, 1)),
           "a session that never was");
     }
   }
