@@ -46,6 +46,7 @@ final class Operator {
   private final Deployment deployment;
   private final Shape shape;
   private final List<byte[]> splitKeys;
+  private final boolean balances;
   private final List<Procedure> procedures = new ArrayList<>();
   private final Set<String> drained = new TreeSet<>();
   private final List<CompletableFuture<?>> questions = new ArrayList<>();
@@ -62,6 +63,7 @@ final class Operator {
    */
   Operator(Deployment deployment, List<byte[]> splitKeys, boolean mayBalance) {
     this.splitKeys = splitKeys;
+    this.balances = mayBalance && deployment.shape.groups() > 0;
     this.deployment = deployment;
     this.shape = deployment.shape;
 
@@ -76,7 +78,7 @@ final class Operator {
     for (int i = 0; i < 4; i++) {
       add("move", shape.groups() > 0, node -> move(node, anyRange()));
     }
-    add("balance", shape.groups() > 0 && mayBalance, node -> node.groups().balance(TIMEOUT));
+    add("balance", balances, Operator::balance);
     add("split", shape.groups() > 0, node -> node.groups().split(anyKey()));
     add("drain", shape.nodes() > shape.replicas() && shape.isPlaced(), this::drain);
     add(
@@ -195,10 +197,11 @@ final class Operator {
   void finish() {
     var unused = running.join();
     isFinishing = true;
-    questions.forEach(CompletableFuture::join);
+    while (!questions.isEmpty()) { // the end of a fault may add one meanwhile
+      var unusedAnswer = questions.remove(0).join();
+    }
     isFinishing = false;
 
-    questions.clear();
     for (String marked : drained) {
       insist("undraining " + marked, node -> node.cluster().undrain(marked));
     }
@@ -237,19 +240,25 @@ final class Operator {
   }
 
   /**
-   * Moves the keys between two neighbours of these to another group, or else perhaps a leader.
-   * Waits for that, and a moment longer.
+   * Moves the keys between two neighbours of these to another group, or else balances or moves a
+   * leader. Waits for that, and a moment longer.
    */
   void stir(List<byte[]> borders) {
     int from = random.nextInt(borders.size() - 1);
     KeyRange range = KeyRange.of(borders.get(from), borders.get(from + 1));
-    if (shape.groups() > 0 && random.nextInt(5) > 0) {
+    if (balances && random.nextInt(4) == 0) {
+      begin(new Procedure("balance", Operator::balance));
+    } else if (shape.groups() > 0 && random.nextInt(5) > 0) {
       begin(new Procedure("move", node -> move(node, range)));
     } else if (random.nextInt(3) == 0) {
       begin(new Procedure("transfer", this::transfer));
     }
     var unused = running.join();
     kernel.sleep(MILLISECONDS.toNanos(random.nextInt(1, 200)));
+  }
+
+  private static void balance(KvNode node) {
+    node.groups().balance(TIMEOUT);
   }
 
   /** Begins to move all keys to the first group, and to retire another. */

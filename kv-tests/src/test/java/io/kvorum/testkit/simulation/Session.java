@@ -130,6 +130,15 @@ final class Session {
    * @throws KvException otherwise a refusal: nothing has changed
    */
   <T extends @Nullable Object> T call(String name, Function<ReplicatedKv, T> call) {
+    return call(name, Duration.ZERO, call);
+  }
+
+  /**
+   * As {@link #call}, for a transaction whose body makes a further call.
+   *
+   * @param inner the timeout of that call
+   */
+  <T extends @Nullable Object> T call(String name, Duration inner, Function<ReplicatedKv, T> call) {
     boolean isShort = load.random.nextInt(100) < shortTimeoutPercent;
     long millis = isShort ? 1 + load.random.nextInt(longestShortMillis()) : LONG_TIMEOUT.toMillis();
     long began = load.kernel.nanos();
@@ -150,7 +159,7 @@ final class Session {
         alarm.cancel(false);
         load.quietCalls.removeIf(Future::isDone);
       }
-      long took = load.kernel.nanos() - began - (heldUpNanos() - paused);
+      long took = load.kernel.nanos() - began - (heldUpNanos() - paused) - inner.toNanos();
       judge(name, began, took, millis, failure);
     }
   }
