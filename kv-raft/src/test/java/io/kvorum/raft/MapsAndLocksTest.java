@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -71,6 +72,27 @@ class MapsAndLocksTest {
               body.accept(tx);
               return true;
             });
+  }
+
+  @Test
+  void anAnnouncementUnderALostLockIsRefusedAtItsFirstTry() {
+    try (Lease lease = Lease.open(kv, Lease.LONGEST)) {
+      HeldLock lock = lease.lock("registry", PATIENCE);
+      lock.close();
+      AtomicInteger tries = new AtomicInteger();
+      KvMap<String, String> guarded =
+          map(kv, "registry/")
+              .guardedBy(
+                  tx -> {
+                    tries.incrementAndGet();
+                    lock.check(tx);
+                  });
+
+      assertThatThrownBy(() -> lease.announce(guarded, "a", "late"))
+          .isInstanceOf(LockLostException.class);
+      assertThat(tries).hasValue(1);
+      assertThat(guarded.get("a")).isNull();
+    }
   }
 
   @Test

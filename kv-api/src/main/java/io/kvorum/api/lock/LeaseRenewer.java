@@ -4,6 +4,7 @@ package io.kvorum.api.lock;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
+import io.kvorum.api.LockLostException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReplicatedKv;
@@ -438,7 +439,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   /** Whether a later try may succeed. */
   boolean mayPass(RuntimeException why) {
     return (why instanceof TryLaterException
-            || why instanceof ConflictException
+            || (why instanceof ConflictException && !(why instanceof LockLostException))
             || why instanceof OutcomeUnknownException)
         && !hasStopped();
   }

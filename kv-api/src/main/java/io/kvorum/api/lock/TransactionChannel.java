@@ -178,7 +178,9 @@ final class TransactionChannel implements Channel {
   }
 
   private void failed(List<Entry> entries, List<StepResult> lastRun, RuntimeException why) {
-    keeper.noteTrouble(why);
+    if (entries.get(0).guard() == null || keeper.mayPass(why)) { // else the guard has refused
+      keeper.noteTrouble(why);
+    }
     if (why instanceof OutcomeUnknownException && !lastRun.isEmpty()) {
       entries.get(0).mayHave(lastRun.get(0)); // a claim runs alone
     }
