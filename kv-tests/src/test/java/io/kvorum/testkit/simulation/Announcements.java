@@ -113,9 +113,9 @@ final class Announcements implements Workload {
 
   private void expect(Session session, String name, @Nullable Long value, long began) {
     Long found = session.call("get", kv -> map(kv).get(name));
+    boolean mayBeRefused = load.limits.areTight() || !session.isQuietSince(began);
     load.check(
-        Objects.equals(found, value)
-            || ((found == null || value == null) && !session.isQuietSince(began)),
+        Objects.equals(found, value) || ((found == null || value == null) && mayBeRefused),
         () -> "the announcement " + name + " is " + found + ", and not " + value);
   }
 

@@ -14,6 +14,7 @@ import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.ScanPage;
 import io.kvorum.api.ScanToken;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.testkit.history.BasicKv;
 import io.kvorum.testkit.history.ScriptedTransaction;
 import java.util.ArrayList;
@@ -170,7 +171,8 @@ record AnyCall(Session session, Random random) implements BasicKv {
         "cursor",
         () -> {
           List<KeyValue> found = new ArrayList<>();
-          try (MvccCursor cursor = opened) {
+          // A user's cursor throws IllegalStateException when its replica stops.
+          try (MvccCursor cursor = CallCursor.of(opened)) {
             while (cursor.next()) {
               found.add(new KeyValue(cursor.key(), cursor.value()));
             }

@@ -3,6 +3,9 @@ package io.kvorum.testkit.simulation;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import io.kvorum.api.Commit;
+import io.kvorum.api.TryLaterException;
+import io.kvorum.testkit.history.Latin;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import io.kvorum.testkit.simulation.world.SimNetwork;
@@ -122,6 +125,27 @@ final class Faults {
           end.run();
           afterFault.accept(machine);
         });
+  }
+
+  /** Lets all disks fall below their reserve for a moment. No node may then take a put. */
+  void fillAllDisks() {
+    kernel.note("FAULT all disks are full");
+    List<Runnable> frees =
+        deployment.machines.stream()
+            .map(machine -> machine.disk.fill(deployment.limits.diskReserve() - 1))
+            .toList();
+    kernel.sleep(MILLISECONDS.toNanos(100));
+    byte[] key = Latin.bytes("full");
+    for (Machine machine : deployment.machines) {
+      try {
+        Commit taken = Session.join(machine.call(node -> node.kv().put(key, key)));
+        throw new AssertionError(machine + " has no room, and answers a put with " + taken);
+      } catch (TryLaterException refused) {
+        kernel.count("load: puts refused by all disks");
+      }
+    }
+    frees.forEach(Runnable::run);
+    kernel.sleep(MILLISECONDS.toNanos(100));
   }
 
   private Machine victim(boolean isLeader) {

@@ -135,13 +135,22 @@ final class Load {
     sprinting = null;
   }
 
-  /** Checks some of the contract's promises side by side, and waits for that. */
-  void checkPromises(boolean ofLargeValues) {
-    if (ofLargeValues) {
-      LargeValues.restoreSizes(kernel);
-    }
+  /** Checks some of the contract's promises, and some {@link CalmChecks}. Waits for that. */
+  void checkPromises(boolean isOfNewestLevel) {
+    List<Consumer<Session>> checks = new ArrayList<>(promises.inTurn(false));
+    checks.addAll(new CalmChecks(this).draw(isOfNewestLevel));
+    checkSideBySide(checks);
+  }
+
+  /** Checks some of the promises about large values, and waits for that. */
+  void checkLargePromises() {
+    LargeValues.restoreSizes(kernel);
+    checkSideBySide(promises.inTurn(true));
+  }
+
+  private void checkSideBySide(List<Consumer<Session>> checks) {
     List<Caller> live = callers.live();
-    promises.inTurn(ofLargeValues).stream()
+    checks.stream()
         .map(
             check -> {
               Caller caller = live.get(random.nextInt(live.size()));

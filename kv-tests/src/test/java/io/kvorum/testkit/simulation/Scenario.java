@@ -87,9 +87,12 @@ final class Scenario {
     kernel.sleep(SECONDS.toNanos(1));
     load.quiet(true);
     load.start();
-    load.checkPromises(false);
+    load.checkPromises(!deployment.holdsLevel);
     stayQuiet(MILLISECONDS.toNanos(random.nextInt(random.nextInt(4) == 0 ? 10_000 : 2_000)));
     load.quiet(false);
+    if (random.nextInt(4) == 0) {
+      faults.fillAllDisks();
+    }
     if (!isSpreadEarly) {
       operator.spread();
     }
@@ -175,7 +178,7 @@ final class Scenario {
         badDays.leaveVolumesOver();
       }
     } else {
-      load.checkPromises(true);
+      load.checkLargePromises();
     }
   }
 

@@ -9,6 +9,7 @@ import io.kvorum.api.KvPage;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.testkit.history.Latin;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -110,7 +111,7 @@ final class Skews implements Workload {
       case 1 -> store.getAll(keys);
       case 2 -> store.reverseScan(range, KEYS);
       case 3 -> oneByOne(range, rest -> store.scan(rest, 1));
-      case 4 -> walk(store.openCursor(range));
+      case 4 -> walk(CallCursor.of(store.openCursor(range)));
       case 5 -> listing.stream().toList();
       case 6 -> pages(listing);
       default -> pages(listing.in(tx));

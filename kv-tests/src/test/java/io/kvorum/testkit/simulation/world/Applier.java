@@ -9,8 +9,10 @@ import io.kvorum.fsm.checkpoint.HeldCheckpoint;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.store.DurableFiles;
+import io.kvorum.testkit.simulation.kernel.Kernel;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -178,11 +180,20 @@ final class Applier {
 
   /** The second step: the files of the leader's checkpoint replace all others. */
   void replace(Map<String, byte[]> files) throws IOException {
-    DurableFiles.deleteTree(checkpoints);
+    // Ratis renames the old folder away, so no failure leaves a part of it.
+    Kernel.current().unobserved(this::deleteCheckpoints);
     for (Map.Entry<String, byte[]> file : files.entrySet()) {
       Path path = checkpoints.resolve(file.getKey());
       Files.createDirectories(path.getParent());
       Files.write(path, file.getValue());
+    }
+  }
+
+  private void deleteCheckpoints() {
+    try {
+      DurableFiles.deleteTree(checkpoints);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
