@@ -30,11 +30,16 @@ final class Skews implements Workload {
 
   private static final int KEYS = 12;
 
+  /** All conflict with each other, so a longer queue would outlast a quiet call's bound. */
+  private static final int MAX_OPEN = 12;
+
   private final Load load;
   private final Set<Long> committed = new HashSet<>();
 
   /** The highest number that was acknowledged or read. */
   private long highest;
+
+  private int open;
 
   Skews(Load load) {
     this.load = load;
@@ -47,7 +52,14 @@ final class Skews implements Workload {
 
   @Override
   public void act(Session session) {
-    transact(session, load.random.nextInt(4) > 0);
+    if (open < MAX_OPEN) {
+      open++;
+      try {
+        transact(session, load.random.nextInt(4) > 0);
+      } finally {
+        open--;
+      }
+    }
   }
 
   @Override
