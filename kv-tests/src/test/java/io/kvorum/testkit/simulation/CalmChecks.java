@@ -64,7 +64,12 @@ final class CalmChecks {
     try (Lease lease = Lease.open(store, LEASE);
         HeldLock lock = lease.lock("lasting " + name, Session.LONG_TIMEOUT)) {
       lease.announce(map, name, 1L);
+      lease.announce(map, name + " taken", 1L);
+      map.put(name + " taken", 2L);
       load.kernel.sleep(LEASE.toNanos() + SECOND);
+      load.check(
+          map.getOrDefault(name + " taken", 0L) == 2,
+          () -> "a lease of the " + name + " overwrites the value of another writer");
       load.check(
           lock.isHeld() && map.guardedBy(lock).replace(name, 1L, 1L),
           () -> "a lease of the " + name + " is not renewed");

@@ -127,7 +127,7 @@ final class Faults {
         });
   }
 
-  /** Lets all disks fall below their reserve for a moment. No node may then take a put. */
+  /** Lets all disks fall below their reserve for a moment. No caller may then get a put through. */
   void fillAllDisks() {
     kernel.note("FAULT all disks are full");
     List<Runnable> frees =
@@ -136,10 +136,10 @@ final class Faults {
             .toList();
     kernel.sleep(MILLISECONDS.toNanos(100));
     byte[] key = Latin.bytes("full");
-    for (Machine machine : deployment.machines) {
+    for (Callers.Caller caller : List.copyOf(deployment.callers.live())) {
       try {
-        Commit taken = Session.join(machine.call(node -> node.kv().put(key, key)));
-        throw new AssertionError(machine + " has no room, and answers a put with " + taken);
+        Commit taken = Session.join(caller.process.spawn("load", () -> caller.kv.put(key, key)));
+        throw new AssertionError("no disk has room, and a put is answered with " + taken);
       } catch (TryLaterException refused) {
         kernel.count("load: puts refused by all disks");
       }
