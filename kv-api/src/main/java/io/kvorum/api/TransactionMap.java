@@ -112,6 +112,7 @@ public final class TransactionMap<K, V> {
 
   /** Writes a value if the key has none; returns the existing value, or null. */
   public @Nullable V putIfAbsent(K key, V value) {
+    Preconditions.notNull(value, "value");
     V found = get(key);
     if (found == null) {
       put(key, value);
@@ -124,6 +125,8 @@ public final class TransactionMap<K, V> {
    * commit.
    */
   public @Nullable V putIfAbsent(K key, V value, Duration timeToLive) {
+    Preconditions.notNull(value, "value");
+    Preconditions.notNull(timeToLive, "timeToLive");
     V found = get(key);
     if (found == null) {
       put(key, value, timeToLive);
@@ -137,6 +140,7 @@ public final class TransactionMap<K, V> {
    */
   public boolean replace(K key, V expected, V value) {
     Preconditions.notNull(expected, "expected");
+    Preconditions.notNull(value, "value");
     byte[] stored = format.key(key);
     boolean isExpected = hasValue(stored, expected);
     if (isExpected) {
@@ -160,6 +164,8 @@ public final class TransactionMap<K, V> {
    */
   public boolean replace(K key, V expected, V value, Duration timeToLive) {
     Preconditions.notNull(expected, "expected");
+    Preconditions.notNull(value, "value");
+    Preconditions.notNull(timeToLive, "timeToLive");
     byte[] stored = format.key(key);
     boolean isExpected = hasValue(stored, expected);
     if (isExpected) {

@@ -141,11 +141,11 @@ final class RowStore<K, R> {
     return entry == null || Arrays.equals(entry.key(), entryKey);
   }
 
-  KvListing<KvEntry<K, R>> entriesBy(DeclaredIndex declared) {
+  KvListing<KvEntry<K, R>> entriesBy(DeclaredIndex declared, @Nullable Transaction tx) {
     Index index =
         declared
             .readyIn(lastSeen)
-            .or(() -> declared.readyIn(schema(kv.get(schemaKey))))
+            .or(() -> declared.readyIn(schema(tx == null ? kv.get(schemaKey) : tx.get(schemaKey))))
             .orElseThrow(() -> dropped(declared.name()));
     return rows.entriesBy(new Lookup(declared, index));
   }

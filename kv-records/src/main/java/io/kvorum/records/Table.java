@@ -133,7 +133,7 @@ public final class Table<K, R extends Record> {
    * @throws SchemaException if the index was dropped; a read of the listing may throw it, too
    */
   public KvListing<KvEntry<K, R>> entriesBy(String index) {
-    return bound(store.entriesBy(declared(index)));
+    return bound(store.entriesBy(declared(index), transaction));
   }
 
   /**

@@ -26,6 +26,7 @@ import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.testkit.KvorumTest;
 import io.kvorum.testkit.ThrowawayGroup;
+import io.kvorum.testkit.contract.Decorated;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
@@ -899,6 +900,20 @@ class SchemaTest {
         .isInstanceOf(DuplicateKeyException.class);
     assertThat(table.dropIndex("i")).isTrue();
     assertThat(kv.scan(KeyRange.prefix(bytes("t/index/")), 1)).isEmpty();
+  }
+
+  @Test
+  void aBodyLooksForADroppedIndexThroughItsTransactionWhoseTimeoutCounts() {
+    List<String> calls = new CopyOnWriteArrayList<>();
+    Table<String, User1> table =
+        table(User1.class).index("i", "city").open(Decorated.of(kv, calls::add));
+    table.dropIndex("i");
+    table.put(new User1("ann", "Rome"));
+    calls.clear();
+
+    assertThatThrownBy(() -> kv.transact(tx -> table.in(tx).entriesBy("i")))
+        .isInstanceOf(SchemaException.class);
+    assertThat(calls).isEmpty();
   }
 
   @Test
