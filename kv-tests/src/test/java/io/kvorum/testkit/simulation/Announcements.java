@@ -25,7 +25,7 @@ final class Announcements implements Workload {
   private static final long GONE_NANOS = 60 * SECOND;
 
   private final Load load;
-  private int open;
+  private final Slots slots = new Slots(MAX_OPEN);
   private int names;
 
   Announcements(Load load) {
@@ -44,19 +44,15 @@ final class Announcements implements Workload {
 
   @Override
   public void act(Session session) {
-    if (open < MAX_OPEN) {
-      open++;
-      try {
-        String name = load.random.nextInt(4) + "." + names++;
-        switch (load.random.nextInt(4)) {
-          case 0 -> replace(session, name);
-          case 1 -> announceUnderLock(session, name);
-          default -> announce(session, map(session.kv()), name);
-        }
-      } finally {
-        open--;
-      }
-    }
+    slots.offer(
+        () -> {
+          String name = load.random.nextInt(4) + "." + names++;
+          switch (load.random.nextInt(4)) {
+            case 0 -> replace(session, name);
+            case 1 -> announceUnderLock(session, name);
+            default -> announce(session, map(session.kv()), name);
+          }
+        });
   }
 
   private void replace(Session session, String name) {
@@ -113,9 +109,12 @@ final class Announcements implements Workload {
 
   private void expect(Session session, String name, @Nullable Long value, long began) {
     Long found = session.call("get", kv -> map(kv).get(name));
-    boolean mayBeRefused = load.limits.areTight() || !session.isQuietSince(began);
+    boolean isQuiet = session.isQuietSince(began);
+    // A lease that transactions keep repeats a refused withdrawal after the close has returned.
+    boolean isExcused =
+        value == null ? !isQuiet || load.limits.areTight() : found == null && !isQuiet;
     load.check(
-        Objects.equals(found, value) || ((found == null || value == null) && mayBeRefused),
+        Objects.equals(found, value) || isExcused,
         () -> "the announcement " + name + " is " + found + ", and not " + value);
   }
 

@@ -5,6 +5,8 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
+import io.kvorum.api.KvListing;
+import io.kvorum.api.KvPage;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.OutcomeUnknownException;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -162,6 +165,18 @@ record AnyCall(Session session, Random random) implements BasicKv {
               : session.await("scanPageAsync of a token", kv -> kv.scanPageAsync(token, size));
       found.addAll(page.entries());
     }
+    return found;
+  }
+
+  /** All items of a listing, read in pages of the given sizes. */
+  static <T> List<T> pagesOf(KvListing<T> listing, IntSupplier size) {
+    List<T> found = new ArrayList<>();
+    String token = null;
+    do {
+      KvPage<T> page = listing.page(token, size.getAsInt());
+      found.addAll(page.items());
+      token = page.next();
+    } while (token != null);
     return found;
   }
 

@@ -5,17 +5,23 @@ import static io.kvorum.testkit.simulation.Load.MILLI;
 import static io.kvorum.testkit.simulation.Load.SECOND;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.testkit.contract.Decorated;
 import io.kvorum.testkit.history.Latin;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Promises of progress, which a fault may break for a while. They take longer than an action, so
@@ -26,7 +32,8 @@ final class CalmChecks {
   private static final Duration LEASE = Duration.ofSeconds(4);
 
   /** They lie in ranges that the operator moves apart. */
-  private static final List<byte[]> HOT = List.of(Latin.bytes("p/0~"), Latin.bytes("p/3~"));
+  private static final List<byte[]> HOT =
+      Stream.of("p/0~a", "p/0~b", "p/0~c", "p/3~a", "p/3~b", "p/3~c").map(Latin::bytes).toList();
 
   private final Load load;
   private int slowTransactions;
@@ -42,19 +49,19 @@ final class CalmChecks {
    */
   List<Consumer<Session>> draw(boolean isOfNewestLevel) {
     List<Consumer<Session>> checks = new ArrayList<>();
-    if (load.limits.areTight()) {
-      return checks; // any call may be refused
+    if (load.limits.refuseSmallWrites()) {
+      return checks;
     }
     if (load.random.nextInt(3) == 0) {
       checks.add(session -> outlastLease(session, session.kv(), "log"));
       checks.add(session -> outlastLease(session, Decorated.of(session.kv()), "transactions"));
     }
     if (isOfNewestLevel && load.random.nextBoolean()) {
-      slowTransactions = 3;
-      for (int i = 0; i < slowTransactions; i++) {
-        checks.add(this::commitSlowly);
-        checks.add(this::writeQuickly);
-      }
+      long thinks = load.oneOf(20, 60, 1_200) * MILLI;
+      slowTransactions = thinks < SECOND ? 3 : 1;
+      checks.addAll(
+          Collections.nCopies(slowTransactions, session -> commitSlowly(session, thinks)));
+      checks.addAll(Collections.nCopies(3, session -> writeQuickly(session, thinks / 2)));
     }
     return checks;
   }
@@ -76,25 +83,27 @@ final class CalmChecks {
     }
   }
 
-  /* The session fails the seed if this takes long. */
-  private void commitSlowly(Session session) {
-    long thinks = load.oneOf(20, 60) * MILLI;
-    boolean unused =
-        session.call(
-            "a slow transaction",
-            kv ->
-                kv.transact(
-                    tx -> {
-                      boolean exist = HOT.stream().allMatch(tx::exists);
-                      load.kernel.sleep(thinks);
-                      tx.put(Latin.bytes("slow/" + session.name()), new byte[0]);
-                      return exist;
-                    }));
+  private void commitSlowly(Session session, long thinks) {
+    boolean scans = load.random.nextBoolean();
+    Function<Transaction, Integer> body =
+        tx -> {
+          List<KeyValue> found =
+              scans ? tx.scan(KeyRange.prefix(Latin.bytes("p/0~")), HOT.size()) : tx.getAll(HOT);
+          load.kernel.sleep(thinks);
+          tx.put(Latin.bytes("slow/" + session.name()), new byte[0]);
+          return found.size();
+        };
+    try {
+      int unused =
+          session.kv().withTimeout(Duration.ofNanos(3 * SECOND + 4 * thinks)).transact(body);
+    } catch (KvException e) {
+      load.kernel.fail(new AssertionError("quick transactions keep a slow one out", e));
+    }
     slowTransactions--;
   }
 
   /* In transactions, because plain writes ignore reservations. */
-  private void writeQuickly(Session session) {
+  private void writeQuickly(Session session, long longestPause) {
     while (slowTransactions > 0) {
       byte[] key = HOT.get(load.random.nextInt(HOT.size()));
       try {
@@ -110,7 +119,7 @@ final class CalmChecks {
       } catch (KvException e) {
         load.kernel.fail(new AssertionError("slow transactions keep a write out", e));
       }
-      load.kernel.sleep(load.random.nextLong(15 * MILLI));
+      load.kernel.sleep(load.random.nextLong(longestPause));
     }
   }
 }

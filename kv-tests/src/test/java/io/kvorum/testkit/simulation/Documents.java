@@ -5,7 +5,6 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvListing;
-import io.kvorum.api.KvPage;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
@@ -112,14 +111,8 @@ final class Documents implements Workload {
     KvListing<KeyValue> listing =
         kv.entries(RANGE).with(ReadOptions.at(kv.readTimestamp(RANGE, ReadOptions.linearizable())));
     boolean reverse = load.random.nextBoolean();
-    List<KeyValue> found = new ArrayList<>();
-    String token = null;
-    do {
-      KvPage<KeyValue> page =
-          (reverse ? listing.reverse() : listing).page(token, load.oneOf(1, 3, 9));
-      found.addAll(page.items());
-      token = page.next();
-    } while (token != null);
+    List<KeyValue> found =
+        AnyCall.pagesOf(reverse ? listing.reverse() : listing, () -> load.oneOf(1, 3, 9));
     if (reverse) {
       Collections.reverse(found);
     }

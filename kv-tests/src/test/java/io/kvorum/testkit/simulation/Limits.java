@@ -98,7 +98,11 @@ record Limits(
 
   /** Whether a call may be refused as overloaded without any fault. */
   boolean areTight() {
-    return writesInFlight < DEFAULTS.writesInFlight || bytesInFlight < DEFAULTS.bytesInFlight;
+    return refuseSmallWrites() || bytesInFlight < DEFAULTS.bytesInFlight;
+  }
+
+  boolean refuseSmallWrites() {
+    return writesInFlight < DEFAULTS.writesInFlight;
   }
 
   void applyTo(KvNode.Builder node) {

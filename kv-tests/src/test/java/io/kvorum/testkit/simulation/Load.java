@@ -138,6 +138,7 @@ final class Load {
   /** Checks some of the contract's promises, and some {@link CalmChecks}. Waits for that. */
   void checkPromises(boolean isOfNewestLevel) {
     List<Consumer<Session>> checks = new ArrayList<>(promises.inTurn(false));
+    checks.addAll(promises.refusals());
     checks.addAll(new CalmChecks(this).draw(isOfNewestLevel));
     checkSideBySide(checks);
   }

@@ -8,7 +8,6 @@ import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
-import io.kvorum.api.KvPage;
 import io.kvorum.api.MapChange;
 import io.kvorum.api.TransactionMap;
 import java.math.BigDecimal;
@@ -72,7 +71,7 @@ final class Maps implements Workload {
       Function<Map<Key, Long>, @Nullable Object> onModel) {}
 
   private final Load load;
-  private int open;
+  private final Slots slots = new Slots(MAX_OPEN);
   private int maps;
 
   Maps(Load load) {
@@ -91,14 +90,7 @@ final class Maps implements Workload {
 
   @Override
   public void act(Session session) {
-    if (open < MAX_OPEN) {
-      open++;
-      try {
-        judge(session);
-      } finally {
-        open--;
-      }
-    }
+    slots.offer(() -> judge(session));
   }
 
   @Override
@@ -378,14 +370,7 @@ final class Maps implements Workload {
   }
 
   private List<Key> pages(KvListing<Key> listing) {
-    List<Key> found = new ArrayList<>();
-    String token = null;
-    do {
-      KvPage<Key> page = listing.page(token, load.oneOf(2, 5));
-      found.addAll(page.items());
-      token = page.next();
-    } while (token != null);
-    return found;
+    return AnyCall.pagesOf(listing, () -> load.oneOf(2, 5));
   }
 
   private Key anyKey() {

@@ -5,6 +5,7 @@ import static io.kvorum.testkit.simulation.Load.SECOND;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.testkit.contract.KvPromise;
+import io.kvorum.testkit.contract.Refusals;
 import io.kvorum.testkit.contract.ReplicatedKvContract;
 import io.kvorum.testkit.contract.ShardedKvContractTest;
 import java.time.Duration;
@@ -102,6 +103,14 @@ final class Promises implements Workload {
     return IntStream.range(0, IN_TURN)
         .mapToObj(i -> ALL.get(Math.floorMod(load.kernel.seed() * IN_TURN + i, ALL.size())))
         .filter(promise -> isLarge(promise) == large)
+        .<Consumer<Session>>map(promise -> session -> check(session, promise))
+        .toList();
+  }
+
+  /** Half of the {@link Refusals}, which make few commits. */
+  List<Consumer<Session>> refusals() {
+    return Refusals.promises().stream()
+        .filter(promise -> load.random.nextBoolean())
         .<Consumer<Session>>map(promise -> session -> check(session, promise))
         .toList();
   }

@@ -95,10 +95,8 @@ final class Session {
 
   /** A new lease, which either the log or its own transactions keep. */
   Lease openLease() {
-    // A renewing transaction has a quarter of the lease's time, and may span groups on slow disks.
-    return load.random.nextInt(3) == 0
-        ? Lease.open(Decorated.of(kv()), Duration.ofSeconds(load.oneOf(5, 10)))
-        : Lease.open(kv(), Duration.ofSeconds(load.oneOf(1, 3, 10)));
+    ReplicatedKv store = load.random.nextInt(3) == 0 ? Decorated.of(kv()) : kv();
+    return Lease.open(store, Duration.ofSeconds(load.oneOf(1, 3, 10)));
   }
 
   boolean isGone() {
@@ -130,15 +128,6 @@ final class Session {
    * @throws KvException otherwise a refusal: nothing has changed
    */
   <T extends @Nullable Object> T call(String name, Function<ReplicatedKv, T> call) {
-    return call(name, Duration.ZERO, call);
-  }
-
-  /**
-   * As {@link #call}, for a transaction whose body makes a further call.
-   *
-   * @param inner the timeout of that call
-   */
-  <T extends @Nullable Object> T call(String name, Duration inner, Function<ReplicatedKv, T> call) {
     boolean isShort = load.random.nextInt(100) < shortTimeoutPercent;
     long millis = isShort ? 1 + load.random.nextInt(longestShortMillis()) : LONG_TIMEOUT.toMillis();
     long began = load.kernel.nanos();
@@ -159,7 +148,7 @@ final class Session {
         alarm.cancel(false);
         load.quietCalls.removeIf(Future::isDone);
       }
-      long took = load.kernel.nanos() - began - (heldUpNanos() - paused) - inner.toNanos();
+      long took = load.kernel.nanos() - began - (heldUpNanos() - paused);
       judge(name, began, took, millis, failure);
     }
   }

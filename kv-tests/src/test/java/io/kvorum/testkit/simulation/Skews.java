@@ -5,7 +5,6 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvListing;
-import io.kvorum.api.KvPage;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
@@ -39,7 +38,7 @@ final class Skews implements Workload {
   /** The highest number that was acknowledged or read. */
   private long highest;
 
-  private int open;
+  private final Slots slots = new Slots(MAX_OPEN);
 
   Skews(Load load) {
     this.load = load;
@@ -52,14 +51,7 @@ final class Skews implements Workload {
 
   @Override
   public void act(Session session) {
-    if (open < MAX_OPEN) {
-      open++;
-      try {
-        transact(session, load.random.nextInt(4) > 0);
-      } finally {
-        open--;
-      }
-    }
+    slots.offer(() -> transact(session, load.random.nextInt(4) > 0));
   }
 
   @Override
@@ -125,8 +117,8 @@ final class Skews implements Workload {
       case 3 -> oneByOne(range, rest -> store.scan(rest, 1));
       case 4 -> walk(CallCursor.of(store.openCursor(range)));
       case 5 -> listing.stream().toList();
-      case 6 -> pages(listing);
-      default -> pages(listing.in(tx));
+      case 6 -> AnyCall.pagesOf(listing, () -> 2);
+      default -> AnyCall.pagesOf(listing.in(tx), () -> 2);
     };
   }
 
@@ -152,17 +144,6 @@ final class Skews implements Workload {
         found.add(cursor.entry());
       }
     }
-    return found;
-  }
-
-  private static List<KeyValue> pages(KvListing<KeyValue> listing) {
-    List<KeyValue> found = new ArrayList<>();
-    String token = null;
-    do {
-      KvPage<KeyValue> page = listing.page(token, 2);
-      found.addAll(page.items());
-      token = page.next();
-    } while (token != null);
     return found;
   }
 

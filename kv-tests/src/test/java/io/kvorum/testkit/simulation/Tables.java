@@ -169,12 +169,8 @@ final class Tables implements Workload {
     return table;
   }
 
-  /* A table may read its schema through the store that it was opened on. */
   private <T> @Nullable T transact(Session session, Function<Transaction, @Nullable T> body) {
-    return session.call(
-        "transact on a table",
-        Session.LONG_TIMEOUT,
-        kv -> orReopen(session, () -> kv.transact(body)));
+    return session.call("transact on a table", kv -> orReopen(session, () -> kv.transact(body)));
   }
 
   /** Returns null if the index was dropped, or a recovery has lost the table. */
