@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import io.kvorum.testkit.simulation.kernel.SimulationJvm;
@@ -30,6 +33,7 @@ import org.junit.jupiter.api.Test;
 final class SlowMoveTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final int LARGE = StoreOptions.defaults().maxValueBytes() + 10;
 
   @Test
   void aTransactionWithoutWritesSeesOneMoment() {
@@ -41,6 +45,47 @@ final class SlowMoveTest {
   void aMoveMayTakeLongerThanTheRetention() {
     SimulationJvm.Run run = SimulationJvm.of(CopyIsSlow.class).run(1, 1);
     assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  @Test
+  void aRoundOfAMoveCopiesOnlyTheLastLargeValueOfAKey() {
+    SimulationJvm.Run run = SimulationJvm.of(LargeValuesChange.class).run(1, 1);
+    assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  static final class LargeValuesChange {
+    static void run(Kernel kernel) {
+      Deployment cluster = StoppingNodeTest.sharded(kernel, Limits.DEFAULTS);
+      KvNode node = Objects.requireNonNull(cluster.any().node());
+      ReplicatedKv kv = node.kv().withTimeout(PATIENCE);
+      kv.put(bytes("v/expired"), bytes("old"));
+      AtomicInteger copies = new AtomicInteger();
+      kernel.countCalls("a large value is copied", "RangeMigration.copyLarge");
+      kernel.onCount("a large value is copied", copies::incrementAndGet);
+      kernel.countCalls("the range is copied", "RangeMigration.catchUp");
+      kernel.onCount("the range is copied", () -> change(kv));
+
+      node.groups().move(KeyRange.prefix(bytes("v/")), KvGroups.FIRST, PATIENCE);
+
+      assertThat(kv.scan(KeyRange.prefix(bytes("v/")), 9))
+          .containsExactly(
+              KeyValue.large(bytes("v/large"), LARGE + 2),
+              new KeyValue(bytes("v/small"), bytes("last")));
+      assertThat(copies).hasValue(1);
+      cluster.close();
+    }
+
+    private static void change(ReplicatedKv kv) {
+      long past = kv.put(bytes("v/large"), bytes("first")).timestamp();
+      int length = LARGE - 3;
+      for (String key : List.of("small", "deleted", "prefix/1", "large", "large")) {
+        kv.putStream(bytes("v/" + key), new GeneratedValue(1, ++length).stream());
+      }
+      kv.putStream(bytes("v/expired"), new GeneratedValue(1, LARGE).stream(), past);
+      kv.put(bytes("v/small"), bytes("last"));
+      kv.delete(bytes("v/deleted"));
+      kv.deletePrefix(bytes("v/prefix/"));
+    }
   }
 
   static final class CopyIsSlow {

@@ -28,8 +28,11 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,9 +64,12 @@ final class RangeMigration {
   private static final int ENTRIES = 4;
 
   private static final int EVENTS = 64;
+  private static final int MAX_LARGE_CHANGES = 256;
   private static final byte[] NO_BYTES = {};
 
   private record Sent(Request request, CompletableFuture<Long> end) {}
+
+  private record LargeChange(long commitTs, long expireAt) {}
 
   private final Shard from;
   private final Shard to;
@@ -71,6 +77,9 @@ final class RangeMigration {
   private final long number;
   private final List<Sent> underWay = new ArrayList<>();
   private final Batch waiting = new Batch();
+
+  /** Only the last one of each key is copied, else writers of a few keys could outrun the move. */
+  private final Map<byte[], LargeChange> largeChanges = new TreeMap<>(Arrays::compareUnsigned);
 
   /** When the range must be open again; null: it is. */
   private @Nullable Deadline open;
@@ -287,22 +296,35 @@ final class RangeMigration {
       if (event != null) {
         event.changes().forEach(change -> apply(change, event.commitTs()));
       }
+      if (largeChanges.size() >= MAX_LARGE_CHANGES) {
+        flush();
+      }
     }
-    send(1);
+    flush();
   }
 
   private void apply(Change change, long commitTs) {
     if (change instanceof Change.Put put) {
+      largeChanges.remove(put.key());
       add(Mutation.put(put.key(), put.value(), put.expireAt()), 1);
     } else if (change instanceof Change.PutLarge put) {
-      send(1);
-      copyLarge(put.key(), put.expireAt(), commitTs);
+      largeChanges.put(put.key(), new LargeChange(commitTs, put.expireAt()));
     } else if (change instanceof Change.Delete delete) {
+      largeChanges.remove(delete.key());
       add(Mutation.delete(delete.key()), 1);
     } else if (change instanceof Change.DeletePrefix prefix) {
+      KeyRange gone = range.intersection(KeyRange.prefix(prefix.prefix()));
+      largeChanges.keySet().removeIf(gone::contains);
       send(1);
-      clear(to, range.intersection(KeyRange.prefix(prefix.prefix())), number, this::deadline);
+      clear(to, gone, number, this::deadline);
     }
+  }
+
+  /* The large values are newer than the small changes of their keys. */
+  private void flush() {
+    send(1);
+    largeChanges.forEach((key, change) -> copyLarge(key, change.expireAt(), change.commitTs()));
+    largeChanges.clear();
   }
 
   private void add(Mutation mutation, int entries) {
