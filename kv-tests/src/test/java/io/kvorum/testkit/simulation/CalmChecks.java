@@ -57,7 +57,8 @@ final class CalmChecks {
       checks.add(session -> outlastLease(session, Decorated.of(session.kv()), "transactions"));
     }
     if (isOfNewestLevel && load.random.nextBoolean()) {
-      long thinks = load.oneOf(20, 60, 1_200) * MILLI;
+      boolean keepsSnapshots = load.limits.retention().toSeconds() > 1;
+      long thinks = load.oneOf(20, 60, keepsSnapshots ? 1_200 : 60) * MILLI;
       slowTransactions = thinks < SECOND ? 3 : 1;
       checks.addAll(
           Collections.nCopies(slowTransactions, session -> commitSlowly(session, thinks)));

@@ -52,6 +52,7 @@ final class Operator {
   private final List<CompletableFuture<?>> questions = new ArrayList<>();
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
   private boolean isFinishing;
+  private boolean isRetiring;
 
   Operator(Deployment deployment) {
     this(deployment, List.of(), false);
@@ -263,6 +264,7 @@ final class Operator {
 
   /** Begins to move all keys to the first group, and to retire another. */
   void beginToRetire() {
+    isRetiring = true;
     begin(new Procedure(RETIREMENT, Operator::retire));
   }
 
@@ -323,6 +325,7 @@ final class Operator {
         .filter(machine -> machine.lives() != lives.getOrDefault(machine.id, 0))
         .forEach(machine -> up.add(machine.id));
     Map<String, Set<String>> after = deployment.ledger.voters();
+    after.keySet().removeIf(group -> isRetiring && group.endsWith("/g1"));
     for (String node : answer.getNow(List.of())) {
       kernel.count("procedure: can_stop says yes");
       before.forEach(
