@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,7 +29,7 @@ final class BlobReplicatorTest {
   private static final Duration SOON = Duration.ofMillis(300);
 
   @TempDir Path folder;
-  private TestNodes nodes;
+  @AutoClose private TestNodes nodes;
   private BlobReplicator spread;
   private volatile Voters voters = new Voters(Set.of("a", "b", "c"), Set.of());
 

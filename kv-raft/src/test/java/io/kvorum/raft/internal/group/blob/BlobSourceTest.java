@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +28,7 @@ final class BlobSourceTest {
   private static final Blob PART = Blob.of(ByteBuffer.wrap(CONTENT));
 
   @TempDir Path folder;
-  private TestNodes nodes;
+  @AutoClose private TestNodes nodes;
   private BlobSource source;
 
   @BeforeEach

@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ForkJoinPool;
 
 /** Nodes with blobs that ask each other without a network. */
-final class TestNodes {
+final class TestNodes implements AutoCloseable {
 
   static final int BUDGET = 3;
 
@@ -70,6 +70,12 @@ final class TestNodes {
     Set<String> others = new TreeSet<>(nodes.keySet());
     others.remove(id);
     return others;
+  }
+
+  /** A voter beyond the majority may still be writing when a test ends. */
+  @Override
+  public void close() {
+    nodes.values().forEach(NodeBlobs::close);
   }
 
   static byte[] content(int seed) {
