@@ -12,12 +12,16 @@ import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** Calls all public methods of a type, so that a new method needs no entry in a test. */
 final class EveryMethod {
+
+  /* As their Javadoc says. All other methods throw at once. */
+  private static final Set<String> FAIL_THEIR_FUTURE = Set.of("computeAsync", "mergeAsync");
 
   private final List<Object> samples;
 
@@ -93,7 +97,8 @@ final class EveryMethod {
   private static void call(Method method, @Nullable Object target, @Nullable Object[] arguments)
       throws Throwable {
     try {
-      if (method.invoke(target, arguments) instanceof CompletableFuture<?> future) {
+      if (method.invoke(target, arguments) instanceof CompletableFuture<?> future
+          && FAIL_THEIR_FUTURE.contains(method.getName())) {
         future.join();
       }
     } catch (InvocationTargetException | CompletionException e) {

@@ -53,8 +53,25 @@ final class SlowMoveTest {
     assertThat(run.hasPassed()).as(run.output()).isTrue();
   }
 
+  @Test
+  void laterChangesWinOverLargeValuesThatWereCopiedInTheMiddleOfARound() {
+    SimulationJvm.Run run = SimulationJvm.of(RoundIsFull.class).run(1, 1);
+    assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  static final class RoundIsFull {
+    static void run(Kernel kernel) {
+      kernel.setConstant("RangeMigration.MAX_LARGE_CHANGES", 2);
+      assertThat(LargeValuesChange.copiesOfMove(kernel)).as("all five large writes").isEqualTo(5);
+    }
+  }
+
   static final class LargeValuesChange {
     static void run(Kernel kernel) {
+      assertThat(copiesOfMove(kernel)).isEqualTo(1);
+    }
+
+    static int copiesOfMove(Kernel kernel) {
       Deployment cluster = StoppingNodeTest.sharded(kernel, Limits.DEFAULTS);
       KvNode node = Objects.requireNonNull(cluster.any().node());
       ReplicatedKv kv = node.kv().withTimeout(PATIENCE);
@@ -71,8 +88,8 @@ final class SlowMoveTest {
           .containsExactly(
               KeyValue.large(bytes("v/large"), LARGE + 2),
               new KeyValue(bytes("v/small"), bytes("last")));
-      assertThat(copies).hasValue(1);
       cluster.close();
+      return copies.get();
     }
 
     private static void change(ReplicatedKv kv) {
