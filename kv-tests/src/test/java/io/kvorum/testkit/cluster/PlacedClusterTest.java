@@ -309,13 +309,30 @@ final class PlacedClusterTest {
     builder(0).init();
     start(0, 3);
 
-    stop(0); // and back at the second seed; it greets no learner
+    stop(0); // and back at the second seed
     nodes.put(0, builder(0).peer("kv-0", addresses.get(1)).replicas(1).start());
     var unused = node(3).kv().put(bytes("moved"), bytes("x"));
 
     node(3).removeMember("kv-3", PATIENCE);
     stop(3);
     start(3); // on the volume that it has kept
+    assertThat(node(3).kv().get(bytes("moved"))).isEqualTo(bytes("x"));
+  }
+
+  @Test
+  void aLearnerFindsVotersThatHaveLeftAllAddressesItKnows() {
+    builder(0).replicas(3).init();
+    start(0, 1, 2);
+    awaitVoters(FIRST_THREE);
+    start(3);
+
+    stop(0, 1, 2);
+    String seeds = String.join(",", addresses.subList(4, 7));
+    for (int i = 0; i < 3; i++) {
+      nodes.put(i, plain(i).peer("kv-" + i, addresses.get(4 + i)).seeds(seeds).replicas(3).start());
+    }
+
+    var unused = node(3).kv().put(bytes("moved"), bytes("x"));
     assertThat(node(3).kv().get(bytes("moved"))).isEqualTo(bytes("x"));
   }
 

@@ -111,6 +111,11 @@ public final class VotingEligibility {
     return false;
   }
 
+  /** Greets a member, unless it has answered since this start. Does not block. */
+  public void introduceTo(String member) {
+    boolean unused = isAnsweredBy(member, Stream::empty);
+  }
+
   /** As {@link #isAnsweredBy}, without a greeting. */
   public boolean hasAnswered(String peer) {
     return answered.contains(peer);

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
  * Keeps a node in its first group while replicas are placed, with or without a vote. A node that
  * the leader does not count, because it was away for long, asks to be a learner again.
  *
- * <p>A node that starts at another address tells the voters only. So a learner keeps asking the
- * leader where the members are.
+ * <p>A node that starts at another address tells the voters only. So the leader tells the learners
+ * where it is, and they keep asking it where the other members are.
  */
 final class Standby {
 
@@ -47,8 +47,15 @@ final class Standby {
     scheduler.every(settings.node().electionMax().toNanos(), this::poll);
   }
 
+  private void greetLearners() {
+    handle.members().learners().keySet().forEach(handle.eligibility()::introduceTo);
+  }
+
   /* A replica that has not been admitted yet asks through its Joiner. */
   private void poll() {
+    if (server.isElected()) {
+      greetLearners();
+    }
     boolean isCounted =
         server.leader().isPresent() && handle.members().all().containsKey(server.self());
     if ((isCounted && !server.isLearner())
