@@ -14,15 +14,16 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** All voters, which are also the seeds, restart at new addresses while a learner keeps running. */
+/** Nodes that restart at other addresses while the rest keep running. */
 @Tag("slow")
 final class NewAddressesTest {
 
   private static final byte[] KEY = {'k'};
   private static final String LOST = "the learner has not found the voters";
+  private static final String COUNTED_TWICE = "two of five voters have committed";
 
   @Test
-  void theLearnerFindsThem() {
+  void aLearnerFindsVotersThatHaveAllMoved() {
     SimulationJvm.Run run = SimulationJvm.of(VotersMove.class).run(1, 4);
     assertThat(run.hasPassed()).as(run.output()).isTrue();
   }
@@ -34,14 +35,55 @@ final class NewAddressesTest {
     assertThat(run.output()).contains(LOST);
   }
 
+  @Test
+  void aNodeAtTheAddressOfAnotherCountsOnce() {
+    SimulationJvm.Run run = SimulationJvm.of(AddressIsTakenOver.class).run(1, 4);
+    assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  @Test
+  void withoutTheCheckOfTheRecipientItCountsTwice() {
+    SimulationJvm.Run run =
+        SimulationJvm.of(AddressIsTakenOver.class).plant("NodeAnswersUnderTwoNames").run(1, 4);
+    assertThat(run.output()).contains(COUNTED_TWICE);
+  }
+
+  private static Deployment ofVoters(Kernel kernel, int count) {
+    Deployment cluster =
+        new Deployment(
+            new Shape(count, count, 0, 0, 0, SyncMode.SYNC, 1_000, Duration.ofSeconds(30)),
+            new SimNetwork(kernel));
+    new Operator(cluster).setUp();
+    cluster.awaitHealthy(Duration.ofMinutes(2));
+    return cluster;
+  }
+
+  static final class AddressIsTakenOver {
+    static void run(Kernel kernel) {
+      Deployment cluster = ofVoters(kernel, 5);
+      Machine staying = cluster.machines.get(0);
+      Machine moving = cluster.machines.get(1);
+      cluster.machines.stream()
+          .skip(1)
+          .map(Machine::stop)
+          .toList()
+          .forEach(CompletableFuture::join);
+      moving.address = cluster.machines.get(2).address;
+      moving.start();
+      kernel.sleep(15 * SECOND);
+
+      CompletableFuture<?> write = staying.call(node -> node.kv().put(KEY, KEY));
+      assertThat(write.handle((commit, error) -> error).join())
+          .as(COUNTED_TWICE)
+          .hasMessageContaining("no majority");
+      cluster.close();
+    }
+  }
+
+  /** The voters are also the seeds, so the learner knows none of the new addresses. */
   static final class VotersMove {
     static void run(Kernel kernel) {
-      Deployment cluster =
-          new Deployment(
-              new Shape(3, 3, 0, 0, 0, SyncMode.SYNC, 1_000, Duration.ofSeconds(30)),
-              new SimNetwork(kernel));
-      new Operator(cluster).setUp();
-      cluster.awaitHealthy(Duration.ofMinutes(2));
+      Deployment cluster = ofVoters(kernel, 3);
       List<Machine> voters = List.copyOf(cluster.machines);
       Machine learner = cluster.add();
       learner.start();
