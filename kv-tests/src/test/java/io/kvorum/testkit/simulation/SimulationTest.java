@@ -12,17 +12,22 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 @Tag("slow")
+@Execution(ExecutionMode.CONCURRENT) // a simulation uses one core
 final class SimulationTest {
 
   private static final int SEEDS = 10;
   private static final int FURTHER_SEEDS = 30 * Integer.getInteger("kvorum.effort", 1) - SEEDS;
+  private static final int SEEDS_OF_A_JVM = 145;
   private static final int REPEATED = 3;
 
   /** Each commit has other schedules, so a fixed number of seeds would miss one now and then. */
@@ -52,10 +57,17 @@ final class SimulationTest {
         .isEqualTo(all.hashes().subMap(later, later + REPEATED));
   }
 
-  @Test
-  void furtherSeedsPass() {
-    Run run = SimulationJvm.of(Scenario.class).run(first + SEEDS, FURTHER_SEEDS);
+  @ParameterizedTest
+  @MethodSource("offsets")
+  void furtherSeedsPass(int offset) {
+    int count = Math.min(SEEDS_OF_A_JVM, FURTHER_SEEDS - offset);
+    Run run = SimulationJvm.of(Scenario.class).run(first + SEEDS + offset, count);
     assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  static IntStream offsets() {
+    return IntStream.iterate(
+        0, offset -> offset < FURTHER_SEEDS, offset -> offset + SEEDS_OF_A_JVM);
   }
 
   @Test
