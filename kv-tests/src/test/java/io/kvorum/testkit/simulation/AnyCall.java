@@ -198,6 +198,7 @@ record AnyCall(Session session, Random random) implements BasicKv {
 
   @Override
   public ScriptedTransaction.Run transact(ScriptedTransaction transaction) {
+    session.meetPlainWrites();
     return session.call("transact", transaction::on);
   }
 }

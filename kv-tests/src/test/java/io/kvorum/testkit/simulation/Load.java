@@ -60,6 +60,7 @@ final class Load {
   final boolean isAlone;
 
   final Promises promises;
+  final Starvation starvation;
 
   private final Callers callers;
   private final Mix mix;
@@ -76,7 +77,7 @@ final class Load {
   private int visitors;
   private int visitorNames;
 
-  Load(Kernel kernel, Callers callers, Limits limits) {
+  Load(Kernel kernel, Callers callers, Limits limits, boolean holdsLevel) {
     this.kernel = kernel;
     this.callers = callers;
     this.limits = limits;
@@ -84,6 +85,7 @@ final class Load {
     maySplitAnywhere = random.nextInt(5) == 0;
     shortTimeoutPercent = oneOf(0, 5, 30);
     kernel.onCount("fault: wrong clock", this::mayLoseOldVersions); // it lets time leap
+    starvation = new Starvation(kernel, holdsLevel);
     promises = new Promises(this);
     isAlone = random.nextInt(8) == 0;
     mix = new Mix(this, isAlone);

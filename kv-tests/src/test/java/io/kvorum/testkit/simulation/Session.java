@@ -52,6 +52,7 @@ final class Session {
   private final Caller caller;
   private final int shortTimeoutPercent;
   private @Nullable RuntimeException lastFailure;
+  private boolean meetsPlainWrites;
 
   Session(Load load, Caller caller, int shortTimeoutPercent) {
     this.load = load;
@@ -121,6 +122,15 @@ final class Session {
     return load.isQuietSince(nanos) && !caller.isGone;
   }
 
+  private boolean mustBeServed(long began) {
+    return isQuietSince(began) && !load.starvation.excuses(caller.process, began, meetsPlainWrites);
+  }
+
+  /** Plain writes pass every reservation, so this action's transactions may keep losing. */
+  void meetPlainWrites() {
+    meetsPlainWrites = true;
+  }
+
   /**
    * Makes a call.
    *
@@ -165,7 +175,7 @@ final class Session {
     return caller.process.after(
         QUIET_CALL_NANOS,
         () -> {
-          if (isQuietSince(began)) {
+          if (mustBeServed(began)) {
             throw new AssertionError(
                 name()
                     + ": "
@@ -245,7 +255,7 @@ final class Session {
     String broken = null;
     if (took > timeoutMillis * MILLI + GRACE_NANOS && !caller.hasCrashed) {
       broken = "long after its timeout";
-    } else if (isQuietSince(began) && isUnserved) {
+    } else if (mustBeServed(began) && isUnserved) {
       broken = "although there was no fault";
     }
     if (ALL_CALLS || broken != null || (isUnserved && took > QUIET_CALL_NANOS)) {
