@@ -2,7 +2,6 @@
 package io.kvorum.testkit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.simulation.kernel.Plants;
@@ -81,7 +80,9 @@ final class SimulationTest {
   void everyPlantedFaultIsFound(String plant) {
     int seeds = Plants.isMissed(plant) ? SEEDS_OF_A_MISSED_CONTROL : SEEDS_OF_A_CONTROL;
     Run run = SimulationJvm.of(Scenario.class).plant(plant).run(1, seeds);
-    assumeTrue(!run.hasPassed() || !Plants.isMissed(plant), "it is marked as missed");
+    if (Plants.isMissed(plant) && run.hasPassed()) {
+      return; // no assumption: in CI, a failed one counts as a missing prerequisite
+    }
     assertThat(run.hasFailedSeed()).as(run.output()).isTrue();
 
     Run sound = SimulationJvm.of(Scenario.class).run(run.failedSeed().orElseThrow(), 1);

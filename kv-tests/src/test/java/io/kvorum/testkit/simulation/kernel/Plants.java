@@ -116,7 +116,8 @@ public final class Plants {
   }
 
   /** Compiles the edited sources into a folder. Called before the simulation's JVM starts. */
-  static void compileEdits(List<String> plants, Path classes, String classPath) throws IOException {
+  static synchronized void compileEdits(List<String> plants, Path classes, String classPath)
+      throws IOException {
     Map<String, String> sources = new TreeMap<>();
     for (String plant : plants) {
       List<String> lines = lines(plant);
