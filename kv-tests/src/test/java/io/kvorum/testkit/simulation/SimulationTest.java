@@ -79,7 +79,7 @@ final class SimulationTest {
   @MethodSource("plants")
   void everyPlantedFaultIsFound(String plant) {
     int seeds = Plants.isMissed(plant) ? SEEDS_OF_A_MISSED_CONTROL : SEEDS_OF_A_CONTROL;
-    Run run = SimulationJvm.of(Scenario.class).plant(plant).run(1, seeds);
+    Run run = SimulationJvm.of(Scenario.class).plant(plant).expecting(SEEDS).run(1, seeds);
     if (Plants.isMissed(plant) && run.hasPassed()) {
       return; // no assumption: in CI, a failed one counts as a missing prerequisite
     }

@@ -139,7 +139,7 @@ public final class SimulationJvm {
     return option("-Dkvorum.simulation.seedsForRare=" + mostSeeds);
   }
 
-  /** Tells how many seeds a child may run that is not told at its start. */
+  /** Tells how many seeds the child is likely to run, if it gets no count or may end far sooner. */
   public SimulationJvm expecting(long seeds) {
     expectedSeeds = seeds;
     return this;
@@ -157,7 +157,7 @@ public final class SimulationJvm {
     try {
       Path folder = Files.createTempDirectory("kvorum-simulation");
       try {
-        List<String> command = command(folder, count >= SEEDS_FOR_OPTIMISING);
+        List<String> command = command(folder, expectedSeeds > 0 ? expectedSeeds : count);
         command.addAll(List.of(SeedRunner.class.getName(), scenario, "" + first, "" + count));
         command.addAll(plants);
         return await(new ProcessBuilder(command), lines);
@@ -181,7 +181,7 @@ public final class SimulationJvm {
 
   private Process start(List<String> words) throws IOException {
     Path folder = Files.createTempDirectory("kvorum-simulation");
-    List<String> command = command(folder, expectedSeeds >= SEEDS_FOR_OPTIMISING);
+    List<String> command = command(folder, expectedSeeds);
     command.addAll(words);
     Stream.of("", "edited", "agent.jar")
         .forEach(name -> folder.resolve(name).toFile().deleteOnExit());
@@ -198,7 +198,7 @@ public final class SimulationJvm {
     }
   }
 
-  private List<String> command(Path folder, boolean optimises) throws IOException {
+  private List<String> command(Path folder, long seeds) throws IOException {
     String classPath =
         classPath().stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
     Path edited = Files.createDirectory(folder.resolve("edited"));
@@ -207,7 +207,7 @@ public final class SimulationJvm {
     List<String> command = new ArrayList<>();
     command.add(javaHome.resolve("bin").resolve("java").toString());
     command.addAll(OPTIONS);
-    if (!optimises) {
+    if (seeds < SEEDS_FOR_OPTIMISING) {
       command.add("-XX:TieredStopAtLevel=1");
     }
     command.addAll(options);
