@@ -44,6 +44,8 @@ final class Deployment {
   /** Whether the nodes hold the feature level of the previous release, as during an upgrade. */
   boolean holdsLevel;
 
+  boolean hasRaisedLevel;
+
   private final Kernel kernel = Kernel.current();
   private final @Nullable Deployment copied;
   private @Nullable String otherSeeds;
@@ -132,6 +134,10 @@ final class Deployment {
     return shape.isPlaced()
         ? node.seeds(seeds()).replicas(shape.replicas())
         : node.group(machine.firstMembers());
+  }
+
+  boolean isAtOldLevel() {
+    return holdsLevel && !hasRaisedLevel;
   }
 
   String members() {

@@ -77,7 +77,7 @@ final class Load {
   private int visitors;
   private int visitorNames;
 
-  Load(Kernel kernel, Callers callers, Limits limits, boolean holdsLevel) {
+  Load(Kernel kernel, Callers callers, Limits limits, BooleanSupplier isAtOldLevel) {
     this.kernel = kernel;
     this.callers = callers;
     this.limits = limits;
@@ -85,7 +85,7 @@ final class Load {
     maySplitAnywhere = random.nextInt(5) == 0;
     shortTimeoutPercent = oneOf(0, 5, 30);
     kernel.onCount("fault: wrong clock", this::mayLoseOldVersions); // it lets time leap
-    starvation = new Starvation(kernel, holdsLevel);
+    starvation = new Starvation(kernel, isAtOldLevel);
     promises = new Promises(this);
     isAlone = random.nextInt(8) == 0;
     mix = new Mix(this, isAlone);

@@ -82,10 +82,7 @@ final class Operator {
     add("balance", balances, Operator::balance);
     add("split", shape.groups() > 0, node -> node.groups().split(anyKey()));
     add("drain", shape.nodes() > shape.replicas() && shape.isPlaced(), this::drain);
-    add(
-        "raising the feature level",
-        deployment.holdsLevel,
-        node -> node.cluster().raiseFeatureLevel(FeatureLevel.NEWEST, TIMEOUT));
+    add("raising the feature level", deployment.holdsLevel, this::raiseLevel);
     kernel.expect("procedure: " + RETIREMENT);
   }
 
@@ -94,6 +91,11 @@ final class Operator {
     if (applies) {
       procedures.add(new Procedure(name, steps));
     }
+  }
+
+  private void raiseLevel(KvNode node) {
+    node.cluster().raiseFeatureLevel(FeatureLevel.NEWEST, TIMEOUT);
+    deployment.hasRaisedLevel = true;
   }
 
   /** Starts the cluster, and gives it its groups and routes. */

@@ -51,7 +51,7 @@ final class Scenario {
         new Deployment(Shape.draw(random), Limits.draw(random), new SimNetwork(kernel));
     deployment.holdsLevel = random.nextInt(4) == 0;
     this.clients = new Clients(deployment, deployment.callers);
-    this.load = new Load(kernel, deployment.callers, deployment.limits, deployment.holdsLevel);
+    this.load = new Load(kernel, deployment.callers, deployment.limits, deployment::isAtOldLevel);
     this.operator = new Operator(deployment, load.splitKeys(), load.maySplitAnywhere);
     this.faults =
         new Faults(
