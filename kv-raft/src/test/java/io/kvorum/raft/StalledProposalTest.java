@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
@@ -46,6 +47,8 @@ final class StalledProposalTest {
       }
       var unused = all.get(0).kv().put(KEY, KEY);
       KvNode leader = all.get(Integer.parseInt(all.get(0).awaitLeader(PATIENCE).substring(1)) - 1);
+      // A network thread proposes the level. It would wait for the monitor below, with all nodes.
+      await().atMost(PATIENCE).until(() -> leader.featureLevel() == FeatureLevel.NEWEST);
       RaftGroup server = leader.groups().first().server();
       Object waiting = waitingRequests(server);
       long index = server.lastIndex() + 1;
