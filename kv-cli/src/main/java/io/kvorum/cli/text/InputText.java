@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.BufferedInputStream;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.PushbackInputStream;
 import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
 import java.util.Arrays;
@@ -59,10 +59,10 @@ public final class InputText {
    */
   public static BufferedReader open(InputStream file, @Nullable Charset charset)
       throws IOException {
-    BufferedInputStream in = new BufferedInputStream(file, 1 << 16);
-    in.mark(LOOK_BYTES);
+    // A BufferedInputStream calls available(), which fails on a pipe from Files.newInputStream.
+    PushbackInputStream in = new PushbackInputStream(file, LOOK_BYTES);
     byte[] start = in.readNBytes(LOOK_BYTES);
-    in.reset();
+    in.unread(start);
     Charset found = charset == null ? withoutMark(start) : charset;
     for (Mark mark : Mark.ALL) {
       if (mark.begins(start) && (charset == null || charset.equals(mark.charset))) {
