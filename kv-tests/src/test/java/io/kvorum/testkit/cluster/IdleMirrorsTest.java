@@ -3,7 +3,6 @@ package io.kvorum.testkit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
@@ -25,12 +24,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a client's mirrors cost, and how new they stay, while only other keys are written. */
 @Timeout(300)
 @Tag("slow")
 @Simulated
+@DisabledIfSystemProperty(
+    named = "kvorum.simulated",
+    matches = "false",
+    disabledReason = "only the simulated network counts bytes")
 class IdleMirrorsTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -54,7 +58,6 @@ class IdleMirrorsTest {
 
   @BeforeEach
   void start() {
-    assumeTrue(TestWorld.isSimulated(), "only the simulated network counts bytes");
     address = "127.0.0.1:" + FreePorts.choose(1).get(0);
     KvNode.Builder replica = KvNode.builder().dataDir(folder).peer("n1", address);
     replica.init();
@@ -65,10 +68,8 @@ class IdleMirrorsTest {
   @AfterEach
   void stop() {
     mirrors.forEach(KvMirror::close);
-    if (client != null) {
-      client.close();
-      node.close();
-    }
+    client.close();
+    node.close();
   }
 
   @Test
