@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.errors;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
@@ -109,6 +110,11 @@ public final class StruckCluster {
         "async",
         kv -> {
           var unused = kv.getAsync(KEY).thenCompose(value -> kv.putAsync(KEY, KEY));
+        });
+    load(
+        "scan", // a cached value needs no thread that reads
+        kv -> {
+          var unused = kv.scanAsync(KeyRange.prefix(KEY), 1);
         });
     load(
         "transaction",
