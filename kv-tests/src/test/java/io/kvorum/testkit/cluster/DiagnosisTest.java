@@ -11,6 +11,7 @@ import io.kvorum.api.LockBusyException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.interpret.LogTime;
@@ -18,9 +19,13 @@ import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
+import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.simulation.Simulated;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -95,6 +100,37 @@ final class DiagnosisTest {
           .atMost(PATIENCE)
           .until(() -> problems(cluster.node("n1")).get(0).startsWith("No leader of the first"));
       assertThat(client.diagnose().problems()).hasSize(3);
+      try (KvorumClient newClient = client(cluster)) {
+        assertThat(newClient.diagnose().problems()).hasSize(3);
+      }
+    }
+  }
+
+  @Test
+  void aClientThatFindsNoNodeNamesItsSeeds() {
+    String nobody = "127.0.0.1:" + FreePorts.choose(1).get(0);
+    KvorumClient client =
+        KvorumClient.builder().seeds(nobody).requestTimeout(Duration.ofHours(1)).start();
+    try (client) {
+      assertThatThrownBy(client::diagnose)
+          .isInstanceOf(UnavailableException.class)
+          .hasMessageContaining(nobody);
+    }
+    assertThatThrownBy(client::diagnose).isInstanceOf(UnavailableException.class);
+  }
+
+  @Test
+  @Simulated(false)
+  void aSilentSeedIsAskedUntilTheTimeout() throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        KvorumClient client =
+            KvorumClient.builder()
+                .seeds("127.0.0.1:" + silent.getLocalPort())
+                .requestTimeout(Duration.ofSeconds(3))
+                .start()) {
+      assertThatThrownBy(client::diagnose)
+          .isInstanceOf(UnavailableException.class)
+          .hasMessageContaining(":" + silent.getLocalPort());
     }
   }
 

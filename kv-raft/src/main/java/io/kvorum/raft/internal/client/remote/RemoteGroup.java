@@ -70,6 +70,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -242,6 +243,23 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   public Map<String, String> knownMembers() {
     leaderCache.refreshIdle();
     return leaderCache.addresses();
+  }
+
+  /**
+   * As {@link #knownMembers}, but waits for the nodes if no member is known yet. Needs no leader.
+   *
+   * @throws UnavailableException if each node refuses, or is silent until the deadline
+   */
+  public Map<String, String> findMembers(Deadline deadline) {
+    BiFunction<String, @Nullable Throwable, KvException> none =
+        (why, cause) -> new UnavailableException(absence().orElse(why), cause);
+    while (knownMembers().isEmpty()) {
+      Object unused = Waiting.until(deadline, leaderCache.askFirst(), none);
+      if (knownMembers().isEmpty() && (deadline.hasPassed() || !leaderCache.hasTimeout())) {
+        throw none.apply("no member of the group is known", null);
+      }
+    }
+    return knownMembers();
   }
 
   /** Whether a call has gone to this group lately. */

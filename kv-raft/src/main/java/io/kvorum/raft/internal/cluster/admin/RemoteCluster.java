@@ -293,10 +293,7 @@ public final class RemoteCluster implements AutoCloseable {
   public Diagnosis diagnose() {
     RemoteGroup group = first();
     Deadline deadline = scheduler.deadline(settings.timeout());
-    if (group.knownMembers().isEmpty()) {
-      Object unused = group.members();
-    }
-    Map<String, String> members = group.knownMembers();
+    Map<String, String> members = group.findMembers(deadline);
     Stream<String> leader = group.answeringLeader().map(members::get).stream();
     List<String> addresses = Stream.concat(leader, members.values().stream()).toList();
     return new AnyNode(addresses, List::of).diagnose(links, deadline);
