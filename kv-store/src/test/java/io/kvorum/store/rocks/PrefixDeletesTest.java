@@ -24,12 +24,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** No answer depends on how many tombstones of a prefix delete are written. */
 @Timeout(120)
@@ -43,15 +44,17 @@ class PrefixDeletesTest {
 
   /** Against the store that deletes at once. With an odd seed some writes go back in time. */
   @ParameterizedTest
-  @ValueSource(longs = {1, 2})
+  @MethodSource("seeds")
   @Tag("slow")
-  void everyAnswerIsThatOfTheInMemoryStore(long first) {
-    for (long seed = first; seed < first + 2L * EFFORT; seed += 2) {
-      Path folder = dir.resolve("store-" + seed);
-      int mostStanding = play(folder, seed);
-      assertThat(mostStanding).as("seed %d", seed).isGreaterThan(1);
-      assertThat(StoreCheck.check(folder).problems()).as("seed %d", seed).isEmpty();
-    }
+  void everyAnswerIsThatOfTheInMemoryStore(long seed) {
+    Path folder = dir.resolve("store");
+    int mostStanding = play(folder, seed);
+    assertThat(mostStanding).isGreaterThan(1);
+    assertThat(StoreCheck.check(folder).problems()).isEmpty();
+  }
+
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, 2L * EFFORT);
   }
 
   private int play(Path folder, long seed) {
