@@ -47,6 +47,6 @@ final class LargeValuesTest {
     List<String> arguments =
         new ArrayList<>(List.of(folder.toString(), Integer.toString(mebibytes)));
     arguments.addAll(List.of(more));
-    return ChildJvm.start(LargeValuesChild.class, arguments, HEAP_MEBIBYTES);
+    return ChildJvm.startOptimised(LargeValuesChild.class, arguments, HEAP_MEBIBYTES);
   }
 }

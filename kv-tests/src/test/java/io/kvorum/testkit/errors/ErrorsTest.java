@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** After an Error on any thread, a node goes on or stops with the true reason. */
@@ -31,6 +32,10 @@ final class ErrorsTest {
   private static final byte[] KEY = {'k'};
 
   @Test
+  @DisabledIfSystemProperty(
+      named = "kvorum.effort",
+      matches = "\\d\\d+",
+      disabledReason = "it takes minutes, and the effort does not change it")
   void aHundredPassingShortagesOfMemoryLeaveNoNodeLiveAndStuck(@TempDir Path dir) throws Exception {
     strike(dir, StruckCluster.class, 100, List.of());
   }
