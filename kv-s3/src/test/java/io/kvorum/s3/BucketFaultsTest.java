@@ -128,6 +128,7 @@ class BucketFaultsTest {
       for (int number = 0; number < calls.size(); number++) {
         Call call = calls.get(number);
         for (Fault fault : faults(call, random)) {
+          server.calls.clear(); // their bodies would fill the heap
           server.items.clear();
           server.items.putAll(before);
           try {
