@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,7 +67,7 @@ class LockHandoverTest {
   @Tag("nightly")
   void aLockIsKeptHoweverBusyItsLeaseIs() {
     Duration life = Duration.ofSeconds(4);
-    try (LocalCluster cluster = LocalCluster.start(folder, 3);
+    try (LocalCluster cluster = LocalCluster.start(folder, 3, StableLeader::settings);
         Lease lease = Lease.open(cluster.awaitKv(), life)) {
       HeldLock kept = lease.lock("kept", Duration.ofMinutes(1));
       long end = System.nanoTime() + life.multipliedBy(3).toNanos();
