@@ -28,8 +28,6 @@ import java.util.stream.Stream;
 public final class ChildJvm implements AutoCloseable {
 
   private static final int HEAP_MEBIBYTES = 256;
-  private static final String BRIEF = "-XX:TieredStopAtLevel=1";
-  private static final String OPTIMISED = "-XX:TieredStopAtLevel=4";
   private static final Duration KILL_WAIT = Duration.ofSeconds(20);
 
   private final Process process;
@@ -50,13 +48,7 @@ public final class ChildJvm implements AutoCloseable {
   /** A child that is not recorded, with a heap of the given size. */
   public static ChildJvm start(Class<?> main, List<String> arguments, int heapMebibytes)
       throws IOException {
-    return start(main, arguments, options(heapMebibytes, BRIEF), List.of(), process -> {});
-  }
-
-  /** Likewise, for a child that computes for minutes. Only the second compiler makes SHA fast. */
-  public static ChildJvm startOptimised(Class<?> main, List<String> arguments, int heapMebibytes)
-      throws IOException {
-    return start(main, arguments, options(heapMebibytes, OPTIMISED), List.of(), process -> {});
+    return start(main, arguments, heapMebibytes, List.of(), process -> {});
   }
 
   /** A child that sees a disk and acknowledges into a file outside of it. */
@@ -65,7 +57,7 @@ public final class ChildJvm implements AutoCloseable {
     return start(
         main,
         arguments,
-        options(HEAP_MEBIBYTES, BRIEF),
+        HEAP_MEBIBYTES,
         disk.inside(),
         process -> Acknowledgements.into(process, acknowledgements));
   }
@@ -76,31 +68,32 @@ public final class ChildJvm implements AutoCloseable {
     return start(
         main,
         arguments,
-        options(HEAP_MEBIBYTES, BRIEF),
+        HEAP_MEBIBYTES,
         List.of(),
         process -> Recorder.prepare(process, root, log));
-  }
-
-  private static List<String> options(int heapMebibytes, String compilers) {
-    return List.of(
-        "-Xmx" + heapMebibytes + "m",
-        "-XX:+ExitOnOutOfMemoryError", // in whatever thread
-        compilers,
-        "-XX:+UseSerialGC",
-        "-Xshare:auto");
   }
 
   private static ChildJvm start(
       Class<?> main,
       List<String> arguments,
-      List<String> options,
+      int heapMebibytes,
       List<String> before,
       Preparation preparation)
       throws IOException {
     Path folder = Files.createTempDirectory("kvorum-child");
     Path output = folder.resolve("output.txt");
     List<String> command = new ArrayList<>(before);
-    command.addAll(JavaCommand.of(folder, options, main.getName(), arguments));
+    command.addAll(
+        JavaCommand.of(
+            folder,
+            List.of(
+                "-Xmx" + heapMebibytes + "m",
+                "-XX:+ExitOnOutOfMemoryError", // in whatever thread
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-Xshare:auto"),
+            main.getName(),
+            arguments));
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
     try {

@@ -3,11 +3,13 @@ package io.kvorum.testkit.bounds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.testkit.powerloss.ChildJvm;
+import io.kvorum.testkit.process.JavaCommand;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,26 +29,43 @@ final class LargeValuesTest {
   private static final Duration LIMIT = Duration.ofMinutes(DEEPER ? 60 : 10);
 
   @TempDir Path folder;
+  @TempDir Path temporary;
+
+  private record End(int status, String output) {}
 
   @Test
   void writersAndReadersOfLargeValuesRunInASmallHeap() throws Exception {
-    try (ChildJvm child = start(VALUE_MEBIBYTES)) {
-      child.awaitSuccess(LIMIT);
-    }
+    End end = run(VALUE_MEBIBYTES);
+    assertThat(end.status()).as(end.output()).isZero();
   }
 
   @Test
   void theValuesAsArraysDoNotFit() throws Exception {
-    try (ChildJvm child = start(CONTROL_MEBIBYTES, "control")) {
-      assertThat(child.await(LIMIT)).isNotZero();
-      assertThat(child.output()).contains("OutOfMemoryError").doesNotContain(LargeValuesChild.FITS);
-    }
+    End end = run(CONTROL_MEBIBYTES, "control");
+    assertThat(end.status()).isNotZero();
+    assertThat(end.output()).contains("OutOfMemoryError").doesNotContain(LargeValuesChild.FITS);
   }
 
-  private ChildJvm start(int mebibytes, String... more) throws Exception {
+  /* A ChildJvm lacks the second compiler, and only that one uses the processor's SHA-256. */
+  private End run(int mebibytes, String... more) throws Exception {
+    List<String> options =
+        List.of("-Xmx" + HEAP_MEBIBYTES + "m", "-XX:+ExitOnOutOfMemoryError", "-XX:+UseSerialGC");
     List<String> arguments =
         new ArrayList<>(List.of(folder.toString(), Integer.toString(mebibytes)));
     arguments.addAll(List.of(more));
-    return ChildJvm.startOptimised(LargeValuesChild.class, arguments, HEAP_MEBIBYTES);
+    Path output = temporary.resolve("output");
+    Process child =
+        new ProcessBuilder(
+                JavaCommand.of(temporary, options, LargeValuesChild.class.getName(), arguments))
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    try {
+      boolean hasEnded = child.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS);
+      assertThat(hasEnded).as("an end within %s:%n%s", LIMIT, Files.readString(output)).isTrue();
+      return new End(child.exitValue(), Files.readString(output));
+    } finally {
+      child.destroyForcibly().waitFor();
+    }
   }
 }
