@@ -24,17 +24,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.condition.DisabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a client's mirrors cost, and how new they stay, while only other keys are written. */
 @Timeout(300)
 @Tag("slow")
 @Simulated
-@DisabledIfSystemProperty(
-    named = "kvorum.simulated",
-    matches = "false",
-    disabledReason = "only the simulated network counts bytes")
+@DisabledIf(value = "hasRealNodes", disabledReason = "only the simulated network counts bytes")
 class IdleMirrorsTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -55,6 +52,11 @@ class IdleMirrorsTest {
   private KvNode node;
   private KvorumClient client;
   private String address;
+
+  /* The property is false inside of the simulation, too. */
+  static boolean hasRealNodes() {
+    return "false".equals(System.getProperty("kvorum.simulated")) && !TestWorld.isSimulated();
+  }
 
   @BeforeEach
   void start() {
