@@ -22,10 +22,13 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** The content of a store and the outcomes depend on the entries alone, not on how they came. */
+@Tag("slow")
+@Tag("gate")
 final class GroupingProperties {
 
   @Property(tries = 40)

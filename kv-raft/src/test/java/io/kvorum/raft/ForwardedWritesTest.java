@@ -29,12 +29,15 @@ import java.util.stream.IntStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Writes that share a message, at real nodes. */
 @Timeout(120)
+@Tag("slow")
+@Tag("gate")
 final class ForwardedWritesTest {
 
   private static final int WRITES = 250;

@@ -10,10 +10,13 @@ import io.kvorum.raft.observe.NodeListener;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which of its own threads a node keeps while it has nothing to do. */
+@Tag("slow")
+@Tag("gate")
 final class IdleThreadsTest {
 
   private static final int GROUPS = 4;

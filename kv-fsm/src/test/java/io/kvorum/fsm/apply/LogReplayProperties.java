@@ -21,9 +21,12 @@ import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** What is replayed up to any timestamp is what could be read there, whatever the entries held. */
+@Tag("slow")
+@Tag("gate")
 class LogReplayProperties {
 
   private static final int ENTRIES = 40;

@@ -32,6 +32,7 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /** Random commands on the model and on both stores; the seed of a failing run is printed. */
 class InterpreterProperties {
@@ -40,6 +41,8 @@ class InterpreterProperties {
   private static final int COMMANDS = 60;
 
   @Property(tries = 400, shrinking = ShrinkingMode.OFF)
+  @Tag("slow")
+  @Tag("gate")
   void commandsDoWhatTheModelDoes(@ForAll long seed) throws IOException {
     for (int run = 0; run < EFFORT; run++) {
       run(Universe.of(seed + run), seed + run, StoreKind.MEMORY, (seed + run) % 2 == 0);

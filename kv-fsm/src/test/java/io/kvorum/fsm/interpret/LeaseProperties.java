@@ -34,9 +34,12 @@ import java.util.Set;
 import java.util.UUID;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.apache.ratis.util.FileUtils;
 
 /** Random requests of leases. {@link LeaseLogPlay} checks T13 after each. */
+@Tag("slow")
+@Tag("gate")
 final class LeaseProperties {
 
   private static final List<String> LOCKS = List.of("a", "b", "c");

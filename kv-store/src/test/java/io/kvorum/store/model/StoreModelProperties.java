@@ -45,6 +45,8 @@ class StoreModelProperties {
   };
 
   @Property(tries = 30, shrinking = ShrinkingMode.OFF)
+  @Tag("slow")
+  @Tag("gate")
   void storeInMemoryDoesWhatTheModelDoes(@ForAll long seed) throws IOException {
     for (int run = 0; run < Math.max(1, 5 * EFFORT); run++) {
       Path dir = Files.createTempDirectory("kvorum-model");

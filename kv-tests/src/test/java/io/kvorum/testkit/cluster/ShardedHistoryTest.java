@@ -48,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Transactions and reads over several groups, judged as those of one store. */
 @Timeout(600)
 @Simulated
+@Tag("slow")
 class ShardedHistoryTest {
 
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);
@@ -88,7 +89,6 @@ class ShardedHistoryTest {
 
   /** A replica that closes leaves transactions behind, in groups that it has led. */
   @Test
-  @Tag("slow")
   void alsoWhileReplicasGoAndComeBack() throws Exception {
     judge(
         cluster -> {
@@ -105,14 +105,12 @@ class ShardedHistoryTest {
 
   /** Each list goes from group to group, and a transaction may meet it anywhere on the way. */
   @Test
-  @Tag("slow")
   void alsoWhileKeysMove() throws Exception {
     judge(cluster -> moveFor(cluster, 8_000L * EFFORT), 4);
   }
 
   /** Who moves keys leads the first group; the next leader goes on with it. */
   @Test
-  @Tag("slow")
   void alsoWhileKeysMoveAndReplicasGo() throws Exception {
     judge(
         cluster -> {
@@ -132,7 +130,6 @@ class ShardedHistoryTest {
 
   /** Two of the groups live on one node each, and the others read and write them there. */
   @Test
-  @Tag("slow")
   void alsoWhereGroupsLiveOnOtherNodes() throws Exception {
     homes = Map.of("m", 1, "t", 2);
     clocksApart = 400;
@@ -161,7 +158,6 @@ class ShardedHistoryTest {
 
   /** The control: a read that asks one group after the other is found out. */
   @Test
-  @Tag("slow")
   void aReadWithoutACommonMomentIsFound() throws Exception {
     reader =
         node -> {
@@ -180,7 +176,6 @@ class ShardedHistoryTest {
 
   /** A group that forgets its part of a decided transaction. */
   @Test
-  @Tag("slow")
   void aLostPartIsFound() throws Exception {
     planted =
         () -> {
@@ -199,7 +194,6 @@ class ShardedHistoryTest {
 
   /** A coordinator that decides without a prepare, and without a look at what was read. */
   @Test
-  @Tag("slow")
   void aDecisionWithoutACheckIsFound() throws Exception {
     planted = () -> ShardedHistoryTest::unchecked;
     assertFlawed(cluster -> Thread.sleep(ROUND_MILLIS));
@@ -218,7 +212,6 @@ class ShardedHistoryTest {
 
   /** Logs that are not brought to the timestamp of a read over all groups. */
   @Test
-  @Tag("slow")
   void aCommitBelowACommonMomentIsFound() throws Exception {
     homes = Map.of("m", 1, "t", 2);
     clocksApart = 400;
@@ -229,7 +222,6 @@ class ShardedHistoryTest {
 
   /** The keys can never move back, so there is one chance: the move waits for such a write. */
   @Test
-  @Tag("slow")
   void aWriteThatIsRoutedByAnOldCatalogIsFound() throws Exception {
     planted = () -> PlantedCommands::keepMovedKeys;
     randomClients = 0; // one that is held up with the move could keep the key locked

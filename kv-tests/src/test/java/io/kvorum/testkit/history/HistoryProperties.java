@@ -12,6 +12,7 @@ import java.util.List;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.statistics.Statistics;
 
@@ -21,6 +22,8 @@ class HistoryProperties {
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);
 
   @Property(tries = 300)
+  @Tag("slow")
+  @Tag("gate")
   void aCorrectStoreIsNeverAccused(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 6) int clients, @ForAll boolean watched) {
     for (int i = 0; i < EFFORT; i++) {

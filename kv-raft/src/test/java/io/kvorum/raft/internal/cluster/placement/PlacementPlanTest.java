@@ -17,6 +17,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the plan against a simulated cluster, in which steps fail and copies take their time. */
@@ -34,6 +35,8 @@ final class PlacementPlanTest {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("gate")
   void aHundredNodesConvergeThroughGrowthLossAndDrains() {
     Cluster cluster = new Cluster(SEED, 40, 500, 5);
     cluster.settle();

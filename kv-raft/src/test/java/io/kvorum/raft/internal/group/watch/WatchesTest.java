@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Flow;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -46,6 +47,8 @@ final class WatchesTest {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("gate")
   void manyWatchersSeeTheSameWhileOthersComeAndGo() {
     List<TestSubscriber> staying = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
