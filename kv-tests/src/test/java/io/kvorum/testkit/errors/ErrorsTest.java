@@ -46,16 +46,25 @@ final class ErrorsTest {
     strike(dir, Injector.class, rounds, List.of(Long.toString(Seeds.of(ErrorsTest.class))));
   }
 
-  private static void strike(Path dir, Class<?> main, int rounds, List<String> seed)
-      throws Exception {
+  /** With one processor, all three nodes need the network thread that then waits for the lock. */
+  @Test
+  void aLockThatAnErrorHasLeftLockedLeavesNoNodeLiveAndStuck(@TempDir Path dir) throws Exception {
+    String seed = Long.toString(Seeds.of(ErrorsTest.class));
+    String victim = "SegmentedRaftLogWorker" + Injector.UNLOCKS;
+    strike(dir, Injector.class, 1, List.of(seed, victim), "-XX:ActiveProcessorCount=1");
+  }
+
+  private static void strike(
+      Path dir, Class<?> main, int rounds, List<String> further, String... more) throws Exception {
     Path journal = Files.createFile(dir.resolve("rounds"));
     Path output = dir.resolve("output");
     String ports =
         FreePorts.choose(3).stream().map(String::valueOf).collect(Collectors.joining(","));
     List<String> arguments =
         new ArrayList<>(List.of(dir.toString(), ports, Integer.toString(rounds)));
-    arguments.addAll(seed);
-    List<String> options =
+    arguments.addAll(further);
+    List<String> options = new ArrayList<>(List.of(more));
+    options.addAll(
         List.of(
             "-Xmx64m",
             "-XX:MaxDirectMemorySize=1g",
@@ -63,7 +72,7 @@ final class ErrorsTest {
             "-XX:-UseTLAB", // with these three the heap is full after few collections
             "-XX:SurvivorRatio=100",
             "-XX:MarkSweepDeadRatio=0",
-            "-XX:TieredStopAtLevel=1");
+            "-XX:TieredStopAtLevel=1"));
     int status;
     do {
       Process child =

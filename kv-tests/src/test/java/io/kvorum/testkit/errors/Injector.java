@@ -31,6 +31,9 @@ public final class Injector extends URLClassLoader {
   /** In the place of a thread's name: the points are those where any thread creates another. */
   static final String NEW_THREAD = "a new thread";
 
+  /** After a thread's name: the points are those where the thread releases a lock of Ratis. */
+  static final String UNLOCKS = " unlocks";
+
   private static volatile @Nullable Plan plan;
   static volatile long @Nullable [] tooLong;
 
@@ -66,6 +69,13 @@ public final class Injector extends URLClassLoader {
     }
   }
 
+  /** Called instead of {@link #enter} before a lock of Ratis is released. */
+  public static void unlock() {
+    if (plan != null && isDue(Thread.currentThread().getName().concat(UNLOCKS))) {
+      tooLong = new long[1 << 30];
+    }
+  }
+
   /** Called before a thread is created. */
   public static void newThread() {
     if (isDue(NEW_THREAD)) {
@@ -92,7 +102,7 @@ public final class Injector extends URLClassLoader {
     }
     try (InputStream in = file.openStream()) {
       ClassWriter writer = new ClassWriter(0);
-      new ClassReader(in).accept(new Points(writer), 0);
+      new ClassReader(in).accept(new Points(writer, name.endsWith(".AutoCloseableLock")), 0);
       byte[] bytes = writer.toByteArray();
       return defineClass(name, bytes, 0, bytes.length);
     } catch (IOException e) {
@@ -101,8 +111,11 @@ public final class Injector extends URLClassLoader {
   }
 
   private static final class Points extends ClassVisitor {
-    Points(ClassVisitor next) {
+    private final boolean isLock;
+
+    Points(ClassVisitor next, boolean isLock) {
       super(Opcodes.ASM9, next);
+      this.isLock = isLock;
     }
 
     @Override
@@ -112,7 +125,7 @@ public final class Injector extends URLClassLoader {
         @Override
         public void visitCode() {
           super.visitCode();
-          point("enter");
+          point(isLock && name.equals("close") ? "unlock" : "enter");
         }
 
         @Override

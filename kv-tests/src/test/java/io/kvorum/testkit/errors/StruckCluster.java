@@ -73,7 +73,8 @@ public final class StruckCluster {
   }
 
   /**
-   * Arguments: the folder, the ports, the number of rounds, and a seed unless the heap is filled.
+   * Arguments: the folder, the ports, the number of rounds, and a seed unless the heap is filled. A
+   * further argument names the only thread to strike.
    */
   public static void main(String[] arguments) {
     try {
@@ -89,7 +90,8 @@ public final class StruckCluster {
           .run(
               folder.resolve("rounds"),
               Integer.parseInt(arguments[2]),
-              arguments.length > 3 ? Long.valueOf(arguments[3]) : null);
+              arguments.length > 3 ? Long.valueOf(arguments[3]) : null,
+              arguments.length > 4 ? List.of(new Victim(arguments[4], 10)) : VICTIMS);
       Runtime.getRuntime().halt(0);
     } catch (Throwable e) {
       Thread.getAllStackTraces()
@@ -101,7 +103,8 @@ public final class StruckCluster {
   }
 
   /* The journal has a line for each round: the acknowledged count, and what has happened. */
-  private void run(Path journal, int rounds, @Nullable Long seed) throws Exception {
+  private void run(Path journal, int rounds, @Nullable Long seed, List<Victim> victims)
+      throws Exception {
     List<String> lines = new ArrayList<>(Files.readAllLines(journal));
     lines.forEach(line -> acknowledged.set(Long.parseLong(line.substring(0, line.indexOf(' ')))));
     load("put", kv -> kv.put(KEY, new byte[200]));
@@ -131,7 +134,7 @@ public final class StruckCluster {
           seed == null
               ? fillHeap()
               : inject(
-                  VICTIMS.get(round % VICTIMS.size()), new SplittableRandom(seed * 1_000 + round));
+                  victims.get(round % victims.size()), new SplittableRandom(seed * 1_000 + round));
       until("the live nodes serve", () -> stopped().size() > 1 || liveNodesServe());
       lines.add(
           acknowledged

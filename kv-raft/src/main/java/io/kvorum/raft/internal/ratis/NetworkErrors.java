@@ -4,6 +4,10 @@ package io.kvorum.raft.internal.ratis;
 import io.kvorum.raft.internal.net.rpc.RpcServer;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -17,15 +21,23 @@ import org.apache.ratis.thirdparty.io.netty.util.internal.ThreadExecutorMap;
 /**
  * Stops the node after an error on a thread of gRPC. gRPC would only end the call, and leave an
  * append or a vote half done. And Netty does not replace an event loop that an error has ended, so
- * a part of all later connections would fail. Thread-safe.
+ * a part of all later connections would fail. The same holds for a loop that waits for a lock which
+ * an error has left locked, perhaps in another node of the process. Thread-safe.
  */
 final class NetworkErrors extends ServerTransportFilter implements ServerInterceptor {
 
-  private final Scheduler scheduler;
-  private volatile Iterable<EventExecutor> loops = List.of();
+  /** Counted in polls, so a pause of the process uses up only one of them. */
+  static final int MAX_SILENT_POLLS = 30;
 
-  NetworkErrors(Scheduler scheduler) {
+  private final Scheduler scheduler;
+  private final BooleanSupplier heapRanOut;
+  private final Map<EventExecutor, AtomicInteger> silentPolls = new ConcurrentHashMap<>();
+  private volatile Iterable<EventExecutor> loops = List.of();
+  private volatile boolean heapWasShort;
+
+  NetworkErrors(Scheduler scheduler, BooleanSupplier heapRanOut) {
     this.scheduler = scheduler;
+    this.heapRanOut = heapRanOut;
   }
 
   /* Runs on one of the event loops that all connections of the process share. */
@@ -38,12 +50,30 @@ final class NetworkErrors extends ServerTransportFilter implements ServerInterce
     return attributes;
   }
 
-  /** Checks the event loops. gRPC keeps them as long as the port is open. */
+  /**
+   * Checks the event loops. gRPC keeps them as long as the port is open. A loop may meet a lock
+   * long after the error, so the probes never end once the heap has run short.
+   */
   void poll() {
+    heapWasShort = heapWasShort || heapRanOut.getAsBoolean();
     for (EventExecutor loop : loops) {
       if (loop.isShuttingDown()) {
         scheduler.fail(new IllegalStateException("an error has ended a network thread of gRPC"));
+      } else if (heapWasShort) {
+        probe(loop);
       }
+    }
+  }
+
+  private void probe(EventExecutor loop) {
+    AtomicInteger polls = silentPolls.computeIfAbsent(loop, unused -> new AtomicInteger());
+    if (polls.get() < MAX_SILENT_POLLS) {
+      polls.incrementAndGet();
+      loop.execute(() -> polls.set(0));
+    } else {
+      scheduler.fail(
+          new IllegalStateException(
+              "a network thread of gRPC is blocked, probably by an earlier OutOfMemoryError"));
     }
   }
 

@@ -14,6 +14,7 @@ import io.kvorum.raft.internal.node.bootstrap.HostedGroup;
 import io.kvorum.raft.internal.node.bootstrap.ListenAddress;
 import io.kvorum.raft.internal.node.bootstrap.Member;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.runtime.HeapSensor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -69,7 +70,7 @@ final class RatisServer implements Environment.Raft {
     this.connections = new RaftConnections(node.id(), dialling);
     this.threads = node.scheduler().onDemand("kvorum-" + node.id() + "-raft");
     this.inbox = inbox;
-    this.errors = new NetworkErrors(node.scheduler());
+    this.errors = new NetworkErrors(node.scheduler(), new HeapSensor());
     this.guard = new PortGuard(RpcServer.SERVICE, inbox.gates());
     this.heartbeats =
         new Heartbeats(

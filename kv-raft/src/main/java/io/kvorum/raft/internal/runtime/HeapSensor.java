@@ -10,7 +10,7 @@ import java.util.function.BooleanSupplier;
  * before it throws OutOfMemoryError on any thread, and otherwise keeps one that is in use. One
  * thread at a time, about once a second.
  */
-final class HeapSensor implements BooleanSupplier {
+public final class HeapSensor implements BooleanSupplier {
 
   /** With this option ordinary collections clear soft references, which then tell nothing. */
   private static final boolean IS_BLIND =
