@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,6 +59,28 @@ final class GroupsTest {
       cluster.awaitLeader();
       assertHeld(cluster);
       assertThat(cluster.node("n3").groups().get("stock").members()).hasSize(3);
+    }
+  }
+
+  @Test
+  void aGroupOfOtherNodesIsNotUnknownDuringALongElection() {
+    try (LocalCluster cluster =
+        LocalCluster.start(
+            dir, 4, node -> node.electionTimeout(Duration.ofSeconds(7), Duration.ofSeconds(8)))) {
+      KvNode asker = cluster.awaitLeader();
+      List<KvNode> hosts = cluster.running().stream().filter(node -> node != asker).toList();
+      String members =
+          hosts.stream()
+              .map(node -> node.id() + "=" + cluster.address(node.id()))
+              .collect(Collectors.joining(","));
+      hosts.forEach(node -> node.groups().add("orders", members));
+      hosts.forEach(node -> node.groups().get("orders").awaitLeader(PATIENCE));
+      hosts.forEach(node -> node.groups().remove("orders", false));
+      hosts.subList(0, 2).forEach(node -> node.groups().add("orders", members));
+
+      asker.groups().route(Routes.all("orders"));
+
+      assertThat(asker.groups().routes()).contains(Routes.all("orders"));
     }
   }
 

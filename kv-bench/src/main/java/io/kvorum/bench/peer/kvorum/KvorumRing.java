@@ -4,6 +4,7 @@ package io.kvorum.bench.peer.kvorum;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.UnknownGroupException;
 import io.kvorum.bench.driver.KeySpace;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.peer.Place;
@@ -67,8 +68,23 @@ public final class KvorumRing implements TargetFactory {
           routes = routes.from(KeySpace.key((long) place.keys() * i / count), name(i));
         }
         String unused = node().awaitLeader(PATIENCE);
-        node().groups().route(routes);
+        route(routes);
         isRouted = true;
+      }
+    }
+
+    /* This node cannot await the leaders of the groups that it does not host. */
+    private void route(Routes routes) {
+      long end = System.nanoTime() + PATIENCE.toNanos();
+      while (true) {
+        try {
+          node().groups().route(routes);
+          return;
+        } catch (UnknownGroupException e) {
+          if (System.nanoTime() - end > 0) {
+            throw e;
+          }
+        }
       }
     }
 

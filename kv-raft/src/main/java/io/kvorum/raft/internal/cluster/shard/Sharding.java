@@ -49,7 +49,8 @@ public final class Sharding {
   public static final String FIRST = OneRange.FIRST;
 
   private static final long MOVING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-  private static final Duration ANSWER = Duration.ofSeconds(5);
+  private static final long ANSWER_MILLIS = 5_000;
+  private static final long ELECTIONS_FOR_AN_ANSWER = 4;
 
   private final Replica first;
   private final RouteCopy copy;
@@ -207,9 +208,10 @@ public final class Sharding {
     return shards.router();
   }
 
-  /** Whether a majority of a group's replicas answers, wherever they are. */
+  /** Whether a majority of a group's replicas answers, wherever they are. Outwaits an election. */
   public boolean isAnswered(String group) {
-    Deadline deadline = scheduler.deadline(ANSWER);
+    long elections = ELECTIONS_FOR_AN_ANSWER * first.server().electionMaxMillis();
+    Deadline deadline = scheduler.deadline(Duration.ofMillis(Math.max(ANSWER_MILLIS, elections)));
     try {
       long unused = shards.get(group).access().timestamps().awaitNewest(deadline);
       return true;
