@@ -41,6 +41,7 @@ final class ErrorsTest {
   }
 
   @Test
+  @Timeout(3_600) // at the tenfold effort, 440 rounds take about three seconds each
   void anErrorIsInjectedIntoEachKindOfCallAndThread(@TempDir Path dir) throws Exception {
     int rounds = 2 * StruckCluster.VICTIMS.size() * Integer.getInteger("kvorum.effort", 1);
     strike(dir, Injector.class, rounds, List.of(Long.toString(Seeds.of(ErrorsTest.class))));

@@ -37,12 +37,14 @@ final class DrainLoop {
 
   /** Has a pass begin after this call has begun. Any thread, also from within a pass. */
   void request() {
-    if (requests.getAndIncrement() == 0) {
-      run(false);
-    }
+    run(false);
   }
 
+  /* No call may stand between taking the turn and "try": an error there would keep it for ever. */
   private void run(boolean mayBlock) {
+    if (!mayBlock && requests.getAndIncrement() != 0) {
+      return;
+    }
     try {
       for (int seen = requests.get(); seen != 0; seen = requests.addAndGet(-seen)) {
         if (!pass.run(mayBlock)) {

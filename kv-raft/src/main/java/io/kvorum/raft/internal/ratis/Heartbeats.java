@@ -86,7 +86,7 @@ public final class Heartbeats implements AutoCloseable {
         try {
           followers.byReplica().forEach((replica, all) -> send(all, links, replica));
         } catch (RuntimeException | Error e) {
-          Scheduler.SYSTEM.report(e);
+          scheduler.report(e);
         }
       }
     } catch (InterruptedException e) {
@@ -112,7 +112,7 @@ public final class Heartbeats implements AutoCloseable {
     }
     var call = links.call(replica, new PeerRequest.Heartbeats(beats));
     unanswered.add(replica);
-    Scheduler.SYSTEM.watch(
+    scheduler.watch(
         call.whenComplete((response, failure) -> unanswered.remove(replica))
             .thenAccept(
                 response -> {
