@@ -104,7 +104,9 @@ final class BoundedMemoryChild {
     if (loads.contains(Load.SLOW_WATCHER)) {
       check(watcher.events.get() <= 1, "it has got no more than it asked for");
       watcher.askFor(WRITES - 1L);
-      check(watcher.seen.tryAcquire(WRITES, WAIT_SECONDS, TimeUnit.SECONDS), "it gets all of them");
+      for (int got = 0; got < WRITES; got++) {
+        check(watcher.seen.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS), "it gets more than " + got);
+      }
     }
     if (loads.contains(Load.HUGE_SCAN)) {
       scan();
