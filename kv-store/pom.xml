@@ -61,10 +61,6 @@
     <profile>
       <!-- Mutation tests of what decides visibility and of the codec: see CONTRIBUTING. -->
       <id>pit</id>
-      <properties>
-        <!-- The tests of the gate. PIT splits this list at spaces. -->
-        <kvorum.excludedTags>slow&amp;!gate,nightly</kvorum.excludedTags>
-      </properties>
       <build>
         <plugins>
           <plugin>

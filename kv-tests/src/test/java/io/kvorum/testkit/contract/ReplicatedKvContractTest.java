@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Tag("slow")
 @Tag("gate")
+@Tag("locales")
 class ReplicatedKvContractTest {
 
   @TempDir static Path folder;

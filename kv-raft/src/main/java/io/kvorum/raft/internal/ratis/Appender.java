@@ -272,7 +272,11 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
         catchUp.close();
       }
     } catch (IOException | RuntimeException | Error e) {
-      fail(e);
+      try {
+        fail(e);
+      } catch (VirtualMachineError again) { // the pass stays half done
+        shared.scheduler().report(again);
+      }
     }
     return true;
   }
@@ -290,6 +294,8 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
         }
       }
       sendAgain(Ticker.SYSTEM.nanos());
+    } else if (cause instanceof VirtualMachineError) { // no tick follows, and holds would remain
+      shared.scheduler().report(cause);
     }
   }
 

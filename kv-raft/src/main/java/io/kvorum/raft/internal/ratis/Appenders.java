@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.group.member.Gates;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.Executor;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -27,8 +28,14 @@ public final class Appenders implements RpcType {
    * What the appenders of a node have in common.
    *
    * @param threads for work that may block
+   * @param scheduler of the node
    */
-  record Shared(Gates gates, RaftConnections connections, Followers followers, Executor threads) {
+  record Shared(
+      Gates gates,
+      RaftConnections connections,
+      Followers followers,
+      Executor threads,
+      Scheduler scheduler) {
 
     /** For the server that is built with these parameters. */
     void putInto(Parameters parameters) {

@@ -131,7 +131,8 @@ final class RatisServer implements Environment.Raft {
     int unused =
         ListenAddress.probe(node.settings().bound()); // Ratis says only that it could not start
     Parameters parameters = new Parameters();
-    new Appenders.Shared(inbox.gates(), connections, followers, threads).putInto(parameters);
+    new Appenders.Shared(inbox.gates(), connections, followers, threads, node.scheduler())
+        .putInto(parameters);
     RpcServer endpoint = new RpcServer(inbox.callers()::accept);
     // The last interceptor is asked first.
     GrpcConfigKeys.Server.setServicesCustomizer(

@@ -202,8 +202,8 @@ public final class NodeServices implements NodeExtension {
   /** See {@link io.kvorum.raft.KvGroups#move}. */
   public void move(KeyRange keys, String group, Duration timeout) {
     ArgumentChecks.range(keys);
-    find(group);
     Deadline.checkTimeout(timeout, "timeout");
+    find(group);
     reconciler.checkUnique(group.equals(Sharding.FIRST) ? List.of() : List.of(group));
     sharding.move(keys, group, timeout);
   }

@@ -208,7 +208,10 @@ public final class Sharding {
     return shards.router();
   }
 
-  /** Whether a majority of a group's replicas answers, wherever they are. Outwaits an election. */
+  /**
+   * Whether a majority of a group's replicas answers, wherever they are. Waits long enough for an
+   * election.
+   */
   public boolean isAnswered(String group) {
     long elections = ELECTIONS_FOR_AN_ANSWER * first.server().electionMaxMillis();
     Deadline deadline = scheduler.deadline(Duration.ofMillis(Math.max(ANSWER_MILLIS, elections)));
