@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -243,16 +246,31 @@ public final class StruckCluster {
     }
   }
 
+  /* A call that waits for a lock of Ratis which the error has left locked never returns. */
+  private boolean holds(BooleanSupplier condition) throws InterruptedException {
+    FutureTask<Boolean> check = new FutureTask<>(condition::getAsBoolean);
+    new Thread(check, "check").start();
+    try {
+      return check.get(1, TimeUnit.MINUTES);
+    } catch (TimeoutException e) {
+      if (stopped().isEmpty()) {
+        throw new AssertionError("a call hangs, though all nodes are live", e);
+      }
+    } catch (ExecutionException e) {
+      if (!(e.getCause() instanceof KvException refusal)) {
+        throw new AssertionError(e);
+      }
+      lastRefusal = refusal.toString();
+    }
+    return false;
+  }
+
   private void until(String what, BooleanSupplier condition) throws InterruptedException {
     for (long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         end - System.nanoTime() > 0;
         Thread.sleep(100)) {
-      try {
-        if (condition.getAsBoolean()) {
-          return;
-        }
-      } catch (KvException e) {
-        lastRefusal = e.toString();
+      if (holds(condition)) {
+        return;
       }
     }
     throw new AssertionError(
