@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.log;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /** Walks over the bytes of one segment and judges the first record that does not verify. */
@@ -18,7 +19,7 @@ final class SegmentScan {
   enum End {
     /** After its last record, or in zeros that were preallocated. */
     CLEAN,
-    /** In a write that did not reach the disk as a whole. */
+    /** In a write that did not reach the disk as a whole, or has failed and was repeated. */
     TORN,
     /** In bytes that no interrupted write leaves. */
     DAMAGED,
@@ -47,18 +48,30 @@ final class SegmentScan {
       return new Verdict(isZero(matching, bytes.length) ? End.TORN : End.DAMAGED, 0, 0);
     }
     int at = HEADER.length;
+    int repeatedAt = 0;
     for (long records = 0; ; records++) {
       if (at == bytes.length || isZero(at, bytes.length)) {
         return new Verdict(End.CLEAN, at, records);
+      }
+      if (at == repeatedAt) {
+        return new Verdict(End.TORN, at, records);
+      } else if (at > repeatedAt) {
+        repeatedAt = startOfRepetition(at);
       }
       int next = endOfGoodRecord(at, maxEntryBytes);
       if (next < 0 && endOfGoodRecord(at, bytes.length) > 0) {
         return new Verdict(End.TOO_LONG, at, records);
       } else if (next < 0) {
-        return new Verdict(isTorn(at) ? End.TORN : End.DAMAGED, at, records);
+        return new Verdict(at < repeatedAt || isTorn(at) ? End.TORN : End.DAMAGED, at, records);
       }
       at = next;
     }
+  }
+
+  /* The middle of the rest of the file, if its two halves are equal; else 0. */
+  private int startOfRepetition(int at) {
+    int middle = at + (bytes.length - at) / 2;
+    return Arrays.equals(bytes, at, middle, bytes, middle, bytes.length) ? middle : 0;
   }
 
   private int headerBytesThatMatch() {

@@ -25,6 +25,10 @@
  *       bytes), is zero: that sector was not written.
  * </ol>
  *
+ * <p>If a write fails, Ratis writes the bytes that did reach the file once more when it closes the
+ * log. So the open segment may end, from the start of a record on, in two equal halves. The second
+ * half is cut off, and so is a record that the first half does not complete.
+ *
  * <p>Anything else is damage, and so is every bad record of a closed segment, a closed segment with
  * too few or too many entries, and a gap between segments. An entry is committed only after it was
  * synced on this replica, so no committed entry lies behind a torn write. The unsynced writes of a

@@ -55,6 +55,33 @@ class RaftLogTailTest {
   }
 
   @Test
+  void cutsAFailedWriteThatRatisHasRepeatedAtTheClose() throws IOException {
+    byte[] whole = segment(5);
+    int synced = segment(2).length;
+    for (int written = 4; written <= 3 * RECORD_BYTES; written += 4) {
+      write("log_inprogress_0", withRepetition(whole, synced, written));
+      int records = 2 + written / RECORD_BYTES;
+      assertThat(check().range()).as("%d bytes", written).isEqualTo(new LogRange(0, records - 1));
+      assertThat(read("log_inprogress_0")).isEqualTo(segment(records));
+    }
+  }
+
+  @Test
+  void refusesDamageBeforeARepeatedWrite() throws IOException {
+    byte[] damaged = withRepetition(segment(5), segment(2).length, 3 * RECORD_BYTES);
+    damaged[100] ^= 1;
+    write("log_inprogress_0", damaged);
+    assertThatThrownBy(this::check).isInstanceOf(StoreCorruptException.class);
+  }
+
+  private static byte[] withRepetition(byte[] segment, int from, int bytes) {
+    return ByteBuffer.allocate(from + 2 * bytes)
+        .put(segment, 0, from + bytes)
+        .put(segment, from, bytes)
+        .array();
+  }
+
+  @Test
   void cutsAPartialWriteIntoPreallocatedZeros() throws IOException {
     byte[] whole = segment(3);
     int twoRecords = segment(2).length;
