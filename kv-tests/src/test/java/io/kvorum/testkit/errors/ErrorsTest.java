@@ -55,6 +55,12 @@ final class ErrorsTest {
     strike(dir, Injector.class, 1, List.of(seed, victim), "-XX:ActiveProcessorCount=1");
   }
 
+  @Test
+  void anInterruptedAppendOfTheLeaderLeavesTheReplicasEqual(@TempDir Path dir) throws Exception {
+    String seed = Long.toString(Seeds.of(ErrorsTest.class));
+    strike(dir, Injector.class, 20, List.of(seed, "caller-put" + Injector.APPENDS));
+  }
+
   private static void strike(
       Path dir, Class<?> main, int rounds, List<String> further, String... more) throws Exception {
     Path journal = Files.createFile(dir.resolve("rounds"));

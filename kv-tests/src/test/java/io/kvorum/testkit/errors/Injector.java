@@ -9,6 +9,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,13 @@ public final class Injector extends URLClassLoader {
 
   /** After a thread's name: the points are those where the thread releases a lock of Ratis. */
   static final String UNLOCKS = " unlocks";
+
+  /** Likewise: those where it has handed an entry to the log's writer, and not yet counted it. */
+  static final String APPENDS = " appends";
+
+  private static final Map<String, String> NAMED_POINTS =
+      Map.of(
+          "AutoCloseableLock.close", UNLOCKS, "SegmentedRaftLogWorker$WriteLog.getFuture", APPENDS);
 
   private static volatile @Nullable Plan plan;
   static volatile long @Nullable [] tooLong;
@@ -69,9 +77,9 @@ public final class Injector extends URLClassLoader {
     }
   }
 
-  /** Called instead of {@link #enter} before a lock of Ratis is released. */
-  public static void unlock() {
-    if (plan != null && isDue(Thread.currentThread().getName().concat(UNLOCKS))) {
+  /** Called instead of {@link #enter} at a point that has a name. */
+  public static void enterNamed(String point) {
+    if (plan != null && isDue(Thread.currentThread().getName().concat(point))) {
       tooLong = new long[1 << 30];
     }
   }
@@ -102,7 +110,7 @@ public final class Injector extends URLClassLoader {
     }
     try (InputStream in = file.openStream()) {
       ClassWriter writer = new ClassWriter(0);
-      new ClassReader(in).accept(new Points(writer, name.endsWith(".AutoCloseableLock")), 0);
+      new ClassReader(in).accept(new Points(writer, name.substring(name.lastIndexOf('.') + 1)), 0);
       byte[] bytes = writer.toByteArray();
       return defineClass(name, bytes, 0, bytes.length);
     } catch (IOException e) {
@@ -111,11 +119,11 @@ public final class Injector extends URLClassLoader {
   }
 
   private static final class Points extends ClassVisitor {
-    private final boolean isLock;
+    private final String className;
 
-    Points(ClassVisitor next, boolean isLock) {
+    Points(ClassVisitor next, String className) {
       super(Opcodes.ASM9, next);
-      this.isLock = isLock;
+      this.className = className;
     }
 
     @Override
@@ -125,21 +133,36 @@ public final class Injector extends URLClassLoader {
         @Override
         public void visitCode() {
           super.visitCode();
-          point(isLock && name.equals("close") ? "unlock" : "enter");
+          String named = NAMED_POINTS.get(className + "." + name);
+          if (named == null) {
+            point("enter", "()V");
+          } else {
+            super.visitLdcInsn(named);
+            point("enterNamed", "(Ljava/lang/String;)V");
+          }
+        }
+
+        @Override
+        public void visitMaxs(int stack, int locals) {
+          super.visitMaxs(Math.max(1, stack), locals);
         }
 
         @Override
         public void visitMethodInsn(
             int code, String owner, String method, String descriptor, boolean isInterface) {
           if (owner.equals("java/lang/Thread") && method.equals("<init>")) {
-            point("newThread");
+            point("newThread", "()V");
           }
           super.visitMethodInsn(code, owner, method, descriptor, isInterface);
         }
 
-        private void point(String kind) {
+        private void point(String kind, String descriptor) {
           super.visitMethodInsn(
-              Opcodes.INVOKESTATIC, Injector.class.getName().replace('.', '/'), kind, "()V", false);
+              Opcodes.INVOKESTATIC,
+              Injector.class.getName().replace('.', '/'),
+              kind,
+              descriptor,
+              false);
         }
       };
     }

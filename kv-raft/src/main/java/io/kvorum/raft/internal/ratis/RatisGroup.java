@@ -83,6 +83,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   private volatile @Nullable RaftVoter voter;
   private volatile @Nullable FastPaths shortcuts;
   private final AtomicInteger proposing = new AtomicInteger();
+  private final AppendGuard appends = new AppendGuard(this::term, this::lastIndex);
 
   /* Each read asks for the voters. A configuration never changes: Ratis replaces it. */
   private record KnownVoters(RaftConfiguration configuration, Voters voters) {}
@@ -461,7 +462,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
             .setServerId(self)
             .setGroupId(group)
             .setCallId(CallId.getAndIncrement())
-            .setMessage(command)
+            .setMessage(appends.around(command))
             .setType(RaftClientRequest.writeRequestType())
             .build();
     proposing.incrementAndGet();
