@@ -62,7 +62,8 @@ final class SegmentScan {
       if (next < 0 && endOfGoodRecord(at, bytes.length) > 0) {
         return new Verdict(End.TOO_LONG, at, records);
       } else if (next < 0) {
-        return new Verdict(at < repeatedAt || isTorn(at) ? End.TORN : End.DAMAGED, at, records);
+        boolean isCut = at < repeatedAt && endOfRecord(at, maxEntryBytes, repeatedAt) > repeatedAt;
+        return new Verdict(isCut || isTorn(at) ? End.TORN : End.DAMAGED, at, records);
       }
       at = next;
     }
@@ -84,7 +85,7 @@ final class SegmentScan {
 
   /* Where the record that begins here ends; -1 when it does not verify. */
   private int endOfGoodRecord(int at, int limit) {
-    long end = endOfRecord(at, limit);
+    long end = endOfRecord(at, limit, bytes.length);
     if (end < 0 || end > bytes.length) {
       return -1;
     }
@@ -99,10 +100,10 @@ final class SegmentScan {
    * Where the record ends according to its length; -1 if the length is invalid, and beyond any file
    * size if the length itself is cut.
    */
-  private long endOfRecord(int at, int limit) {
+  private long endOfRecord(int at, int limit, int written) {
     long length = 0;
     for (int i = 0; i < MAX_VARINT_BYTES; i++) {
-      if (at + i == bytes.length) {
+      if (at + i == written) {
         return Long.MAX_VALUE;
       }
       byte b = bytes[at + i];
@@ -117,7 +118,7 @@ final class SegmentScan {
 
   /* The rule of the package. */
   private boolean isTorn(int at) {
-    long claimed = endOfRecord(at, maxEntryBytes);
+    long claimed = endOfRecord(at, maxEntryBytes, bytes.length);
     if (claimed > bytes.length) {
       return true;
     }

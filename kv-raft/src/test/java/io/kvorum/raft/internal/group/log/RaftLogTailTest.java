@@ -74,6 +74,16 @@ class RaftLogTailTest {
     assertThatThrownBy(this::check).isInstanceOf(StoreCorruptException.class);
   }
 
+  @Test
+  void refusesRecordsThatWereOverwrittenWithOneByte() throws IOException {
+    for (int filler : new int[] {0xFF, 0x55}) {
+      byte[] damaged = segment(6);
+      Arrays.fill(damaged, segment(2).length, damaged.length, (byte) filler);
+      write("log_inprogress_0", damaged);
+      assertThatThrownBy(this::check).isInstanceOf(StoreCorruptException.class);
+    }
+  }
+
   private static byte[] withRepetition(byte[] segment, int from, int bytes) {
     return ByteBuffer.allocate(from + 2 * bytes)
         .put(segment, 0, from + bytes)
