@@ -10,6 +10,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import java.time.Clock;
@@ -26,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -51,7 +53,7 @@ public final class TestClock {
   /** An expiry may lie within a millisecond, and the log's clock counts whole milliseconds. */
   private static final Duration MARGIN = Duration.ofMillis(2);
 
-  /** How long a step waits for a subscriber, which may block on purpose. */
+  /** How long a step waits for a subscriber or a feature level, which a test may hold back. */
   private static final Duration CATCH_UP = Duration.ofSeconds(2);
 
   private static final byte[] ANY_KEY = "kvorum.clock".getBytes(UTF_8);
@@ -96,7 +98,7 @@ public final class TestClock {
     stampLogs(); // the grace period that a new leader gives to leases begins before the step
     await(skipped.renewLeases(), "the renewal of the leases");
     cluster.awaitConverged();
-    awaitWatches(skipped.replicas().stream().map(SkippedTime.Retention::beforeSkip).toList());
+    awaitBriefly(skipped.replicas().stream().map(SkippedTime.Retention::beforeSkip).toList());
     skipped.skip(step.plus(MARGIN).toNanos());
     stampLogs();
     await(skipped.renewLeases(), "the renewal of the leases");
@@ -104,9 +106,9 @@ public final class TestClock {
     cluster.awaitConverged();
   }
 
-  private static void awaitWatches(List<BooleanSupplier> haveCaughtUp) {
+  private static void awaitBriefly(List<BooleanSupplier> conditions) {
     long end = System.nanoTime() + CATCH_UP.toNanos();
-    while (!haveCaughtUp.stream().allMatch(BooleanSupplier::getAsBoolean)
+    while (!conditions.stream().allMatch(BooleanSupplier::getAsBoolean)
         && System.nanoTime() - end < 0) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
     }
@@ -141,14 +143,18 @@ public final class TestClock {
     return LONGEST.minusNanos(skipped.nanos());
   }
 
-  /* A log learns the time from its next entry. An update whose condition fails changes no key. */
+  /*
+   * A log learns the time from its next entry. An update whose condition fails changes no key. It
+   * is no entry either, until a new group has raised its feature level.
+   */
   private void stampLogs() {
     KvNode leader = cluster.awaitLeader();
-    stamp(leader.kv());
-    leader.groups().all().values().forEach(group -> stamp(group.kv()));
+    stamp(leader.kv(), leader::featureLevel);
+    leader.groups().all().values().forEach(group -> stamp(group.kv(), group::featureLevel));
   }
 
-  private static void stamp(ReplicatedKv kv) {
+  private static void stamp(ReplicatedKv kv, IntSupplier level) {
+    awaitBriefly(List.of(() -> level.getAsInt() >= Request.UPDATES_LEVEL));
     byte[] absent = Codec.uuid().encode(UUID.randomUUID());
     try {
       var unused = kv.withTimeout(PATIENCE).update(Update.compareAndDelete(ANY_KEY, absent));

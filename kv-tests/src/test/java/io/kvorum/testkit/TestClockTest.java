@@ -26,6 +26,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -147,6 +148,20 @@ class TestClockTest {
     await()
         .untilAsserted(
             () -> assertThat(signals).containsExactly(first, second, third, fourth, fifth));
+  }
+
+  @RepeatedTest(5)
+  void aLongStepEndsTheSnapshotsOfANewGroupAndOfAQuietOne() {
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> {})) {
+      ReplicatedKv kv = group.kv();
+      kv.put(KEY, KEY);
+      for (int step = 0; step < 2; step++) {
+        long ts = kv.readTimestamp();
+        group.clock().advance(LIFE);
+        assertThatThrownBy(() -> kv.get(KEY, ReadOptions.at(ts)))
+            .isInstanceOf(ReadTimestampCompactedException.class);
+      }
+    }
   }
 
   @Test

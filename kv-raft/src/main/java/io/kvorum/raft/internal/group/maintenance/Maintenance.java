@@ -126,7 +126,7 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
   @Override
   public CompletableFuture<?> afterSkip() {
     Optional<Request> raise =
-        server.isReadyLeader() ? due.raise(clock.millis(), highestWatermark()) : Optional.empty();
+        server.isReadyLeader() ? due.expire(clock.millis(), highestWatermark()) : Optional.empty();
     return raise.isPresent() ? propose(raise.get()) : CompletableFuture.completedFuture(raise);
   }
 

@@ -41,6 +41,14 @@ record MaintenancePlan(CheckpointableStore store, long retentionMillis) {
         : Optional.empty();
   }
 
+  /** As {@link #raise}; beyond the retention, {@code highest} needs nothing to collect. */
+  Optional<Request> expire(long epochMillis, long highest) {
+    return highest > store.minRetainedTs()
+            && highest <= LogTime.before(now(epochMillis), retentionMillis)
+        ? Optional.of(new Request.Watermark(highest))
+        : raise(epochMillis, highest);
+  }
+
   /**
    * A proposal for expired sessions, locks and large values. Each proposal handles a bounded
    * number, so more may be due right afterwards.
