@@ -171,6 +171,18 @@ final class StuckNodeTest {
 
   @Test
   @Tag("slow")
+  void anErrorInAChangeOfMembersStopsTheLeader(@TempDir Path dir) throws IOException {
+    KvNode leader = leaderOfThree(dir);
+    List<KvNode> others = nodes.keySet().stream().filter(node -> node != leader).toList();
+    RatisFaults.interruptNextAppend(leader.id() + "-server");
+    assertThatThrownBy(() -> leader.removeMember(others.get(0).id(), Duration.ofSeconds(10)))
+        .isInstanceOf(KvException.class);
+    assertThat(leader.live().reason()).contains("stopped for good", "OutOfMemoryError");
+    others.forEach(node -> node.kv().delete(KEY));
+  }
+
+  @Test
+  @Tag("slow")
   void aLeaderCanStepDownAloneAndAFollowerStopsWithoutItsTimer(@TempDir Path dir)
       throws IOException {
     RaftGroup old = leaderOfThree(dir).groups().first().server();

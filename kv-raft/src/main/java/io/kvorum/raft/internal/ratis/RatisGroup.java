@@ -12,6 +12,7 @@ import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -72,6 +73,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   private final RatisElection election;
   private final @Nullable RaftPeer own;
   private final Followers followers;
+  private final AppendGuard appends;
 
   /*
    * Every request gets a call id of its own and is never sent twice, so Ratis's retry cache, which
@@ -82,8 +84,8 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   private volatile @Nullable KnownVoters knownVoters;
   private volatile @Nullable RaftVoter voter;
   private volatile @Nullable FastPaths shortcuts;
+  private volatile Consumer<Throwable> failed = Scheduler.SYSTEM::report;
   private final AtomicInteger proposing = new AtomicInteger();
-  private final AppendGuard appends = new AppendGuard(this::term, this::lastIndex);
 
   /* Each read asks for the voters. A configuration never changes: Ratis replaces it. */
   private record KnownVoters(RaftConfiguration configuration, Voters voters) {}
@@ -109,10 +111,13 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
     this.group = group;
     this.self = server.getId();
     this.election = new RatisElection(division);
+    this.appends = new AppendGuard(division);
   }
 
   /** To be called once, as soon as the server has started; see {@link RatisVoter}. */
   public void started(Consumer<Throwable> failed) throws IOException {
+    this.failed = failed;
+    appends.watchWriter();
     voter = new RatisVoter(this, failed);
     shortcuts = new FastPaths(this, followers);
   }
@@ -349,7 +354,8 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
             .build();
     SetConfigurationRequest request =
         new SetConfigurationRequest(client, self, group, CallId.getAndIncrement(), arguments);
-    return DaemonCall.of(() -> server.setConfigurationAsync(request)).handle(RatisGroup::changed);
+    return DaemonCall.of(() -> server.setConfigurationAsync(request), failed)
+        .handle(RatisGroup::changed);
   }
 
   private static @Nullable Void changed(
@@ -493,7 +499,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
     TransferLeadershipRequest request =
         new TransferLeadershipRequest(
             client, self, group, CallId.getAndIncrement(), RaftPeerId.valueOf(peer), timeoutMillis);
-    return DaemonCall.of(() -> server.transferLeadershipAsync(request))
+    return DaemonCall.of(() -> server.transferLeadershipAsync(request), failed)
         .handle(
             (reply, error) -> {
               Throwable cause = failure(reply, error);

@@ -18,6 +18,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -200,12 +201,20 @@ final class RatisInternals {
      * entry. If the code throws, Ratis closes the group.
      */
     void beforeEachTask(LongConsumer code) {
+      change(watched -> watched.beforePoll = watched.beforePoll.andThen(code));
+    }
+
+    /** Runs code in the appending thread, under the log's write lock. A log has one such code. */
+    void beforeQueuingEntry(Runnable code) {
+      change(watched -> watched.beforeEntry = code);
+    }
+
+    private void change(Consumer<Tasks> change) {
       queueLock.lock();
       try {
         Queue<?> old = (Queue<?>) get(tasks, queue);
-        Queue<Object> watched =
-            new Tasks(old instanceof Tasks earlier ? earlier.code.andThen(code) : code);
-        watched.addAll(old);
+        Tasks watched = old instanceof Tasks earlier ? earlier : new Tasks(old);
+        change.accept(watched);
         set(tasks, queue, watched);
       } finally {
         queueLock.unlock();
@@ -214,15 +223,24 @@ final class RatisInternals {
 
     @SuppressWarnings({"JdkObsolete", "serial"}) // a LinkedList, as in Ratis
     private final class Tasks extends LinkedList<Object> {
-      private final LongConsumer code;
+      private LongConsumer beforePoll = bytes -> {};
+      private Runnable beforeEntry = () -> {};
 
-      Tasks(LongConsumer code) {
-        this.code = code;
+      Tasks(Queue<?> waiting) {
+        super(waiting);
+      }
+
+      @Override
+      public boolean offer(Object task) {
+        if (bytesOf.applyAsLong(task) > 0) {
+          beforeEntry.run();
+        }
+        return super.offer(task);
       }
 
       @Override
       public @Nullable Object poll() {
-        code.accept(isEmpty() ? 0 : bytesOf.applyAsLong(peek()));
+        beforePoll.accept(isEmpty() ? 0 : bytesOf.applyAsLong(peek()));
         return super.poll();
       }
     }

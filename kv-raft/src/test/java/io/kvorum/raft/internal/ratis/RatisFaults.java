@@ -2,6 +2,8 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.group.raft.RaftGroup;
+import org.apache.ratis.server.raftlog.segmented.LogSegment;
+import org.apache.ratis.util.CodeInjectionForTesting;
 
 /** Breaks a group's Ratis, for tests of other packages. */
 public final class RatisFaults {
@@ -13,6 +15,19 @@ public final class RatisFaults {
     RatisInternals.writerOf(((RatisGroup) group).log())
         .orElseThrow()
         .beforeEachTask(bytes -> fault.run());
+  }
+
+  /** Throws an error into the next thread of this name whose entry has reached a log's writer. */
+  public static void interruptNextAppend(String thread) {
+    CodeInjectionForTesting.put(
+        LogSegment.APPEND_RECORD,
+        (segment, entry, more) -> {
+          if (Thread.currentThread().getName().contains(thread)) {
+            CodeInjectionForTesting.remove(LogSegment.APPEND_RECORD);
+            throw new OutOfMemoryError("in an append");
+          }
+          return false;
+        });
   }
 
   /** Closes the group, as Ratis does after a failure of one of its threads. */

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.fsm.ProposalGate;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.rpc.CallId;
+import org.apache.ratis.statemachine.TransactionContext;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.TimeDuration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** On the log of a real Ratis. */
+@Timeout(120)
+final class AppendGuardTest {
+
+  enum Entry {
+    COMMAND,
+    MEMBERS
+  }
+
+  @TempDir Path dir;
+
+  @ParameterizedTest
+  @CsvSource({"COMMAND, COMMAND", "COMMAND, MEMBERS", "MEMBERS, COMMAND"})
+  void noEntryTakesTheIndexOfAnInterruptedOne(Entry interrupted, Entry next) throws IOException {
+    RaftProperties settings = PlainRatis.settings(dir);
+    PlainRatis.firstElectionAfter(settings, TimeDuration.valueOf(10, TimeUnit.MILLISECONDS));
+    try (PlainRatis ratis = PlainRatis.start(settings, new Parameters(), new Gated(), "n1")) {
+      AppendGuard guard = new AppendGuard(ratis.division());
+      guard.watchWriter();
+      await().until(ratis.division().getInfo()::isLeaderReady);
+      append(Entry.COMMAND, ratis, guard);
+      long index = ratis.log().getNextIndex();
+
+      RatisFaults.interruptNextAppend("");
+      assertThatThrownBy(() -> append(interrupted, ratis, guard))
+          .hasStackTraceContaining("OutOfMemoryError: in an append");
+      await().until(() -> ratis.log().getFlushIndex() == index);
+
+      assertThatThrownBy(() -> append(next, ratis, guard))
+          .hasMessageContaining("an error has interrupted this leader's last append");
+      assertThat(ratis.log().getNextIndex()).isEqualTo(index);
+    }
+  }
+
+  @Test
+  void aFollowerReplacesItsLastEntry() throws Exception {
+    try (PlainRatis ratis =
+        PlainRatis.start(PlainRatis.settings(dir), new Parameters(), new Gated(), "n1", "n2")) {
+      new AppendGuard(ratis.division()).watchWriter();
+      ratis.append(PlainRatis.entries(1, 0, 3)).get();
+      ratis.append(PlainRatis.entries(2, 3, 3)).get();
+      assertThat(ratis.log().getLastEntryTermIndex().getTerm()).isEqualTo(2);
+    }
+  }
+
+  private static void append(Entry entry, PlainRatis ratis, AppendGuard guard) throws IOException {
+    long call = CallId.getAndIncrement();
+    if (entry == Entry.MEMBERS) {
+      RaftPeer changed = RaftPeer.newBuilder(PlainRatis.peer("n1")).setPriority(1).build();
+      ratis
+          .server()
+          .setConfigurationAsync(
+              new SetConfigurationRequest(
+                  PlainRatis.CLIENT, PlainRatis.SELF, PlainRatis.GROUP, call, List.of(changed)))
+          .join();
+    } else {
+      ((RaftClientAsynchronousProtocol) ratis.division())
+          .submitClientRequestAsync(
+              RaftClientRequest.newBuilder()
+                  .setClientId(PlainRatis.CLIENT)
+                  .setServerId(PlainRatis.SELF)
+                  .setGroupId(PlainRatis.GROUP)
+                  .setCallId(call)
+                  .setMessage(guard.around(new Command()))
+                  .setType(RaftClientRequest.writeRequestType())
+                  .build())
+          .thenAccept(reply -> assertThat(reply.getException()).isNull())
+          .join();
+    }
+  }
+
+  private static final class Command implements ProposalGate {
+    @Override
+    public void pass() {}
+
+    @Override
+    public ByteString getContent() {
+      return ByteString.copyFromUtf8("command");
+    }
+  }
+
+  private static final class Gated extends BaseStateMachine {
+    @Override
+    public TransactionContext preAppendTransaction(TransactionContext transaction) {
+      ((ProposalGate) transaction.getClientRequest().getMessage()).pass();
+      return transaction;
+    }
+  }
+}
