@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The events of one watch, as text, for a test that waits for them with a timeout. */
-final class EventQueue implements Flow.Subscriber<CommitEvent> {
+final class EventQueue implements Flow.Subscriber<CommitEvent>, AutoCloseable {
 
   private static final long PATIENCE_SECONDS = 30;
 
@@ -24,6 +24,7 @@ final class EventQueue implements Flow.Subscriber<CommitEvent> {
   private final long asked;
   private volatile Flow.@Nullable Subscription subscription;
   private volatile @Nullable Throwable error;
+  private volatile boolean isClosed;
   private long lastTs;
 
   private EventQueue(long asked, long afterTs) {
@@ -92,7 +93,10 @@ final class EventQueue implements Flow.Subscriber<CommitEvent> {
     }
   }
 
-  void cancel() {
+  /** Cancels the watch, also if its subscription has yet to arrive. */
+  @Override
+  public void close() {
+    isClosed = true;
     Flow.Subscription known = subscription;
     if (known != null) {
       known.cancel();
@@ -102,7 +106,11 @@ final class EventQueue implements Flow.Subscriber<CommitEvent> {
   @Override
   public void onSubscribe(Flow.Subscription given) {
     subscription = given;
-    given.request(asked);
+    if (isClosed) {
+      given.cancel();
+    } else {
+      given.request(asked);
+    }
   }
 
   @Override

@@ -216,12 +216,12 @@ final class LargePromises {
     long after = kv.put(bytes(prefix + "0"), bytes("")).timestamp();
     Commit large = kv.putStream(bytes(prefix + "k"), new GeneratedValue(1, 2 * MIB).stream());
     for (ReplicatedKv reader : replicas) {
-      EventQueue events = EventQueue.of(reader, KeyRange.prefix(bytes(prefix)), after, 1);
-      equal(
-          List.of(large.timestamp() + " " + prefix + "k=large of " + 2 * MIB),
-          events.take(1),
-          "the event");
-      events.cancel();
+      try (EventQueue events = EventQueue.of(reader, KeyRange.prefix(bytes(prefix)), after, 1)) {
+        equal(
+            List.of(large.timestamp() + " " + prefix + "k=large of " + 2 * MIB),
+            events.take(1),
+            "the event");
+      }
     }
   }
 

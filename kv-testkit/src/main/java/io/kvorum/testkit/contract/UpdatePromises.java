@@ -61,17 +61,17 @@ final class UpdatePromises {
     long before = kv.put(bytes(prefix + "no number"), bytes("text")).timestamp();
     UpdateResult first = kv.update(Update.add(key, 5));
     equal(List.of(5L), first.numbers(), "added to nothing");
-    EventQueue events = EventQueue.of(kv, KeyRange.only(key), before, 1);
-    equal(
-        List.of(
-            first.commit().orElseThrow().timestamp()
-                + " "
-                + prefix
-                + "n="
-                + text(Codec.int64().encode(5L))),
-        events.take(1),
-        "a watch sees a put");
-    events.cancel();
+    try (EventQueue events = EventQueue.of(kv, KeyRange.only(key), before, 1)) {
+      equal(
+          List.of(
+              first.commit().orElseThrow().timestamp()
+                  + " "
+                  + prefix
+                  + "n="
+                  + text(Codec.int64().encode(5L))),
+          events.take(1),
+          "a watch sees a put");
+    }
     equal(List.of(3L), kv.updateAsync(Update.add(key, -2)).join().numbers(), "asynchronously");
     equal(List.of(9L), kv.update(Update.max(key, 9)).numbers(), "a higher maximum");
     UpdateResult same = kv.update(Update.min(key, 10));

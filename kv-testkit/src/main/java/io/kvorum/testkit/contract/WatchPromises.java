@@ -43,15 +43,18 @@ final class WatchPromises {
       written.put(replicas.get(i % replicas.size()), prefix + "k" + i, "old");
     }
     List<EventQueue> watches = new ArrayList<>();
-    for (ReplicatedKv kv : replicas) {
-      watches.add(EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), start, Long.MAX_VALUE));
-    }
-    for (int i = 0; i < 5; i++) {
-      written.put(replicas.get(i % replicas.size()), prefix + "k" + i, "new");
-    }
-    for (EventQueue watch : watches) {
-      equal(written.events(), watch.takeSorted(written.events().size()), "what was committed");
-      watch.cancel();
+    try {
+      for (ReplicatedKv kv : replicas) {
+        watches.add(EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), start, Long.MAX_VALUE));
+      }
+      for (int i = 0; i < 5; i++) {
+        written.put(replicas.get(i % replicas.size()), prefix + "k" + i, "new");
+      }
+      for (EventQueue watch : watches) {
+        equal(written.events(), watch.takeSorted(written.events().size()), "what was committed");
+      }
+    } finally {
+      watches.forEach(EventQueue::close);
     }
   }
 
@@ -100,14 +103,14 @@ final class WatchPromises {
     Commit put = kv.put(bytes(prefix + "k4"), bytes("6"));
     that(outside.timestamp() > both.timestamp(), "commits rise");
     for (ReplicatedKv watcher : replicas) {
-      EventQueue watch =
-          EventQueue.of(watcher, KeyRange.prefix(bytes(prefix + "k")), start, Long.MAX_VALUE);
-      List<String> events = watch.take(4);
-      equal(both.timestamp() + " -" + prefix + "k2 " + prefix + "k1=3", events.get(0), "a write");
-      equal(prefixDelete.timestamp() + " -" + prefix + "*", events.get(1), "a prefix delete");
-      that(events.get(2).endsWith(" " + prefix + "k3=5"), "a transaction: " + events.get(2));
-      equal(put.timestamp() + " " + prefix + "k4=6", events.get(3), "a put");
-      watch.cancel();
+      try (EventQueue watch =
+          EventQueue.of(watcher, KeyRange.prefix(bytes(prefix + "k")), start, Long.MAX_VALUE)) {
+        List<String> events = watch.take(4);
+        equal(both.timestamp() + " -" + prefix + "k2 " + prefix + "k1=3", events.get(0), "a write");
+        equal(prefixDelete.timestamp() + " -" + prefix + "*", events.get(1), "a prefix delete");
+        that(events.get(2).endsWith(" " + prefix + "k3=5"), "a transaction: " + events.get(2));
+        equal(put.timestamp() + " " + prefix + "k4=6", events.get(3), "a put");
+      }
     }
   }
 
@@ -121,10 +124,10 @@ final class WatchPromises {
     List<String> found = new ArrayList<>();
     for (int i = 0; found.size() < written.size(); i++) {
       ReplicatedKv kv = replicas.get(i % replicas.size());
-      EventQueue watch = EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), last, 3);
-      found.addAll(watch.takeSorted(Math.min(3, written.size() - found.size())));
-      last = watch.lastTs();
-      watch.cancel();
+      try (EventQueue watch = EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), last, 3)) {
+        found.addAll(watch.takeSorted(Math.min(3, written.size() - found.size())));
+        last = watch.lastTs();
+      }
     }
     equal(written, found, "each once");
   }
@@ -132,20 +135,20 @@ final class WatchPromises {
   private static void demand(List<ReplicatedKv> replicas, String prefix) {
     for (ReplicatedKv kv : replicas) {
       long start = begin(kv, prefix);
-      EventQueue watch = EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), start, 2);
-      EventQueue all = EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), start, Long.MAX_VALUE);
-      Written puts = new Written();
-      for (int i = 0; i < 10; i++) {
-        puts.put(kv, prefix + "k", "v" + i);
+      try (EventQueue watch = EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), start, 2);
+          EventQueue all =
+              EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), start, Long.MAX_VALUE)) {
+        Written puts = new Written();
+        for (int i = 0; i < 10; i++) {
+          puts.put(kv, prefix + "k", "v" + i);
+        }
+        List<String> written = puts.events();
+        equal(written, all.take(10), "all");
+        equal(written.subList(0, 2), watch.take(2), "as many as were asked for");
+        that(watch.isEmpty(), "more came than were asked for");
+        watch.request(8);
+        equal(written.subList(2, 10), watch.take(8), "the rest");
       }
-      List<String> written = puts.events();
-      equal(written, all.take(10), "all");
-      equal(written.subList(0, 2), watch.take(2), "as many as were asked for");
-      that(watch.isEmpty(), "more came than were asked for");
-      watch.request(8);
-      equal(written.subList(2, 10), watch.take(8), "the rest");
-      watch.cancel();
-      all.cancel();
     }
   }
 
@@ -153,15 +156,15 @@ final class WatchPromises {
     long start = begin(replicas.get(0), prefix);
     for (ReplicatedKv kv : replicas) {
       KeyRange quiet = KeyRange.prefix(bytes(prefix + "quiet"));
-      EventQueue watch =
-          EventQueue.of(kv.watch(quiet, start, ReplicatedKv.SHORTEST_PROGRESS), start, 1);
-      long outside = kv.put(bytes(prefix + "busy"), bytes("v")).timestamp();
-      while (watch.lastTs() < outside) {
-        String event = watch.take(1).get(0);
-        equal("" + watch.lastTs(), event, "an event without changes");
-        watch.request(1);
+      try (EventQueue watch =
+          EventQueue.of(kv.watch(quiet, start, ReplicatedKv.SHORTEST_PROGRESS), start, 1)) {
+        long outside = kv.put(bytes(prefix + "busy"), bytes("v")).timestamp();
+        while (watch.lastTs() < outside) {
+          String event = watch.take(1).get(0);
+          equal("" + watch.lastTs(), event, "an event without changes");
+          watch.request(1);
+        }
       }
-      watch.cancel();
     }
   }
 
