@@ -14,12 +14,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What becomes of output that cannot be written. */
 @Timeout(120)
+@Tag("slow")
+@Tag("gate")
 final class OutputTest {
 
   private static final File FULL = new File("/dev/full");

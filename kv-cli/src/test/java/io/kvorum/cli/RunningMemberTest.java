@@ -30,6 +30,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -159,6 +160,8 @@ final class RunningMemberTest {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("gate")
   void aLargeValueIsStreamedAndNothingElseIsSaid() throws Exception {
     String text = "\ud83d\ude00\u00fc.".repeat(400_000); // characters lie across the pieces
     Commit unused = node.kv().putStream(bytes("large"), new ByteArrayInputStream(bytes(text)));

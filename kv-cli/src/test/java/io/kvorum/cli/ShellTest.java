@@ -9,12 +9,15 @@ import io.kvorum.raft.KvNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Commands that come through a pipe. */
 @Timeout(120)
+@Tag("slow")
+@Tag("gate")
 final class ShellTest {
 
   @TempDir Path folder;

@@ -148,6 +148,8 @@ class LocalClusterTest {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("gate")
   void saysSoWhenTheMajorityIsGone() {
     KvNode leader = cluster.awaitLeader();
     leader.kv().put(bytes("a"), bytes("1"));

@@ -14,11 +14,14 @@ import io.kvorum.testkit.powerloss.Survivors;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The routes that a node has saved are there after a loss of power, in every sync mode. */
+@Tag("slow")
+@Tag("gate")
 final class RouteCopyCrashTest {
 
   @TempDir Path folder;

@@ -135,6 +135,8 @@ class HistoryProperties {
 
   /** A hundred thousand operations; a bound on the time would only measure the machine. */
   @Example
+  @Tag("slow")
+  @Tag("gate")
   void judgesLongHistories() {
     History history = SimulatedRun.history(42, Flaw.NONE, 8, 100_000, true);
     assertThat(HistoryChecker.check(history)).isInstanceOf(Verdict.Valid.class);
