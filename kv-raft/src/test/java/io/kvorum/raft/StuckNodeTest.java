@@ -183,6 +183,24 @@ final class StuckNodeTest {
 
   @Test
   @Tag("slow")
+  void aFollowerIsExcusedFromItsSelfTestWhileItReceivesACheckpoint(@TempDir Path dir)
+      throws IOException {
+    KvNode leader = leaderOfThree(dir);
+    var follower =
+        nodes.keySet().stream()
+            .filter(node -> node != leader)
+            .findAny()
+            .orElseThrow()
+            .groups()
+            .first();
+    await().atMost(BOUND).until(() -> !follower.isExcused().join());
+    follower.state().machine().beforePart("copy", 1, false);
+    assertThat(follower.isExcused()).isCompletedWithValue(true);
+    await().atMost(BOUND).until(() -> !follower.isExcused().join());
+  }
+
+  @Test
+  @Tag("slow")
   void aLeaderCanStepDownAloneAndAFollowerStopsWithoutItsTimer(@TempDir Path dir)
       throws IOException {
     RaftGroup old = leaderOfThree(dir).groups().first().server();

@@ -21,6 +21,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -103,6 +104,7 @@ public final class Checkpointer {
 
   // Of whose turn it is.
   private volatile boolean paused; // the directory of checkpoints is being replaced
+  private final AtomicLong receivedParts = new AtomicLong();
   private boolean closed;
 
   /**
@@ -527,6 +529,7 @@ public final class Checkpointer {
    * @param last whether it is installed with this part
    */
   public void beforePart(String copy, long bytes, boolean last) {
+    receivedParts.incrementAndGet();
     try {
       checkpoints.received().beforePart(copy, bytes, last);
     } catch (IOException e) {
@@ -536,6 +539,16 @@ public final class Checkpointer {
       awaitTurnOfInstallation();
       turn.unlock();
     }
+  }
+
+  /** How many parts of checkpoints have come since the start. */
+  public long receivedParts() {
+    return receivedParts.get();
+  }
+
+  /** Whether a received checkpoint is being installed. */
+  public boolean isInstalling() {
+    return paused;
   }
 
   private void awaitTurnOfInstallation() {

@@ -37,7 +37,7 @@ public final class Watchdog implements AutoCloseable {
   /** The node that is watched. */
   public interface Subject {
 
-    /** Whether a slow disk or a missing majority would keep a sound node from serving now. */
+    /** Whether a slow disk, a missing majority or catching up keeps a sound node from serving. */
     CompletableFuture<Boolean> isExcused();
 
     /** Completes normally once the node has shown that it serves. */

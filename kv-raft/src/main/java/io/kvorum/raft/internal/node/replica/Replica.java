@@ -623,7 +623,7 @@ public final class Replica {
     return probe.selfTest();
   }
 
-  /** Whether a slow disk or a missing majority would fail that test now. */
+  /** Whether a slow disk, a missing majority or catching up would fail that test now. */
   public CompletableFuture<Boolean> isExcused() {
     return probe.isExcused();
   }

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node.replica;
 
 import io.kvorum.api.DiskFullException;
 import io.kvorum.api.OverloadedException;
+import io.kvorum.fsm.checkpoint.Checkpointer;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
@@ -37,6 +38,7 @@ final class ReplicaProbe implements ProgressCheck.Group {
   private final ReadIndexes reads;
   private final OutageGate log;
   private final Scheduler scheduler;
+  private final CatchUpProgress catchUp = new CatchUpProgress();
   private long sampledIndex; // one sample at a time
 
   ReplicaProbe(Replica replica, Submitter submitter, ReadIndexes reads, OutageGate log) {
@@ -57,11 +59,21 @@ final class ReplicaProbe implements ProgressCheck.Group {
         : CompletableFuture.completedFuture(null);
   }
 
-  /** Whether the replica lacks a majority that answers in time and waits for no disk. */
+  /** Whether the replica is catching up, or lacks a majority that answers and waits for no disk. */
   CompletableFuture<Boolean> isExcused() {
-    return serves()
-        ? quickVoters(status -> true).thenApply(quick -> !server.voters().isMajority(quick))
-        : CompletableFuture.completedFuture(false);
+    if (!serves()) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return isCatchingUp()
+        ? CompletableFuture.completedFuture(true)
+        : quickVoters(status -> true).thenApply(quick -> !server.voters().isMajority(quick));
+  }
+
+  private boolean isCatchingUp() {
+    Checkpointer checkpointer = replica.state().machine().checkpointer();
+    long applied = replica.state().applied().applied().index();
+    return catchUp.sample(checkpointer.receivedParts(), applied, server.highestCommit())
+        || checkpointer.isInstalling();
   }
 
   private boolean serves() {
