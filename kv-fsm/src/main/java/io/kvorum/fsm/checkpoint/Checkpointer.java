@@ -78,6 +78,7 @@ public final class Checkpointer {
   private final LogGrowth growth;
   private final AtomicBoolean doubted = new AtomicBoolean();
   private final AtomicBoolean cutWaits = new AtomicBoolean();
+  private final AtomicLong receivedParts = new AtomicLong();
   private final ReentrantLock entrance = new ReentrantLock(); // of entries; taken after the turn
   private final ReentrantLock turn = new ReentrantLock(); // one at a time works on the checkpoints
   private final ExecutorService worker =
@@ -104,7 +105,6 @@ public final class Checkpointer {
 
   // Of whose turn it is.
   private volatile boolean paused; // the directory of checkpoints is being replaced
-  private final AtomicLong receivedParts = new AtomicLong();
   private boolean closed;
 
   /**

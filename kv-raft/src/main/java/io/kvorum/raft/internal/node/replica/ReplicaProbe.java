@@ -38,7 +38,7 @@ final class ReplicaProbe implements ProgressCheck.Group {
   private final ReadIndexes reads;
   private final OutageGate log;
   private final Scheduler scheduler;
-  private final CatchUpProgress catchUp = new CatchUpProgress();
+  private final CatchUpProgress catchUp;
   private long sampledIndex; // one sample at a time
 
   ReplicaProbe(Replica replica, Submitter submitter, ReadIndexes reads, OutageGate log) {
@@ -48,6 +48,7 @@ final class ReplicaProbe implements ProgressCheck.Group {
     this.reads = reads;
     this.log = log;
     this.scheduler = submitter.scheduler();
+    this.catchUp = new CatchUpProgress(scheduler);
   }
 
   /** Writes, reads and applies. A replica that is not expected to serve passes at once. */
@@ -72,8 +73,8 @@ final class ReplicaProbe implements ProgressCheck.Group {
   private boolean isCatchingUp() {
     Checkpointer checkpointer = replica.state().machine().checkpointer();
     long applied = replica.state().applied().applied().index();
-    return catchUp.sample(checkpointer.receivedParts(), applied, server.highestCommit())
-        || checkpointer.isInstalling();
+    return catchUp.sample(
+        checkpointer.receivedParts(), applied, server.highestCommit(), checkpointer.isInstalling());
   }
 
   private boolean serves() {
