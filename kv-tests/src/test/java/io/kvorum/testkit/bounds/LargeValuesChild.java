@@ -8,6 +8,7 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
@@ -22,10 +23,17 @@ import java.util.concurrent.Future;
 
 /**
  * Three replicas in this process, and writers that stream large values at the same time, each
- * through one of them; then every replica reads every value back. As a control, the values are read
- * into arrays.
+ * through one of them; then every replica reads every value back.
  */
 final class LargeValuesChild {
+
+  /** Where the values go. */
+  enum Way {
+    BLOBS,
+    LOG,
+    /** The control: into the heap. */
+    ARRAYS
+  }
 
   static final int WRITERS = 8;
   static final String FITS = "all values fit into this heap";
@@ -38,19 +46,21 @@ final class LargeValuesChild {
 
   public static void main(String[] args) throws Exception {
     long length = Long.parseLong(args[1]) * MIB + 1;
+    Way way = Way.valueOf(args[2]);
     try (LocalCluster cluster =
         LocalCluster.start(
             Path.of(args[0]),
             3,
             builder ->
                 builder
+                    .holdFeatureLevel(way == Way.LOG ? FeatureLevel.FIRST : FeatureLevel.NEWEST)
                     .checkpointEvery(CHECKPOINT_ENTRIES)
                     .storeOptions(StoreOptions.defaults().withMemoryBudget(MEMORY_BUDGET))
                     // The collector of a full heap pauses all three, and must not cause elections.
                     .electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4))
                     .requestTimeout(Duration.ofSeconds(60)))) {
       cluster.awaitLeader();
-      if (args.length > 2) {
+      if (way == Way.ARRAYS) {
         control(cluster, length);
       } else {
         long last = write(cluster, length);

@@ -14,6 +14,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvNode;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.GeneratedValue;
@@ -36,6 +37,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Values that are written as streams, while replicas come and go, and what is left of them. */
 @Timeout(180)
@@ -50,12 +53,18 @@ final class LargeValueTest {
 
   @TempDir Path folder;
 
+  /* At the first level a stream goes through the log, later in blobs of 4 MiB. */
+  private LocalCluster startAt(int level) {
+    return LocalCluster.start(folder, 3, builder -> builder.holdFeatureLevel(level));
+  }
+
   /**
    * Each part is a write as others are: a new leader takes up what the old one has not answered.
    */
-  @Test
-  void aLeaderThatStopsWhileAValueIsWrittenCostsNothing() {
-    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+  @ParameterizedTest
+  @ValueSource(ints = {FeatureLevel.FIRST, FeatureLevel.NEWEST})
+  void aLeaderThatStopsWhileAValueIsWrittenCostsNothing(int level) {
+    try (LocalCluster cluster = startAt(level)) {
       String leader = cluster.awaitLeader().id();
       KvNode writer = cluster.node(leader.equals("n1") ? "n2" : "n1");
 
@@ -63,7 +72,7 @@ final class LargeValueTest {
           writer
               .kv()
               .withTimeout(Duration.ofSeconds(30))
-              .putStream(KEY, VALUE.stream(3 * MIB, () -> cluster.stop(leader)));
+              .putStream(KEY, VALUE.stream(5 * MIB, () -> cluster.stop(leader)));
       cluster.start(leader);
 
       for (KvNode node : cluster.running()) {
@@ -74,9 +83,10 @@ final class LargeValueTest {
   }
 
   /** And one that is moved away while it takes the parts, from the node that led. */
-  @Test
-  void leadershipMovesWhileTheLeaderWritesAValue() {
-    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+  @ParameterizedTest
+  @ValueSource(ints = {FeatureLevel.FIRST, FeatureLevel.NEWEST})
+  void leadershipMovesWhileTheLeaderWritesAValue(int level) {
+    try (LocalCluster cluster = startAt(level)) {
       KvNode leader = cluster.awaitLeader();
       String next = cluster.awaitFollower().id();
 
@@ -87,7 +97,7 @@ final class LargeValueTest {
               .putStream(
                   KEY,
                   VALUE.stream(
-                      2 * MIB, () -> leader.transferLeadership(next, Duration.ofSeconds(20))));
+                      5 * MIB, () -> leader.transferLeadership(next, Duration.ofSeconds(20))));
 
       for (KvNode node : cluster.running()) {
         expect(VALUE, node.kv(), ReadOptions.atLeast(commit.timestamp()));
@@ -95,13 +105,14 @@ final class LargeValueTest {
     }
   }
 
-  @Test
-  void aReplicaThatRestartsWhileAValueIsWrittenHoldsItWhole() {
-    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+  @ParameterizedTest
+  @ValueSource(ints = {FeatureLevel.FIRST, FeatureLevel.NEWEST})
+  void aReplicaThatRestartsWhileAValueIsWrittenHoldsItWhole(int level) {
+    try (LocalCluster cluster = startAt(level)) {
       String restarted = cluster.awaitFollower().id();
 
       Commit commit =
-          cluster.awaitKv().putStream(KEY, VALUE.stream(3 * MIB, () -> cluster.restart(restarted)));
+          cluster.awaitKv().putStream(KEY, VALUE.stream(5 * MIB, () -> cluster.restart(restarted)));
 
       expect(VALUE, cluster.node(restarted).kv(), ReadOptions.atLeast(commit.timestamp()));
       expectEqualReplicas(cluster);

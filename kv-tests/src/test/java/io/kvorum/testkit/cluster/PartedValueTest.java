@@ -12,7 +12,9 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ContinuousBackup;
@@ -28,6 +30,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,6 +39,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The bytes of large values lie beside the log, on each replica, and find their way there. */
 @Timeout(180)
@@ -53,10 +59,10 @@ final class PartedValueTest {
     Awaitility.setDefaultTimeout(Duration.ofSeconds(60));
   }
 
+  /** The value is the first write, so it may come before the group's feature level. */
   @Test
   void theLogAndTheStoreHoldReferencesOnly() {
     try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
-      awaitLevel(cluster);
       Commit commit = write(cluster);
       for (KvNode node : cluster.running()) {
         expect(node, commit);
@@ -73,6 +79,28 @@ final class PartedValueTest {
       for (ReplicaCheck.Part part : ReplicaCheck.check(folder.resolve(id))) {
         assertThat(part.report().problems()).isEmpty();
       }
+    }
+  }
+
+  /** The hold keeps the cluster at the level of a new one, until n1 starts alone. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStreamThatBeginsBeforeTheOtherNodeStartsBypassesTheLog(boolean isOfClient) {
+    AtomicInteger hold = new AtomicInteger(FeatureLevel.FIRST);
+    try (LocalCluster cluster =
+            LocalCluster.start(folder, 2, builder -> builder.holdFeatureLevel(hold.get()));
+        KvorumClient client = KvorumClient.builder().seeds(cluster.address("n1")).start()) {
+      client.kv().withTimeout(Duration.ofSeconds(60)).delete(KEY);
+      cluster.ids().forEach(cluster::stop);
+      hold.set(FeatureLevel.NEWEST);
+      KvNode first = cluster.start("n1");
+      ReplicatedKv kv = (isOfClient ? client.kv() : first.kv()).withTimeout(Duration.ofSeconds(60));
+      CompletableFuture<Commit> write =
+          CompletableFuture.supplyAsync(
+              () -> kv.putStream(KEY, VALUE.stream()), task -> new Thread(task).start());
+      await().during(Duration.ofSeconds(3)).until(() -> !write.isDone());
+      expect(cluster.start("n2"), write.join());
+      assertThat(parts("n1")).hasSize(PARTS);
     }
   }
 
@@ -93,7 +121,6 @@ final class PartedValueTest {
   @Test
   void whatIsMissingOrDamagedIsReadFromTheOthersAndMended() throws IOException {
     try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
-      awaitLevel(cluster);
       Commit commit = write(cluster);
       await()
           .until(() -> parts("n1").size() + parts("n2").size() + parts("n3").size() == 3 * PARTS);
@@ -116,7 +143,6 @@ final class PartedValueTest {
   @Test
   void aReplicaWithANewDirectoryTakesPartWhenItHasTheBytes() {
     try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
-      awaitLevel(cluster);
       Commit commit = write(cluster);
       for (String lost : List.of("n1", "n2", "n3")) {
         cluster.awaitConverged();
@@ -190,7 +216,6 @@ final class PartedValueTest {
     Path backups = folder.resolve("backups");
     Path file = folder.resolve("file");
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
-      awaitLevel(cluster);
       Commit commit = write(cluster);
       KvNode node = cluster.awaitLeader();
       assertThat(node.backup(backups).last().timestamp())
@@ -208,7 +233,6 @@ final class PartedValueTest {
   void commitsThatAreKeptHoldTheBytes() {
     Path backups = folder.resolve("backups");
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
-      awaitLevel(cluster);
       try (ContinuousBackup kept = cluster.awaitLeader().keepBackups(backups, Duration.ofDays(1))) {
         await().until(() -> !BackupFolder.list(backups).isEmpty());
         Commit commit = write(cluster);
@@ -228,7 +252,7 @@ final class PartedValueTest {
     }
   }
 
-  /** Before that, large values go through the log. */
+  /** A group that lacks a member before that sends large values through the log. */
   private static void awaitLevel(LocalCluster cluster) {
     ReplicatedKv kv = cluster.awaitKv().withTimeout(Duration.ofSeconds(60));
     // A time to live came with the same feature level, so this waits for it.

@@ -150,9 +150,20 @@ public final class GroupWrites {
 
   private Commit stream(StreamedPut put, InputStream value, Duration timeout) {
     checkServing();
-    return level.has(Request.PARTS_LEVEL, submitter.scheduler().deadline(timeout))
+    Deadline deadline = scheduler().deadline(timeout);
+    return level.hasOrGets(Request.PARTS_LEVEL, deadline, () -> awaitLeader(timeout))
         ? new BlobWrite(this, blobs, timeout, put, value).run()
         : new LargeWrite(this, timeout, put, value).run();
+  }
+
+  /* An empty entry waits as the first part of a stream would. */
+  private void awaitLeader(Duration timeout) {
+    try {
+      Commit unused =
+          LargeWrite.patiently(timeout, end -> submit(new Request.Clock(0), end), scheduler());
+    } catch (OutcomeUnknownException e) {
+      throw nothingWritten(e);
+    }
   }
 
   /**
@@ -215,8 +226,7 @@ public final class GroupWrites {
                 }));
   }
 
-  /* A caller that asked for the outcome of the clock entry would mistake it for the transaction's.
-   * */
+  /* A caller that asked for the outcome of the clock entry would mistake it for its own. */
   private static KvException nothingWritten(RuntimeException ofClock) {
     return new UnavailableException("the group did not answer; nothing was written", ofClock);
   }

@@ -40,6 +40,7 @@ public final class GroupLevel {
   private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(20); // only a leader lacks
   private static final long FOLLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50); // sends no request
   private static final long ANSWER_MILLIS = 1_000;
+  static final long RISE_MILLIS = 2_000; // several rounds, and the raise
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /** The level that the log has set. */
@@ -109,6 +110,7 @@ public final class GroupLevel {
   private final Scheduler scheduler;
 
   private volatile int reached = FeatureLevel.FIRST;
+  private volatile boolean hasWaitedInVain;
   private volatile SortedMap<String, Offer> offers = new TreeMap<>(); // of the last round
 
   /**
@@ -181,6 +183,25 @@ public final class GroupLevel {
   /** Like {@link #has(int)}, for a thread that may wait, see {@link Stored#asked}. */
   public boolean has(int level, Deadline deadline) {
     return has(level) || stored.asked(deadline) >= level;
+  }
+
+  /**
+   * Like {@link #has(int, Deadline)}, but gives a new group the moment after its first election in
+   * which its level rises. If it does not rise then, later calls do not wait.
+   *
+   * @param awaitLeader returns when the group has a leader, or throws
+   */
+  public boolean hasOrGets(int level, Deadline deadline, Runnable awaitLeader) {
+    boolean isHeldHere = limit instanceof Limit.Hold && limit.level() < level;
+    if (!has(level, deadline) && !isHeldHere && !hasWaitedInVain) {
+      awaitLeader.run();
+      Deadline end = deadline.anew().atMost(RISE_MILLIS);
+      while (!has(level) && !end.hasPassed()) {
+        scheduler.pause(POLL_NANOS, "while the feature level was raised");
+      }
+      hasWaitedInVain = !has(level);
+    }
+    return has(level);
   }
 
   /**

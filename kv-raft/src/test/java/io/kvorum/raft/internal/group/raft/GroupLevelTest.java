@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
@@ -160,6 +161,37 @@ final class GroupLevelTest {
       assertThat(FeatureLevel.of(store)).isEqualTo(next);
       assertThat(level.allowed()).isEqualTo(next);
     }
+  }
+
+  private boolean hasOrGetsTheSecond(Runnable awaitLeader) {
+    return level.hasOrGets(2, scheduler.deadline(Duration.ofMinutes(1)), awaitLeader);
+  }
+
+  @Test
+  void theWaitForALevelBeginsWithTheLeader() {
+    others.put("n2", CompletableFuture.failedFuture(new IOException("away")));
+    level.start();
+    Runnable lateStart =
+        () -> {
+          clock.advance(Duration.ofSeconds(30));
+          answers("n2", THIS_RELEASE);
+        };
+    assertThat(hasOrGetsTheSecond(lateStart)).isTrue();
+  }
+
+  @Test
+  void aLevelThatDoesNotComeIsAwaitedOnce() {
+    answers("n2", FIRST_RELEASE);
+    level.start();
+    assertThat(hasOrGetsTheSecond(() -> {})).isFalse();
+    assertThat(hasOrGetsTheSecond(() -> fail("a second wait"))).isFalse();
+    assertThat(clock.epochMillis()).isEqualTo(GroupLevel.RISE_MILLIS);
+  }
+
+  @Test
+  void aLevelThatThisNodeHoldsBackIsNotAwaited() {
+    level = of(new GroupLevel.Limit.Hold(1));
+    assertThat(hasOrGetsTheSecond(() -> fail("a wait"))).isFalse();
   }
 
   @Test
