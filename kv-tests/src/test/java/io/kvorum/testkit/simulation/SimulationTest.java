@@ -26,7 +26,7 @@ final class SimulationTest {
 
   private static final int SEEDS = 10;
   private static final int FURTHER_SEEDS = 30 * Integer.getInteger("kvorum.effort", 1) - SEEDS;
-  private static final int SEEDS_OF_A_JVM = 145;
+  private static final int SEEDS_OF_A_JVM = 58;
   private static final int REPEATED = 3;
 
   /** Each commit has other schedules, so a fixed number of seeds would miss one now and then. */
