@@ -41,16 +41,16 @@ final class LargeValuesTest {
   void writersAndReadersOfLargeValuesRunInASmallHeap() throws Exception {
     End end = run(VALUE_MEBIBYTES, Way.BLOBS);
     assertThat(end.status()).as(end.output()).isZero();
-    assertThat(distinctBlobs())
+    assertThat(fullBlobs())
         .as("all values lie beside the log")
-        .isGreaterThan(LargeValuesChild.WRITERS * VALUE_MEBIBYTES / BLOB_MEBIBYTES);
+        .isEqualTo(LargeValuesChild.WRITERS * VALUE_MEBIBYTES / BLOB_MEBIBYTES);
   }
 
   @Test
   void soTheyDoWhenTheValuesGoThroughTheLog() throws Exception {
     End end = run(LOGGED_MEBIBYTES, Way.LOG);
     assertThat(end.status()).as(end.output()).isZero();
-    assertThat(distinctBlobs()).isZero();
+    assertThat(fullBlobs()).isZero();
   }
 
   @Test
@@ -60,11 +60,13 @@ final class LargeValuesTest {
     assertThat(end.output()).contains("OutOfMemoryError").doesNotContain(LargeValuesChild.FITS);
   }
 
-  private long distinctBlobs() throws IOException {
+  private long fullBlobs() throws IOException {
     try (Stream<Path> files = Files.walk(folder)) {
       return files
           .filter(file -> file.endsWith(Path.of("parts").resolve(file.getFileName())))
-          .map(Path::getFileName)
+          .filter(file -> file.toFile().length() == BLOB_MEBIBYTES << 20)
+          .map(file -> file.getFileName().toString())
+          .filter(name -> !name.endsWith(".tmp"))
           .distinct()
           .count();
     }

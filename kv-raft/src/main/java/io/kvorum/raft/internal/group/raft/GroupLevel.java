@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,6 +25,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The {@link FeatureLevel} of the group: has the log raise the level as far as all members allow,
@@ -40,8 +42,10 @@ public final class GroupLevel {
   private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(20); // only a leader lacks
   private static final long FOLLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50); // sends no request
   private static final long ANSWER_MILLIS = 1_000;
-  static final long RISE_MILLIS = 2_000; // several rounds, and the raise
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** How long after its first election a group may take to rise: several rounds, and the raise. */
+  static final Duration RISE = Duration.ofSeconds(2);
 
   /** The level that the log has set. */
   public interface Stored {
@@ -110,7 +114,7 @@ public final class GroupLevel {
   private final Scheduler scheduler;
 
   private volatile int reached = FeatureLevel.FIRST;
-  private volatile boolean hasWaitedInVain;
+  private volatile @Nullable Deadline rise; // set when a caller has first seen a leader
   private volatile SortedMap<String, Offer> offers = new TreeMap<>(); // of the last round
 
   /**
@@ -187,19 +191,21 @@ public final class GroupLevel {
 
   /**
    * Like {@link #has(int, Deadline)}, but gives a new group the moment after its first election in
-   * which its level rises. If it does not rise then, later calls do not wait.
+   * which its level rises. Calls after that moment do not wait.
    *
    * @param awaitLeader returns when the group has a leader, or throws
    */
   public boolean hasOrGets(int level, Deadline deadline, Runnable awaitLeader) {
     boolean isHeldHere = limit instanceof Limit.Hold && limit.level() < level;
-    if (!has(level, deadline) && !isHeldHere && !hasWaitedInVain) {
-      awaitLeader.run();
-      Deadline end = deadline.anew().atMost(RISE_MILLIS);
+    if (!has(level, deadline) && !isHeldHere) {
+      if (rise == null) {
+        awaitLeader.run();
+        rise = scheduler.deadline(RISE);
+      }
+      Deadline end = deadline.anew().atMost(rise.remainingMillis());
       while (!has(level) && !end.hasPassed()) {
         scheduler.pause(POLL_NANOS, "while the feature level was raised");
       }
-      hasWaitedInVain = !has(level);
     }
     return has(level);
   }

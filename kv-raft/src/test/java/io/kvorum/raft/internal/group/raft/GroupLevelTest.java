@@ -173,7 +173,7 @@ final class GroupLevelTest {
     level.start();
     Runnable lateStart =
         () -> {
-          clock.advance(Duration.ofSeconds(30));
+          clock.advance(Duration.ofMinutes(1));
           answers("n2", THIS_RELEASE);
         };
     assertThat(hasOrGetsTheSecond(lateStart)).isTrue();
@@ -183,9 +183,12 @@ final class GroupLevelTest {
   void aLevelThatDoesNotComeIsAwaitedOnce() {
     answers("n2", FIRST_RELEASE);
     level.start();
-    assertThat(hasOrGetsTheSecond(() -> {})).isFalse();
-    assertThat(hasOrGetsTheSecond(() -> fail("a second wait"))).isFalse();
-    assertThat(clock.epochMillis()).isEqualTo(GroupLevel.RISE_MILLIS);
+    assertThat(level.hasOrGets(2, scheduler.deadline(Duration.ofMillis(100)), () -> {})).isFalse();
+    assertThat(clock.epochMillis()).isEqualTo(100);
+    for (int i = 0; i < 2; i++) {
+      assertThat(hasOrGetsTheSecond(() -> fail("a second wait for the leader"))).isFalse();
+      assertThat(clock.epochMillis()).isEqualTo(GroupLevel.RISE.toMillis());
+    }
   }
 
   @Test
