@@ -250,6 +250,23 @@ public final class ClusterView {
   }
 
   /**
+   * Whether this node's replica can get no leader any more: too many of its voters answer without a
+   * replica that counts this node.
+   */
+  boolean isAbandoned(String group) {
+    Set<String> voters = replica(own.getId(), group).getVotersMap().keySet();
+    Set<String> gone =
+        select(
+            voters,
+            node ->
+                !node.equals(own.getId())
+                    && reporters().contains(node)
+                    && !replica(node, group).hasFailure()
+                    && !replica(node, group).containsVoters(own.getId()));
+    return !gone.isEmpty() && voters.size() - gone.size() <= voters.size() / 2;
+  }
+
+  /**
    * The configuration of a further group: that of its leader, or else the newest. A node that was
    * away may bring a group of its own with the name of a placed group. That group does not count
    * while the placed group may exist.

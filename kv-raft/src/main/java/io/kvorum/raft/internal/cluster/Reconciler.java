@@ -221,8 +221,11 @@ public final class Reconciler {
     String name = hosted.name();
     Lineage lineage = hosted.lineage();
     boolean isOutdated = sharding.forks().isOutdated(name, lineage);
-    if ((sharding.isRetired(name) || isOutdated) && !wasNeverRouted(hosted)) {
+    boolean hasEnded = sharding.isRetired(name) || isOutdated;
+    if (hasEnded && !wasNeverRouted(hosted)) {
       discard(hosted, isOutdated);
+    } else if (hasEnded && hosted.leader().isEmpty() && monitor.poll().isAbandoned(name)) {
+      setAsideAbandoned(hosted);
     } else if (hosted.failure().isEmpty()) {
       sharding.forks().note(name, lineage);
     }
@@ -233,6 +236,23 @@ public final class Reconciler {
     return hosted.failure().isEmpty()
         && hosted.replica().hasTakenPart()
         && StateReads.twoPhases(hosted.replica().state().store()).holdingsTs() == 0;
+  }
+
+  /*
+   * A replica also knows no routes if it was away when they came, or has lost its store's last
+   * writes, and only a leader could tell it. It may still be of a second group, so its data stay.
+   */
+  private void setAsideAbandoned(HostedReplica hosted) {
+    replicas.runExclusively(
+        () -> {
+          if (!replicas.isClosed() && replicas.further().containsValue(hosted)) {
+            LOG.warn(
+                "{}: group {} has ended on its other members; its replica is set aside",
+                context.id(),
+                hosted.name());
+            replicas.setAside(hosted.name());
+          }
+        });
   }
 
   /* A replica of an older history may have writes that the group has lost, so its data are kept. */

@@ -38,6 +38,19 @@ final class ClusterViewTest {
   }
 
   @Test
+  void aReplicaIsAbandonedOnlyWhenNoMajorityCanComeBack() {
+    Nodes nodes = new Nodes(3).group("a", "n1", "n1", "n2", "n3").group("alone", "n1", "n1");
+    nodes.node("n2").removeGroups("a");
+    assertThat(nodes.view().isAbandoned("a")).isFalse();
+    nodes.replica("n3", "a", replica -> replica.clearVoters().setFailure("no room"));
+    assertThat(nodes.view().isAbandoned("a")).isFalse();
+    nodes.node("n3").removeGroups("a");
+    assertThat(nodes.view().isAbandoned("a")).isTrue();
+    assertThat(nodes.view().isAbandoned("alone")).isFalse();
+    assertThat(nodes.stop("n3").view().isAbandoned("a")).isFalse();
+  }
+
+  @Test
   void aNodeThatStartsOrCannotBeUnderstoodIsSilent() {
     assertThat(ofFacts(Map.of("n1", hosts("a", THREE))).hasAnswered("n1")).isTrue();
     for (PeerAnswer answer :
