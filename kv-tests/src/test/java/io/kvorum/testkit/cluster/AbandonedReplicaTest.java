@@ -61,6 +61,12 @@ final class AbandonedReplicaTest {
       KvNode back = cluster.start("n3");
       await().atMost(PATIENCE).until(() -> back.ready().isYes());
       assertThat(back.groups().all()).containsOnlyKeys("b");
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(cluster.directory("n3").resolve("outdated"))
+                      .isDirectoryContaining("glob:**/a-*"));
     }
   }
 }
