@@ -252,7 +252,7 @@ final class PartedValueTest {
     }
   }
 
-  /** A group that lacks a member before that sends large values through the log. */
+  /** The level rises only while all members run. Below it, values go through the log. */
   private static void awaitLevel(LocalCluster cluster) {
     ReplicatedKv kv = cluster.awaitKv().withTimeout(Duration.ofSeconds(60));
     // A time to live came with the same feature level, so this waits for it.
