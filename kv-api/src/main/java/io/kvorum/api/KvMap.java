@@ -39,11 +39,12 @@ import org.jspecify.annotations.Nullable;
  * call ends with {@link CodecException}, which names the key. In a listing, only the {@link
  * KvEntry} in question throws it.
  *
- * <p>Values are compared by their encodings, so their class needs no {@code equals}. A function may
- * modify the values that it gets.
+ * <p>Two values match if they have the same encoding, so their class needs no {@code equals}. They
+ * also match if they are equal both by {@code equals} and in all fields, such as records with a set
+ * in another order. A function may modify the values that it gets.
  *
  * <p>An asynchronous call encodes its keys and values before it returns, so you may change them
- * afterwards. Its function gets copies that the codecs have decoded.
+ * afterwards. Its function gets copies that the codecs have decoded, but see {@link #mergeAsync}.
  *
  * <pre>{@code
  * KvMap<String, Long> visits = kv.map("counts/", Codec.utf8(), Codec.int64());
@@ -358,6 +359,23 @@ public final class KvMap<K, V> {
     return kv.deletePrefix(format.prefix());
   }
 
+  /**
+   * Rewrites all values in the codec's current format, for example before you drop an old decoder
+   * or encryption key. Expiries and concurrent writes are kept. Fields that the codec skips are
+   * lost.
+   *
+   * <p>The call makes many small commits, each with its own timeout. If it fails, call it again.
+   * First make sure that no process still writes the old format.
+   *
+   * @return the number of values whose bytes have changed
+   * @throws CodecException for the first value that cannot be decoded, after all others are done
+   * @throws LargeValueException likewise, for a large value
+   * @since 0.6
+   */
+  public long rewriteAll() {
+    return new MapRewrite<>(kv, format).run();
+  }
+
   /** See {@link TransactionMap#compute}. The function may run more than once. */
   public @Nullable V compute(
       K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
@@ -419,9 +437,9 @@ public final class KvMap<K, V> {
    * {@code KvMap}. {@code size} scans all entries. An iterator reads one state, as {@link
    * #stream()} does.
    *
-   * <p>Its methods compare values by their encodings, except for {@code equals} and {@code
-   * hashCode}. {@code forEach}, {@code replaceAll} and the bulk removals of values and entries
-   * process all readable entries, and then throw for the first unreadable one.
+   * <p>Its methods compare values as this map does, except for {@code equals} and {@code hashCode}.
+   * {@code forEach}, {@code replaceAll} and the bulk removals of values and entries process all
+   * readable entries, and then throw for the first unreadable one.
    */
   public ConcurrentMap<K, V> asMap() {
     return new ConcurrentKvMap<>(this);
@@ -516,7 +534,11 @@ public final class KvMap<K, V> {
         map -> map.change(stored, found -> function.apply(format.copyOf(key, stored), found)));
   }
 
-  /** See {@link #merge}. A bad argument fails the future. */
+  /**
+   * See {@link #merge}. A bad argument fails the future. The function gets the given value itself
+   * if that is a number, text, enum constant, UUID or time, or a record of those. Otherwise it gets
+   * a copy that the codec has made.
+   */
   public CompletableFuture<@Nullable V> mergeAsync(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
     byte[] stored;
@@ -531,7 +553,8 @@ public final class KvMap<K, V> {
     return transactAsync(
         map -> {
           V copy = format.toValue(stored, encoded.clone());
-          return map.change(stored, found -> found == null ? copy : function.apply(found, copy));
+          V operand = Contents.isImmutable(value) ? value : copy;
+          return map.change(stored, found -> found == null ? copy : function.apply(found, operand));
         });
   }
 

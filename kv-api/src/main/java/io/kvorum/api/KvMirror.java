@@ -73,9 +73,10 @@ public final class KvMirror<K, V> implements AutoCloseable {
   public interface Listener<K, V> {
 
     /**
-     * Called for each change of a key's stored bytes, in commit order, once the mirror shows it.
-     * The mirror blocks until this returns. Anything thrown goes to the handler of uncaught
-     * exceptions, and the mirror goes on.
+     * Called for each change of a key's value, in commit order, once the mirror shows it. A write
+     * is no change if its bytes are the same, or if its value is equal both by {@code equals} and
+     * in all fields. The mirror blocks until this returns. Anything thrown goes to the handler of
+     * uncaught exceptions, and the mirror goes on.
      *
      * @param before the last readable value since the key was added; null if there is none
      * @param now null only if the key was deleted or has expired
@@ -172,7 +173,10 @@ public final class KvMirror<K, V> implements AutoCloseable {
     return stream(null, null);
   }
 
-  /** As {@link #stream()}, from one key to another, without that one; null is no bound. */
+  /**
+   * As {@link #stream()}, from one key to another, without that one; null is no bound. Null
+   * components at the end of a record key stand for the lowest values.
+   */
   public Stream<Map.Entry<K, V>> stream(@Nullable K from, @Nullable K to) {
     checkReadable();
     MapFormat<K, V> format = map.format();

@@ -67,7 +67,7 @@ final class MapFormat<K, V> {
     return concat(prefix, keys.encode(key));
   }
 
-  /** A key as the bound of a range. */
+  /** A key as the bound of a listing: each null component stands for the lowest value. */
   byte[] bound(K key) {
     Codec<?> codec = keys;
     return codec instanceof RecordCodec<?> records
@@ -162,7 +162,15 @@ final class MapFormat<K, V> {
   KeyRange range(@Nullable K from, @Nullable K to) {
     KeyRange all = range();
     return new KeyRange(
-        from == null ? all.start() : bound(from), to == null ? all.end() : bound(to));
+        from == null ? all.start() : rangeBound(from), to == null ? all.end() : rangeBound(to));
+  }
+
+  /* A whole key is an exact bound. A record that ends with null names only its leading components. */
+  private byte[] rangeBound(K key) {
+    Codec<?> codec = keys;
+    return codec instanceof RecordCodec<?> records && records.endsWithNull(key)
+        ? bound(key)
+        : key(key);
   }
 
   /** Reads the entries of these keys, in their order. */

@@ -34,11 +34,17 @@ final class MirroredEntries<V> {
       }
       return value;
     }
+
+    boolean hasValue(@Nullable V other) {
+      try {
+        return trouble == null && Contents.areEqual(value, other);
+      } catch (RuntimeException e) {
+        return false; // a faulty equals must not stop the mirror
+      }
+    }
   }
 
-  /**
-   * Hears of each change of bytes, with the last readable value; {@code now} is null for a removal.
-   */
+  /** Hears of each change, with the last readable value; {@code now} is null for a removal. */
   interface Listener<V> {
     void changed(byte[] key, @Nullable V before, @Nullable Mirrored<V> now);
   }
@@ -150,8 +156,8 @@ final class MirroredEntries<V> {
       entries.put(key, new Mirrored<>(old, now.trouble(), now.fingerprint(), now.expireAt()));
     }
     if (before == null
-        || before.fingerprint() != now.fingerprint()
-        || (before.trouble() == null) != (now.trouble() == null)) {
+        || (before.trouble() == null) != (now.trouble() == null)
+        || (before.fingerprint() != now.fingerprint() && !now.hasValue(old))) {
       listener.changed(key, old, now);
     }
   }

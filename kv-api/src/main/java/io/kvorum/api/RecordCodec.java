@@ -216,6 +216,18 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     return encodeComponents(0, parts.stream().map(part -> part.of(record)).toArray(), true);
   }
 
+  /** Whether the last component is null, or is a record that ends with null. */
+  boolean endsWithNull(Object record) {
+    if (parts.isEmpty()) {
+      return false;
+    }
+    Part last = parts.get(parts.size() - 1);
+    Object component = last.of(constructor.getDeclaringClass().cast(record));
+    Codec<?> codec = last.codec();
+    return component == null
+        || (codec instanceof RecordCodec<?> nested && nested.endsWithNull(component));
+  }
+
   /** The bytes of consecutive components, of which the first has the index {@code first}. */
   byte[] encodeComponents(int first, @Nullable Object[] components, boolean isBound) {
     if (first + components.length > parts.size()) {

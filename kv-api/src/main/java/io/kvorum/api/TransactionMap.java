@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -226,7 +227,7 @@ public final class TransactionMap<K, V> {
    * the function returns null, the value is removed. The expiry stays.
    *
    * <p>If the result encodes as the current value does, the stored bytes stay as they are,
-   * including fields that the codec skips. Use {@link #put} to rewrite a value in the codec's
+   * including fields that the codec skips. {@link KvMap#rewriteAll} converts values to the codec's
    * current format.
    *
    * @return the new value, or null
@@ -283,6 +284,10 @@ public final class TransactionMap<K, V> {
    * value to the function, and writes the result. If the function returns null, the value is
    * removed. The expiry stays.
    *
+   * <p>The function gets the given value exactly, even if the codec would round it. A function that
+   * modifies the given value works on a copy that the codec has made. If such a copy of a mutable
+   * value is inexact, the function is called with the copy first, to see whether it modifies it.
+   *
    * @return the new value, or null
    */
   public @Nullable V merge(
@@ -290,7 +295,7 @@ public final class TransactionMap<K, V> {
     Preconditions.notNull(value, "value");
     Preconditions.notNull(function, "function");
     return compute(
-        key, (same, found) -> found == null ? value : function.apply(found, copyOf(key, value)));
+        key, (same, found) -> found == null ? value : combine(key, found, value, function));
   }
 
   /**
@@ -306,7 +311,7 @@ public final class TransactionMap<K, V> {
     Preconditions.notNull(function, "function");
     return compute(
         key,
-        (same, found) -> found == null ? value : function.apply(found, copyOf(key, value)),
+        (same, found) -> found == null ? value : combine(key, found, value, function),
         timeToLive);
   }
 
@@ -318,12 +323,35 @@ public final class TransactionMap<K, V> {
     return guarded().update(Update.expireAfter(format.key(key), timeToLive));
   }
 
-  /* A function may modify its argument, and the next run of the body needs the original. */
-  private V copyOf(K key, V value) {
+  /* A function may modify its operand, and the next run of the body needs the original. */
+  private @Nullable V combine(
+      K key, V found, V operand, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
+    V copy = Contents.isImmutable(operand) ? null : copyOf(key, operand);
+    if (copy == null) {
+      return function.apply(found, operand);
+    }
+    if (Contents.match(operand, copy)) {
+      return function.apply(found, copy);
+    }
+    V unmodified = copyOf(key, operand);
+    try {
+      V result = function.apply(found, copy);
+      if (!Contents.match(copy, unmodified)) {
+        return result;
+      }
+    } catch (RuntimeException e) { // such as a division by a factor that was rounded to zero
+      if (!Contents.match(copy, unmodified)) {
+        throw e;
+      }
+    }
+    return function.apply(Objects.requireNonNull(get(key)), operand);
+  }
+
+  private @Nullable V copyOf(K key, V value) {
     try {
       return format.toValue(format.key(key), format.value(value).clone());
     } catch (RuntimeException e) {
-      return value; // an operand, such as a negative amount, need not be a value that can be stored
+      return null; // an operand, such as a negative amount, need not be a value that can be stored
     }
   }
 

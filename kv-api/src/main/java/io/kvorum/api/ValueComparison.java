@@ -41,11 +41,15 @@ final class ValueComparison<V> {
     }
     // Bytes cannot decide for unordered elements, or for a codec that encrypts with a nonce.
     V value = format.toValue(key, stored.clone());
+    V given = format.toValue(key, encoded.clone());
+    if (Contents.areEqual(value, given)) {
+      return true;
+    }
     boolean isReordered =
         (value instanceof Set || value instanceof Map)
             && Arrays.equals(sorted(known), sorted(encoded));
     return (isReordered || !Arrays.equals(known, normalized(key, stored)))
-        && Objects.deepEquals(value, format.toValue(key, encoded.clone()));
+        && Objects.deepEquals(value, given);
   }
 
   /** The condition of {@link KvMap#replace(Object, Object, Object)}. */

@@ -29,6 +29,8 @@ import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.LocalCluster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,6 +97,18 @@ abstract class MapCases {
       TEXT.as(
           text -> new StringBuilder(text.contains(";") ? text : text + ";"),
           StringBuilder::toString);
+
+  private static final Codec<BigDecimal> CENTS =
+      TEXT.as(BigDecimal::new, amount -> amount.setScale(2, RoundingMode.HALF_UP).toString());
+
+  record Grant(Set<String> roles) {
+    static final Codec<Grant> CODEC =
+        TEXT.as(Grant::parse, grant -> String.join(",", grant.roles()));
+
+    static Grant parse(String roles) {
+      return new Grant(new LinkedHashSet<>(List.of(roles.split(",", -1))));
+    }
+  }
 
   private static LocalCluster cluster;
   private static @Nullable KvorumClient client;
@@ -201,6 +215,16 @@ abstract class MapCases {
     own.forEach(folder -> map.putAll(Map.of(folder, "", new Folder(2, folder.name()), "")));
     assertThat(map.stream(new Folder(1, null), new Folder(2, null)).map(Map.Entry::getKey))
         .isEqualTo(own);
+  }
+
+  @Test
+  void aWholeKeyIsAnExactBound() {
+    KvMap<Usage, String> map = usage(1, "", null, "ann");
+    Usage bound = new Usage(null, 0);
+    assertThat(map.stream(bound, null).map(Map.Entry::getKey))
+        .containsExactly(bound, new Usage("ann", 0));
+    assertThat(map.size(null, bound)).isEqualTo(1);
+    assertThat(map.keys().from(bound).count()).as("in a listing, null is lowest").isEqualTo(3);
   }
 
   @Test
@@ -345,6 +369,87 @@ abstract class MapCases {
   }
 
   @Test
+  void mergeDoesNotRoundItsOperand() {
+    texts.putAll(Map.of("a", "1000", "b", "1000", "c", "1000"));
+    BigDecimal factor = new BigDecimal("1.077");
+    map(CENTS).merge("a", factor, BigDecimal::multiply);
+    map(CENTS).merge("b", factor, BigDecimal::multiply, Duration.ofDays(1));
+    map(CENTS).mergeAsync("c", factor, BigDecimal::multiply).join();
+    assertThat(texts.asMap().values()).containsOnly("1077.00");
+  }
+
+  @Test
+  void aMutableOperandIsNeitherRoundedNorModified() {
+    KvMap<String, BigDecimal[]> map =
+        map(CENTS.as(amount -> new BigDecimal[] {amount}, box -> box[0]));
+    texts.putAll(Map.of("0.125", "1", "0.001", "1", "sum", "1"));
+    for (String divisor : List.of("0.125", "0.001")) {
+      map.merge(
+          divisor,
+          new BigDecimal[] {new BigDecimal(divisor)},
+          (found, given) -> {
+            found[0] = found[0].divide(given[0], 2, RoundingMode.HALF_UP);
+            return found;
+          });
+    }
+    BigDecimal[] ten = {BigDecimal.TEN};
+    Runnable rival = once(() -> texts.put("sum", "2"));
+    map.merge(
+        "sum",
+        ten,
+        (found, given) -> {
+          rival.run();
+          given[0] = given[0].add(found[0]);
+          return given;
+        });
+    assertThat(texts.asMap().values()).containsExactly("1000.00", "8.00", "12.00");
+    assertThat(ten).containsExactly(BigDecimal.TEN);
+  }
+
+  @Test
+  void equalValuesWithOtherBytesMatch() {
+    texts.putAll(Map.of("a", "x,y", "b", "x,y", "c", "x,y"));
+    KvMap<String, Grant> map = map(Grant.CODEC);
+    Grant equal = Grant.parse("y,x");
+    assertThat(map.asMap().containsValue(equal)).isTrue();
+    assertThat(map.replace("a", equal, Grant.parse("z"))).isTrue();
+    assertThat(map.replaceAsync("b", equal, Grant.parse("z")).join()).isTrue();
+    assertThat(map.remove("c", equal)).isTrue();
+    assertThat(map.remove("a", equal)).isFalse();
+  }
+
+  @Test
+  void rewriteAllKeepsExpiriesAndConcurrentWrites() {
+    IntStream.range(0, 70).forEach(i -> texts.put("b" + i, "1"));
+    texts.putAll(Map.of("a", "1", "a2", "1", "current", "1.00"));
+    texts.put("expiring", "1", Duration.ofDays(1));
+    Runnable rival =
+        once(
+            () -> {
+              texts.put("a", "2");
+              texts.remove("a2");
+            });
+    Codec<BigDecimal> racing =
+        CENTS.as(
+            amount -> amount,
+            amount -> {
+              rival.run();
+              return amount;
+            });
+    assertThat(map(racing).rewriteAll()).isEqualTo(72);
+    assertThat(texts.remove("a", "2.00")).isTrue();
+    assertThat(texts.asMap().values()).hasSize(72).containsOnly("1.00");
+    assertThat(texts.expiryOf("expiring")).isPresent();
+    assertThat(map(CENTS).rewriteAll()).isZero();
+
+    texts.putAll(Map.of("a", "free", "z", "0".repeat(70_000) + "3"));
+    assertThatThrownBy(map(CENTS)::rewriteAll)
+        .isInstanceOf(CodecException.class)
+        .hasMessageContaining("m/a");
+    assertThat(texts.get("z")).isEqualTo("3.00");
+  }
+
+  @Test
   void aCodecMayDecodeInPlace() {
     Codec<String> wiping =
         Codec.of(
@@ -481,7 +586,7 @@ abstract class MapCases {
   // ---- mirrors and feeds ---------------------------------------------------------------------
 
   @Test
-  void aListenerHearsEachChangeOfBytes() {
+  void aListenerHearsEachChangeOfContent() {
     texts.put("a", "free");
     List<String> heard = new CopyOnWriteArrayList<>();
     try (KvMirror<String, Product> mirror = map(Product.CODEC).mirror(9, PATIENCE)) {
@@ -508,6 +613,18 @@ abstract class MapCases {
       assertThat(mirror.stream().map(Map.Entry::getKey)).containsExactly("a", "b");
       mirror.await(texts.remove("a").timestamp(), PATIENCE);
       assertThat(heard).containsExactly("a?", "b?", "b - 1", "b 1 2", "b?", "b 2 3", "a - -");
+    }
+  }
+
+  @Test
+  void aListenerDoesNotHearOfAnEqualValue() {
+    texts.put("a", "x,y");
+    List<String> heard = new CopyOnWriteArrayList<>();
+    try (KvMirror<String, Grant> mirror = map(Grant.CODEC).mirror(9, PATIENCE)) {
+      mirror.onChange((key, before, now) -> heard.add(String.valueOf(now)));
+      texts.put("a", "y,x");
+      mirror.await(texts.put("a", "z").timestamp(), PATIENCE);
+      assertThat(heard).containsExactly("Grant[roles=[z]]");
     }
   }
 
