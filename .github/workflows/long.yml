@@ -20,7 +20,7 @@ jobs:
       - id: list
         shell: bash
         run: |
-          parts="$(.ci/long | jq -Rcn '[inputs | capture("(?<number>[0-9]+) +(?<subject>.*)")]')"
+          parts="$(.ci/long | jq -Rcn '[inputs | capture("(?<name>[^ ]+) +(?<subject>.*)")]')"
           echo "parts=$parts" >>"$GITHUB_OUTPUT"
 
   tests:
@@ -31,7 +31,7 @@ jobs:
       fail-fast: false
       matrix:
         part: ${{ fromJSON(needs.parts.outputs.list) }}
-    name: ${{ matrix.part.number }} ${{ matrix.part.subject }}
+    name: ${{ matrix.part.name }} ${{ matrix.part.subject }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -43,7 +43,7 @@ jobs:
           cache: maven
       - uses: mamba-org/setup-micromamba@v2 # for .ci/tools
       - name: Test
-        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "MAVEN_OPTS=-Dmaven.repo.local=$HOME/.m2/repository" .ci/long ${{ matrix.part.number }}
+        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "MAVEN_OPTS=-Dmaven.repo.local=$HOME/.m2/repository" .ci/long ${{ matrix.part.name }}
       - name: Take back the files of root
         if: always()
         run: sudo chown -R "$USER" . "$HOME/.m2"
@@ -51,7 +51,7 @@ jobs:
         if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: long-${{ matrix.part.number }}
+          name: long-${{ matrix.part.name }}
           path: |
             **/target/surefire-reports/
             target/long/
