@@ -35,7 +35,7 @@
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
-    <dependency><groupId>io.kvorum</groupId><artifactId>kv-records</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-records</artifactId></dependency>
   </dependencies>
 
   <build>

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.api.InvalidArgumentException;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +28,12 @@ final class Arguments {
           "name is \"" + name + "\"; use 1 to 100 letters, digits, dots, hyphens and underscores");
     }
     return name;
+  }
+
+  /** The length of the longest name with which a key begins. */
+  static int nameLength(byte[] key) {
+    Matcher name = NAME.matcher(new String(key, UTF_8));
+    return name.lookingAt() ? name.end() : 0;
   }
 
   static <T extends Comparable<T>> T between(T value, T min, T max, String name) {

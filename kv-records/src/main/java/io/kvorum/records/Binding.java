@@ -2,6 +2,7 @@
 package io.kvorum.records;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.records.internal.Json;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.util.ArrayList;

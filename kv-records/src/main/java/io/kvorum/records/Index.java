@@ -4,6 +4,7 @@ package io.kvorum.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.records.internal.Json;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -96,16 +97,20 @@ record Index(
   static void append(ByteArrayOutputStream key, Scalar<?> type, @Nullable Object node) {
     key.write(node == null ? 0 : 1);
     if (node != null) {
-      byte[] plain = type.sortKey(node);
-      ByteBuffer escaped = ByteBuffer.allocate(2 * plain.length + 2);
-      for (byte b : plain) {
-        escaped.put(b);
-        if (b == 0) {
-          escaped.put((byte) 0xFF);
-        }
-      }
-      escaped.put((byte) 0).put((byte) 1);
-      key.write(escaped.array(), 0, escaped.position());
+      appendEscaped(key, type.sortKey(node));
     }
+  }
+
+  /** Appends bytes of variable length, and marks their end. */
+  static void appendEscaped(ByteArrayOutputStream key, byte[] plain) {
+    ByteBuffer escaped = ByteBuffer.allocate(2 * plain.length + 2);
+    for (byte b : plain) {
+      escaped.put(b);
+      if (b == 0) {
+        escaped.put((byte) 0xFF);
+      }
+    }
+    escaped.put((byte) 0).put((byte) 1);
+    key.write(escaped.array(), 0, escaped.position());
   }
 }

@@ -18,6 +18,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.internal.CallCursor;
+import io.kvorum.records.internal.Json;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -46,10 +47,10 @@ final class IndexBuilder {
   /** Enough to shrink a step to one row, and to outlast an election. */
   private static final int MAX_FAILURES_IN_A_ROW = 6;
 
-  private final RowStore<?, ?> table;
+  private final RowStore table;
   private final ReplicatedKv kv;
 
-  IndexBuilder(RowStore<?, ?> table) {
+  IndexBuilder(RowStore table) {
     this.table = table;
     this.kv = table.kv;
   }
@@ -145,7 +146,7 @@ final class IndexBuilder {
     for (int i = 0; i < rows.size(); i++) {
       KeyValue row = rows.get(i);
       Index.Entry entry = entries.get(i);
-      byte[] primaryKey = primaryKey(row);
+      byte[] primaryKey = table.primaryKey(row.key());
       byte[] owner = owners.get(entry.key());
       if (!Arrays.equals(owner, primaryKey)) {
         table.checkUnique(tx, schema, index, entry, primaryKey, owner);
@@ -161,14 +162,10 @@ final class IndexBuilder {
 
   private Index.Entry entryOf(Schema schema, Index index, KeyValue row) {
     try {
-      return index.entryOf(schema.row, Json.parse(row.value()), primaryKey(row));
+      return index.entryOf(schema.row, Json.parse(row.value()), table.primaryKey(row.key()));
     } catch (RuntimeException e) {
       throw new CodecException("value", row.key(), e);
     }
-  }
-
-  private byte[] primaryKey(KeyValue row) {
-    return Arrays.copyOfRange(row.key(), table.rowPrefix.length, row.key().length);
   }
 
   /** Drops an index if it exists and meets the condition. */

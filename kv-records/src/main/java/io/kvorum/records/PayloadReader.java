@@ -2,6 +2,7 @@
 package io.kvorum.records;
 
 import io.kvorum.api.CodecException;
+import io.kvorum.records.internal.Json;
 import java.util.Collection;
 import java.util.Map;
 

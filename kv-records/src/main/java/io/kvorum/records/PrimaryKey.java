@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  */
 record PrimaryKey<K>(Binding.Field field, Codec<K> codec) {
 
-  private static final Codec<Object> NUMBER = Codec.utf8().as(PrimaryKey::parse, PrimaryKey::print);
+  static final Codec<Object> NUMBER = Codec.utf8().as(PrimaryKey::parse, PrimaryKey::print);
   private static final Map<Class<?>, Codec<?>> CODECS =
       Map.of(
           String.class, Codec.utf8(),

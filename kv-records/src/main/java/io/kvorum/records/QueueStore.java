@@ -14,6 +14,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.records.internal.Json;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,6 +3,7 @@ package io.kvorum.records;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.records.internal.Json;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

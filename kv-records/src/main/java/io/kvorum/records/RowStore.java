@@ -9,13 +9,13 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
-import io.kvorum.api.KvEntry;
-import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.MvccStore;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.records.internal.Json;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -36,7 +37,17 @@ import org.jspecify.annotations.Nullable;
  * (3) an entry counts only if its row confirms it. An entry can outlive its row for a moment if the
  * two expire in different groups.
  */
-final class RowStore<K, R> {
+final class RowStore {
+
+  /** Computes the tree to store from the current shape and the stored tree, if there is one. */
+  interface Edit {
+    Map<String, Object> apply(Shape shape, @Nullable Map<String, Object> old);
+  }
+
+  /** See {@link ListingIndex#encode}. */
+  interface ValueEncoder {
+    byte[] encode(int first, List<@Nullable Object> values);
+  }
 
   /** What a write does to the expiry of a row. A null time to live means never. */
   record Expiry(boolean isKept, @Nullable Duration timeToLive) {
@@ -50,25 +61,29 @@ final class RowStore<K, R> {
 
   final ReplicatedKv kv;
   final String name;
-  final PrimaryKey<K> keys;
-  final KvMap<K, R> rows;
+  final KvMap<byte[], byte[]> rawRows;
   final byte[] rowPrefix;
   final byte[] schemaKey;
 
-  private final RowCodec<R> codec;
-  private final KvMap<byte[], byte[]> rawRows;
+  private final Function<byte[], String> showKey;
+
+  /** The schema that the table was opened with. Writes need all its fields and indexes. */
+  private final Schema opened;
+
+  /** The last schema that was found to have them. */
+  private volatile Schema lastWritable;
 
   /** Saves parsing the schema. It is used only if its bytes are the ones that a call has read. */
   private volatile Schema lastSeen;
 
-  RowStore(ReplicatedKv kv, Schema schema, PrimaryKey<K> keys, RowCodec<R> codec) {
+  RowStore(ReplicatedKv kv, Schema schema, Function<byte[], String> showKey) {
     this.kv = kv;
-    this.keys = keys;
-    this.codec = codec;
+    this.showKey = showKey;
     name = schema.name;
-    rows = kv.map(name + "/row/", keys.codec(), codec);
-    rawRows = kv.map(rows.prefix(), Codec.bytes(), Codec.bytes());
-    rowPrefix = rows.prefix().getBytes(UTF_8);
+    opened = schema;
+    lastWritable = schema;
+    rawRows = kv.map(name + "/row/", Codec.bytes(), Codec.bytes());
+    rowPrefix = rawRows.prefix().getBytes(UTF_8);
     schemaKey = Schema.key(name);
     lastSeen = schema;
   }
@@ -80,7 +95,35 @@ final class RowStore<K, R> {
       schema = schema.reread(stored);
       lastSeen = schema;
     }
-    return schema;
+    return schema.checkOpen();
+  }
+
+  /** This store for a table whose indexes have now been built. */
+  RowStore reopened() {
+    return new RowStore(kv, lastSeen, showKey);
+  }
+
+  /** As {@link #schema}, but refuses a schema that was put back to before the table was opened. */
+  private Schema schemaToWrite(byte @Nullable [] stored) {
+    Schema schema = schema(stored);
+    if (schema.equals(lastWritable)) {
+      return schema;
+    }
+    if (schema.lostSince(opened).isEmpty()) {
+      lastWritable = schema;
+      return schema;
+    }
+    // If the transaction has merely begun before the open, it will conflict and run again.
+    Schema newest = schema(kv.get(schemaKey, ReadOptions.linearizable()));
+    Optional<String> lost = newest.lostSince(opened);
+    if (lost.isPresent()) {
+      throw new SchemaException(
+          name,
+          "the schema was reset to a state without "
+              + lost.get()
+              + "; restart this instance, or open the table again");
+    }
+    return newest;
   }
 
   Schema changeSchema(Transaction tx, Consumer<Schema> change) {
@@ -94,6 +137,15 @@ final class RowStore<K, R> {
     return new Row(tx, primaryKey);
   }
 
+  /** Acts on a row if it exists, and returns whether it does. */
+  boolean ifPresent(Transaction tx, byte[] primaryKey, Consumer<Row> action) {
+    Row row = read(tx, primaryKey);
+    if (row.exists()) {
+      action.accept(row);
+    }
+    return row.exists();
+  }
+
   /** Refuses an exclusive entry that belongs to another row. */
   void checkUnique(
       Transaction tx,
@@ -105,7 +157,8 @@ final class RowStore<K, R> {
     if (owner != null
         && !Arrays.equals(owner, primaryKey)
         && confirms(schema, index, entry.key(), owner, tx.get(rowKey(owner)))) {
-      throw new DuplicateKeyException(name, index.name(), keys.show(primaryKey), keys.show(owner));
+      throw new DuplicateKeyException(
+          name, index.name(), showKey.apply(primaryKey), showKey.apply(owner));
     }
   }
 
@@ -122,8 +175,7 @@ final class RowStore<K, R> {
   }
 
   /** The entry of a stored row; null if a write from outside the table has damaged the row. */
-  private static Index.@Nullable Entry entryOf(
-      Schema schema, Index index, byte[] primaryKey, byte[] row) {
+  static Index.@Nullable Entry entryOf(Schema schema, Index index, byte[] primaryKey, byte[] row) {
     try {
       return index.entryOf(schema.row, Json.parse(row), primaryKey);
     } catch (IllegalArgumentException | DateTimeException damaged) {
@@ -132,7 +184,7 @@ final class RowStore<K, R> {
   }
 
   /* A damaged row keeps its entries, so that a lookup reports it. */
-  private static boolean confirms(
+  static boolean confirms(
       Schema schema, Index index, byte[] entryKey, byte[] primaryKey, byte @Nullable [] row) {
     if (row == null) {
       return false;
@@ -141,13 +193,17 @@ final class RowStore<K, R> {
     return entry == null || Arrays.equals(entry.key(), entryKey);
   }
 
-  KvListing<KvEntry<K, R>> entriesBy(DeclaredIndex declared, @Nullable Transaction tx) {
+  ListingIndex lookup(DeclaredIndex declared, @Nullable Transaction tx) {
     Index index =
         declared
             .readyIn(lastSeen)
             .or(() -> declared.readyIn(schema(tx == null ? kv.get(schemaKey) : tx.get(schemaKey))))
             .orElseThrow(() -> dropped(declared.name()));
-    return rows.entriesBy(new Lookup(declared, index));
+    return lookup(index, declared::encode);
+  }
+
+  ListingIndex lookup(Index index, ValueEncoder encoder) {
+    return new Lookup(encoder, index);
   }
 
   private SchemaException dropped(String index) {
@@ -156,7 +212,11 @@ final class RowStore<K, R> {
         "index \"" + index + "\" was dropped, or was not yet built in the state that is read");
   }
 
-  private byte[] rowKey(byte[] primaryKey) {
+  byte[] primaryKey(byte[] rowKey) {
+    return Arrays.copyOfRange(rowKey, rowPrefix.length, rowKey.length);
+  }
+
+  byte[] rowKey(byte[] primaryKey) {
     return ByteBuffer.allocate(rowPrefix.length + primaryKey.length)
         .put(rowPrefix)
         .put(primaryKey)
@@ -176,7 +236,7 @@ final class RowStore<K, R> {
       this.primaryKey = primaryKey;
       key = rowKey(primaryKey);
       Values found = new Values(tx.getAll(List.of(schemaKey, key)));
-      schema = schema(found.get(schemaKey));
+      schema = schemaToWrite(found.get(schemaKey));
       stored = found.get(key);
     }
 
@@ -184,13 +244,20 @@ final class RowStore<K, R> {
       return stored != null;
     }
 
-    void write(R row, Expiry expiry) {
-      Map<String, Object> old = stored == null ? null : parse(stored);
+    <R> void write(RowCodec<R> codec, R row, Expiry expiry) {
       Object known = codec.binding().encode(row);
-      Map<String, Object> tree = fromStored(() -> codec.rewrite(known, schema.row, old));
-      if (!expiry.isKept() || !tree.equals(old)) {
-        write(old, tree, Json.bytes(tree), expiry);
+      write((shape, old) -> codec.rewrite(known, shape, old), expiry);
+    }
+
+    /** Returns false if the row needs no write. */
+    boolean write(Edit edit, Expiry expiry) {
+      Map<String, Object> old = stored == null ? null : parse(stored);
+      Map<String, Object> tree = fromStored(() -> edit.apply(schema.row, old));
+      if (expiry.isKept() && tree.equals(old)) {
+        return false;
       }
+      write(old, tree, Json.bytes(tree), expiry);
+      return true;
     }
 
     /*
@@ -290,11 +357,11 @@ final class RowStore<K, R> {
 
   /** Reads the entries, their rows and the state of the index in one snapshot. */
   private final class Lookup implements ListingIndex {
-    private final DeclaredIndex declared;
+    private final ValueEncoder encoder;
     private final Index index;
 
-    Lookup(DeclaredIndex declared, Index index) {
-      this.declared = declared;
+    Lookup(ValueEncoder encoder, Index index) {
+      this.encoder = encoder;
       this.index = index;
     }
 
@@ -310,7 +377,7 @@ final class RowStore<K, R> {
 
     @Override
     public byte[] encode(int first, List<@Nullable Object> values) {
-      return declared.encode(first, values);
+      return encoder.encode(first, values);
     }
 
     @Override

@@ -4,6 +4,7 @@ package io.kvorum.records;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.Codec;
+import io.kvorum.records.internal.Json;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;

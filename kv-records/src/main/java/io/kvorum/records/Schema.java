@@ -6,12 +6,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Transaction;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +72,7 @@ final class Schema {
     byte[] stored = tx.get(key(name));
     Schema schema;
     if (stored != null) {
-      schema = parse(name, stored);
+      schema = parse(name, stored).checkOpen();
     } else if (tx.scan(allKeys(name), 1).isEmpty() || ownsKeys.getAsBoolean()) {
       Map<String, Object> json = new LinkedHashMap<>();
       json.put("format", FORMAT);
@@ -81,7 +86,8 @@ final class Schema {
     return schema;
   }
 
-  private static Schema parse(String name, byte[] stored) {
+  /** Parses a schema, even a closed one. */
+  static Schema parse(String name, byte[] stored) {
     try {
       Map<String, Object> json = Json.parse(stored);
       if (!FORMAT.equals(json.get("format"))) {
@@ -92,19 +98,108 @@ final class Schema {
                 + "; this release reads format "
                 + FORMAT);
       }
-      if (json.containsKey("undo")) {
-        throw new SchemaException(
-            name, "kv undo is writing these keys; if it was interrupted, run it again");
-      }
+
       return new Schema(name, json, stored);
     } catch (IllegalArgumentException e) {
       throw new CodecException("value", key(name), e);
     }
   }
 
+  /** Describes a stored value; empty if it is not a schema. */
+  static Optional<Description> describe(String name, byte[] stored) {
+    try {
+      Map<String, Object> json = Json.parse(stored);
+      String kind = Json.string(json.get("kind"));
+      if (!json.keySet().containsAll(List.of("format", "id", "row"))
+          || !kind.matches("table|queue")) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          FORMAT.equals(json.get("format"))
+              ? new Schema(name, json, stored).describe()
+              : new Description(
+                  name,
+                  kind.equals("queue"),
+                  allKeys(name),
+                  closure(json),
+                  null,
+                  List.of(),
+                  List.of()));
+    } catch (IllegalArgumentException otherValue) {
+      return Optional.empty();
+    }
+  }
+
+  Description describe() {
+    boolean isQueue = Objects.equals(json.get("kind"), "queue");
+    return new Description(
+        name,
+        isQueue,
+        allKeys(name),
+        closure(json),
+        isQueue ? null : row.newestName(List.of(keyField())),
+        row.describeFields(),
+        indexes.values().stream()
+            .map(
+                index ->
+                    new Description.Index(
+                        index.name(),
+                        index.paths().stream().map(row::newestName).toList(),
+                        index.isUnique(),
+                        index.isReady()))
+            .toList());
+  }
+
+  /** The stored name of a table's primary key. */
+  String keyField() {
+    return Json.string(json.get("key")).split("\\(", 2)[0];
+  }
+
+  private static Description.Closure closure(Map<String, Object> json) {
+    if (!json.containsKey("undo")) {
+      return Description.Closure.OPEN;
+    }
+    return Objects.equals(json.get("undo"), "reset")
+        ? Description.Closure.RESET
+        : Description.Closure.MERGE;
+  }
+
+  Schema checkOpen() {
+    if (closure(json) != Description.Closure.OPEN) {
+      throw new SchemaException(
+          name, "kv undo is writing these keys; if it was interrupted, run it again");
+    }
+    return this;
+  }
+
+  /**
+   * A field or index that this schema lacks because it is older than another; empty if there is
+   * none. An index that was dropped does not count.
+   */
+  Optional<String> lostSince(Schema newer) {
+    return row.lostSince(newer.row)
+        .map(field -> "field " + field)
+        .or(
+            () ->
+                newer.indexes.values().stream()
+                    .filter(this::hasLost)
+                    .map(index -> "index \"" + index.name() + "\"")
+                    .findFirst());
+  }
+
+  private boolean hasLost(Index index) {
+    return !indexes.containsKey(index.name())
+        && (Long.parseLong(index.id()) > lastIndexId()
+            || indexes.values().stream().anyMatch(other -> other.id().equals(index.id())));
+  }
+
+  private long lastIndexId() {
+    return Long.parseLong(Json.string(json.getOrDefault("lastIndex", "0")));
+  }
+
   /** A new copy of the schema of the same table. */
   Schema reread(byte @Nullable [] bytes) {
-    Schema current = bytes == null ? null : parse(name, bytes);
+    Schema current = bytes == null ? null : parse(name, bytes).checkOpen();
     if (current == null || !current.id.equals(id)) {
       throw new SchemaException(
           name, "the schema does not exist; if the table was deleted, open it again");
@@ -127,25 +222,48 @@ final class Schema {
   }
 
   /**
-   * Refuses a new default with which one version would give all its rows the same entry in a unique
-   * index. A default can never be corrected, so this must come before the write.
+   * Refuses a new default with which the rows of one version could collide in a unique index. A
+   * default can never be corrected, so this must come before the write.
    */
-  void checkDefaultsOfUnique(String index, List<List<String>> paths) {
-    if (stored != null
-        && paths.stream().allMatch(row::defaultsToValue)
-        && !paths.stream().allMatch(parse(name, stored).row::defaultsToValue)) {
-      throw new SchemaException(
-          name,
-          "the default of field "
-              + String.join(".", paths.get(0))
-              + " would give many rows the same value in the unique index \""
-              + index
-              + "\"; use null as the default, or drop the index");
+  void checkDefaultsOfUnique(Collection<DeclaredIndex> declared) {
+    if (stored == null) {
+      return;
     }
+    Shape before = parse(name, stored).row;
+    Map<String, List<List<String>>> unique = new LinkedHashMap<>();
+    declared.stream()
+        .filter(DeclaredIndex::isUnique)
+        .forEach(index -> unique.put(index.name(), index.paths()));
+    indexes.values().stream()
+        .filter(Index::isUnique)
+        .forEach(index -> unique.put(index.name(), index.paths()));
+    unique.forEach(
+        (index, paths) -> {
+          List<List<String>> constant =
+              paths.stream()
+                  .filter(path -> row.defaultsToValue(path) && !before.defaultsToValue(path))
+                  .toList();
+          List<List<String>> others =
+              paths.stream().filter(path -> !constant.contains(path)).toList();
+          boolean isSafe =
+              unique.values().stream().anyMatch(others::containsAll)
+                  || others.containsAll(row.leaves(List.of(keyField())))
+                  || others.stream()
+                      .anyMatch(path -> row.hasDefault(path) && !before.hasDefault(path)); // null
+          if (!constant.isEmpty() && !isSafe) {
+            throw new SchemaException(
+                name,
+                "the default of field "
+                    + String.join(".", constant.get(0))
+                    + " would give many rows the same value in the unique index \""
+                    + index
+                    + "\"; use null as the default, or drop the index");
+          }
+        });
   }
 
   String nextIndexId() {
-    String next = "" + (Long.parseLong(Json.string(json.getOrDefault("lastIndex", "0"))) + 1);
+    String next = Long.toString(lastIndexId() + 1);
     json.put("lastIndex", next);
     return next;
   }

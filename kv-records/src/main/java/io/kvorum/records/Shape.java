@@ -3,12 +3,16 @@ package io.kvorum.records;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Json;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,6 +100,108 @@ final class Shape {
       value = value == null ? null : Json.object(value).get(name);
     }
     return value != null || (!rest.isEmpty() && field.defaultsToValue(rest));
+  }
+
+  /** Whether this field, or a record around it, has a default. */
+  boolean hasDefault(List<String> path) {
+    Shape field = path.isEmpty() ? null : fields.get(path.get(0));
+    return field != null && (field.hasDefault || field.hasDefault(path.subList(1, path.size())));
+  }
+
+  /** The field at a path of stored names. */
+  Shape at(List<String> path) {
+    Shape shape = this;
+    for (String name : path) {
+      shape = shape.fields.get(name);
+      if (shape == null) {
+        throw new IllegalArgumentException("the schema has no field " + String.join(".", path));
+      }
+    }
+    return shape;
+  }
+
+  /** The paths of all values within a nested record; for any other field, its own path. */
+  List<List<String>> leaves(List<String> path) {
+    List<String> names = at(path).typedFields();
+    return names.isEmpty()
+        ? List.of(path)
+        : names.stream()
+            .flatMap(
+                name -> leaves(Stream.concat(path.stream(), Stream.of(name)).toList()).stream())
+            .toList();
+  }
+
+  /** The stored names of the fields, except those that were only ever declared as removed. */
+  List<String> typedFields() {
+    return fields.keySet().stream().filter(name -> field(name).type != null).toList();
+  }
+
+  /** The newest name in Java of a path of stored names. */
+  String newestName(List<String> path) {
+    Shape field = at(path.subList(0, 1));
+    String name = path.get(0);
+    for (String alias : field.aliases) {
+      name = alias;
+    }
+    return path.size() == 1 ? name : name + "." + field.newestName(path.subList(1, path.size()));
+  }
+
+  List<Description.Field> describeFields() {
+    return element != null
+        ? element.describeFields()
+        : typedFields().stream().map(this::describe).toList();
+  }
+
+  private Description.Field describe(String storedName) {
+    Shape field = field(storedName);
+    String name = newestName(List.of(storedName));
+    return new Description.Field(
+        name,
+        Stream.concat(Stream.of(storedName), field.aliases.stream())
+            .filter(other -> !other.equals(name))
+            .toList(),
+        field.javaType(),
+        field.describeFields(),
+        List.copyOf(field.constants),
+        field.hasDefault ? Json.text(field.defaultValue) : null);
+  }
+
+  /** The type with that of its elements, such as {@code Map<String, Long>}. */
+  String javaType() {
+    String own = String.valueOf(type);
+    return element == null
+        ? own
+        : (keyType() == null ? own + "<" : "Map<" + keyType() + ", ") + element.javaType() + ">";
+  }
+
+  /** The type of a map's keys; null for other shapes. */
+  @Nullable String keyType() {
+    return type != null && type.startsWith("Map<")
+        ? type.substring("Map<".length(), type.length() - 1)
+        : null;
+  }
+
+  /**
+   * The path of a field that a newer shape has declared, or given a default, and this one has not.
+   */
+  Optional<String> lostSince(Shape newer) {
+    if (element != null && newer.element != null) {
+      return element.lostSince(newer.element);
+    }
+    for (String name : newer.typedFields()) {
+      Shape own = fields.get(name);
+      Shape other = newer.field(name);
+      Optional<String> lost =
+          own == null
+                  || !Objects.equals(own.type, other.type)
+                  || (other.hasDefault && !own.hasDefault)
+              ? Optional.of(name)
+              : own.lostSince(other).map(inner -> name + "." + inner);
+      if (lost.isPresent()) {
+        return lost;
+      }
+    }
+    return Optional.empty();
   }
 
   /** The value of a field in a stored record of this shape, or the field's default. */

@@ -59,15 +59,30 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Table<K, R extends Record> {
 
-  private final RowStore<K, R> store;
+  private final RowStore store;
+  private final PrimaryKey<K> keys;
+  private final RowCodec<R> codec;
+  private final KvMap<K, R> rows;
   private final Map<String, DeclaredIndex> indexes;
   private final @Nullable Transaction transaction;
 
   private Table(
-      RowStore<K, R> store, Map<String, DeclaredIndex> indexes, @Nullable Transaction transaction) {
+      RowStore store, PrimaryKey<K> keys, RowCodec<R> codec, Map<String, DeclaredIndex> indexes) {
     this.store = store;
+    this.keys = keys;
+    this.codec = codec;
     this.indexes = indexes;
+    rows = store.kv.map(store.rawRows.prefix(), keys.codec(), codec);
+    transaction = null;
+  }
+
+  private Table(Table<K, R> table, RowStore store, @Nullable Transaction transaction) {
+    this.store = store;
     this.transaction = transaction;
+    keys = table.keys;
+    codec = table.codec;
+    rows = table.rows;
+    indexes = table.indexes;
   }
 
   /**
@@ -90,35 +105,33 @@ public final class Table<K, R extends Record> {
    * @throws InvalidArgumentException if the transaction belongs to another store
    */
   public Table<K, R> in(Transaction transaction) {
-    TransactionMap<K, R> unused = store.rows.in(transaction);
-    return new Table<>(store, indexes, transaction);
+    TransactionMap<K, R> unused = rows.in(transaction);
+    return new Table<>(this, store, transaction);
   }
 
   /** The row with this key; null if there is none. */
   public @Nullable R get(K key) {
-    return transaction == null ? store.rows.get(key) : store.rows.in(transaction).get(key);
+    return transaction == null ? rows.get(key) : rows.in(transaction).get(key);
   }
 
   /** The row that a read with these options sees. No transaction checks this read. */
   public @Nullable R get(K key, ReadOptions options) {
-    return store.rows.get(key, options);
+    return rows.get(key, options);
   }
 
   /** The rows with these keys, from one snapshot. Absent keys are left out. */
   public Map<K, R> getAll(Collection<? extends K> keys) {
-    return transaction == null ? store.rows.getAll(keys) : store.rows.in(transaction).getAll(keys);
+    return transaction == null ? rows.getAll(keys) : rows.in(transaction).getAll(keys);
   }
 
   /** The row with its version, for {@link #replaceIfVersion}; null if there is none. */
   public @Nullable KvEntry<K, R> getEntry(K key) {
-    return transaction == null
-        ? store.rows.getEntry(key)
-        : store.rows.in(transaction).getEntry(key);
+    return transaction == null ? rows.getEntry(key) : rows.in(transaction).getEntry(key);
   }
 
   /** The rows in the order of their primary keys. */
   public KvListing<KvEntry<K, R>> entries() {
-    return bound(store.rows.entries());
+    return bound(rows.entries());
   }
 
   /**
@@ -133,7 +146,7 @@ public final class Table<K, R extends Record> {
    * @throws SchemaException if the index was dropped; a read of the listing may throw it, too
    */
   public KvListing<KvEntry<K, R>> entriesBy(String index) {
-    return bound(store.entriesBy(declared(index), transaction));
+    return bound(rows.entriesBy(store.lookup(declared(index), transaction)));
   }
 
   /**
@@ -190,20 +203,20 @@ public final class Table<K, R extends Record> {
    * @throws DuplicateKeyException if another row has the same values in a unique index
    */
   public @Nullable R update(K key, UnaryOperator<R> change) {
-    byte[] primaryKey = store.keys.encode(key);
+    byte[] primaryKey = keys.encode(key);
     Arguments.notNull(change, "change");
     return transact(
         tx -> {
-          R old = store.rows.in(tx).get(key);
+          R old = rows.in(tx).get(key);
           if (old == null) {
             return null;
           }
           R changed = change.apply(old);
-          if (!Arrays.equals(store.keys.ofRow(changed), primaryKey)) {
+          if (!Arrays.equals(keys.ofRow(changed), primaryKey)) {
             throw new InvalidArgumentException(
-                "an update must not change the key " + store.keys.show(primaryKey));
+                "an update must not change the key " + keys.show(primaryKey));
           }
-          store.read(tx, primaryKey).write(changed, RowStore.Expiry.KEPT);
+          store.read(tx, primaryKey).write(codec, changed, RowStore.Expiry.KEPT);
           return changed;
         });
   }
@@ -235,14 +248,12 @@ public final class Table<K, R extends Record> {
 
   /** When a row expires; empty if there is none, or it never expires. */
   public Optional<Instant> expiryOf(K key) {
-    return transaction == null
-        ? store.rows.expiryOf(key)
-        : store.rows.in(transaction).expiryOf(key);
+    return transaction == null ? rows.expiryOf(key) : rows.in(transaction).expiryOf(key);
   }
 
   /** Starts a feed of the committed changes to the rows, see {@link KvMap#feed}. */
   public BackgroundTask feed(FeedHandler<K, R> handler) {
-    return store.rows.feed(handler);
+    return rows.feed(handler);
   }
 
   /**
@@ -257,33 +268,26 @@ public final class Table<K, R extends Record> {
   }
 
   private void write(R row, RowStore.Expiry expiry, boolean mayReplace) {
-    byte[] primaryKey = store.keys.ofRow(row);
+    byte[] primaryKey = keys.ofRow(row);
     transact(
         tx -> {
-          RowStore<K, R>.Row stored = store.read(tx, primaryKey);
+          RowStore.Row stored = store.read(tx, primaryKey);
           if (stored.exists() && !mayReplace) {
-            throw new DuplicateKeyException(store.name, store.keys.show(primaryKey));
+            throw new DuplicateKeyException(store.name, keys.show(primaryKey));
           }
-          stored.write(row, expiry);
+          stored.write(codec, row, expiry);
           return null;
         });
   }
 
-  private boolean ifPresent(K key, Consumer<RowStore<K, R>.Row> action) {
-    byte[] primaryKey = store.keys.encode(key);
-    return transact(
-        tx -> {
-          RowStore<K, R>.Row row = store.read(tx, primaryKey);
-          if (row.exists()) {
-            action.accept(row);
-          }
-          return row.exists();
-        });
+  private boolean ifPresent(K key, Consumer<RowStore.Row> action) {
+    byte[] primaryKey = keys.encode(key);
+    return transact(tx -> store.ifPresent(tx, primaryKey, action));
   }
 
   private boolean hasVersion(Transaction tx, K key, String version) {
     Arguments.notNull(version, "version");
-    KvEntry<K, R> entry = store.rows.in(tx).getEntry(key);
+    KvEntry<K, R> entry = rows.in(tx).getEntry(key);
     return entry != null && entry.version().equals(version);
   }
 
@@ -351,7 +355,8 @@ public final class Table<K, R extends Record> {
      * declaration.
      *
      * @param defaultValue the field's value in the rows that those versions create. It is stored,
-     *     and can never change. It must be null if a unique index has only this field
+     *     and can never change. Under a unique index it must be null, unless the other fields of
+     *     the index are unique by themselves
      */
     public Builder<K, R> added(String field, @Nullable Object defaultValue) {
       binder.added(field, defaultValue);
@@ -404,7 +409,7 @@ public final class Table<K, R extends Record> {
       IndexBuilder builder = new IndexBuilder(table.store);
       table.indexes.values().forEach(builder::build);
       builder.deleteDropped();
-      return table;
+      return new Table<>(table, table.store.reopened(), null);
     }
 
     private Table<K, R> register(ReplicatedKv kv, Transaction tx) {
@@ -415,15 +420,10 @@ public final class Table<K, R extends Record> {
       Map<String, DeclaredIndex> declared = new LinkedHashMap<>();
       indexes.forEach((index, definition) -> declared.put(index, definition.apply(row)));
       declared.values().forEach(index -> index.checkAgainst(schema));
-      declared.values().stream()
-          .filter(DeclaredIndex::isUnique)
-          .forEach(index -> schema.checkDefaultsOfUnique(index.name(), index.paths()));
-      schema.indexes.values().stream()
-          .filter(Index::isUnique)
-          .forEach(index -> schema.checkDefaultsOfUnique(index.name(), index.paths()));
+      schema.checkDefaultsOfUnique(declared.values());
       Schema written = schema.reread(schema.writeIfChanged(tx));
       return new Table<>(
-          new RowStore<>(kv, written, key, new RowCodec<>(name, type, row)), declared, null);
+          new RowStore(kv, written, key::show), key, new RowCodec<>(name, type, row), declared);
     }
 
     private Builder<K, R> addIndex(String index, boolean isUnique, String... fields) {

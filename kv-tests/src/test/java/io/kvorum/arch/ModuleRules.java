@@ -72,7 +72,7 @@ final class ModuleRules {
           .whereLayer("spring")
           .mayOnlyAccessLayers("api", "store", "raft", "metrics", "s3", "testkit", "records")
           .whereLayer("cli")
-          .mayOnlyAccessLayers("api", "store", "fsm", "raft", "s3", "testkit")
+          .mayOnlyAccessLayers("api", "store", "fsm", "raft", "s3", "testkit", "records")
           .whereLayer("bench")
           .mayNotBeAccessedByAnyLayer()
           .ensureAllClassesAreContainedInArchitecture();

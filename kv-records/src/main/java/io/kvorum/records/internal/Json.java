@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.records;
+package io.kvorum.records.internal;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  * Reads and writes JSON as a tree of maps, lists, strings, booleans, {@link Numeral}s and nulls.
  * Malformed text and a node of an unexpected type cause an {@link IllegalArgumentException}.
  */
-final class Json {
+public final class Json {
 
   /** A number in its stored spelling, so that copying it loses neither digits nor scale. */
-  record Numeral(String text) {
+  public record Numeral(String text) {
     @Override
     public String toString() {
       return text;
@@ -44,11 +44,19 @@ final class Json {
 
   private Json() {}
 
-  static Map<String, Object> parse(byte[] bytes) {
-    try (JsonParser in = FACTORY.createParser(Codec.utf8().decode(bytes))) {
-      Map<String, Object> tree = object(in.nextToken() == null ? null : read(in));
+  public static Map<String, Object> parse(byte[] bytes) {
+    return object(parse(Codec.utf8().decode(bytes)));
+  }
+
+  /** Parses any JSON value. */
+  public static @Nullable Object parse(String text) {
+    try (JsonParser in = FACTORY.createParser(text)) {
+      if (in.nextToken() == null) {
+        throw new IllegalArgumentException("expected JSON, but the text is empty");
+      }
+      Object tree = read(in);
       if (in.nextToken() != null) {
-        throw new IllegalArgumentException("text follows the JSON object");
+        throw new IllegalArgumentException("text follows the JSON value");
       }
       return tree;
     } catch (IOException e) {
@@ -80,14 +88,19 @@ final class Json {
     };
   }
 
-  static byte[] bytes(Map<String, Object> tree) {
+  public static byte[] bytes(Map<String, Object> tree) {
+    return Codec.utf8().encode(text(tree));
+  }
+
+  /** Writes a tree on one line. It may also hold {@code Long} and {@code Integer} values. */
+  public static String text(@Nullable Object tree) {
     StringWriter text = new StringWriter(256);
     try (JsonGenerator out = FACTORY.createGenerator(text)) {
       write(out, tree);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return Codec.utf8().encode(text.toString());
+    return text.toString();
   }
 
   private static void write(JsonGenerator out, @Nullable Object node) throws IOException {
@@ -95,8 +108,8 @@ final class Json {
       out.writeNull();
     } else if (node instanceof String text) {
       out.writeString(text);
-    } else if (node instanceof Numeral number) {
-      out.writeNumber(number.text());
+    } else if (node instanceof Numeral || node instanceof Long || node instanceof Integer) {
+      out.writeNumber(node.toString());
     } else if (node instanceof Boolean flag) {
       out.writeBoolean(flag);
     } else if (node instanceof List<?> array) {
@@ -116,19 +129,19 @@ final class Json {
   }
 
   @SuppressWarnings("unchecked")
-  static Map<String, Object> object(@Nullable Object node) {
+  public static Map<String, Object> object(@Nullable Object node) {
     return as(Map.class, node, "an object");
   }
 
-  static List<?> array(@Nullable Object node) {
+  public static List<?> array(@Nullable Object node) {
     return as(List.class, node, "an array");
   }
 
-  static String string(@Nullable Object node) {
+  public static String string(@Nullable Object node) {
     return as(String.class, node, "a string");
   }
 
-  static List<String> strings(@Nullable Object node) {
+  public static List<String> strings(@Nullable Object node) {
     return array(node).stream().map(Json::string).toList();
   }
 
