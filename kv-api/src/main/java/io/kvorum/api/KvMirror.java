@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.StoreLifeCycle;
 import java.nio.ByteBuffer;
@@ -76,7 +77,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
      * Called for each change of a key's value, in commit order, once the mirror shows it. A write
      * is no change if its bytes are the same, or if its value is equal both by {@code equals} and
      * in all fields. The mirror blocks until this returns. Anything thrown goes to the handler of
-     * uncaught exceptions, and the mirror goes on.
+     * uncaught exceptions, which on a node's threads only logs it. The mirror continues.
      *
      * @param before the last readable value since the key was added; null if there is none
      * @param now null only if the key was deleted or has expired
@@ -323,17 +324,15 @@ public final class KvMirror<K, V> implements AutoCloseable {
       byte[] key,
       @Nullable V before,
       MirroredEntries.@Nullable Mirrored<V> now) {
-    try {
-      K decoded = map.format().toKey(key);
-      if (now != null && now.trouble() != null) {
-        listener.unreadable(decoded, now.trouble());
-      } else {
-        listener.changed(decoded, before, now == null ? null : now.value());
-      }
-    } catch (Throwable e) { // of the listener, or of a key that is none of this map
-      Thread current = Thread.currentThread();
-      current.getUncaughtExceptionHandler().uncaughtException(current, e);
-    }
+    ApplicationCode.runReportingUncaught(
+        () -> {
+          K decoded = map.format().toKey(key);
+          if (now != null && now.trouble() != null) {
+            listener.unreadable(decoded, now.trouble());
+          } else {
+            listener.changed(decoded, before, now == null ? null : now.value());
+          }
+        });
   }
 
   /**
@@ -556,7 +555,9 @@ public final class KvMirror<K, V> implements AutoCloseable {
         trouble = why;
         mustLoad |= why instanceof ReadTimestampCompactedException;
         if (!(why instanceof KvException known)) {
-          failure = new KvException("the mirror cannot follow the store: " + why, why);
+          failure =
+              new KvException(
+                  "the mirror cannot follow the store: " + ApplicationCode.describe(why), why);
         } else if (why instanceof OverloadedException || why instanceof StoreFailedException) {
           failure = known;
         }

@@ -4,6 +4,7 @@ package io.kvorum.api.internal;
 import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.ReplicatedKv;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,19 +55,20 @@ public final class RetryLoop implements BackgroundTask {
   private void run(Attempt attempt) {
     long pauseMillis = 0;
     while (isRunning()) {
-      try {
-        if (pauseMillis > 0) {
-          Thread.sleep(pauseMillis);
-        }
-        pauseMillis = 0;
-        attempt.run(this);
-      } catch (Throwable e) {
-        if (isRunning()) {
-          failure = e;
-          pauseMillis = backoffMillis;
-          backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
-          LOG.warn("{} failed; retrying in {} ms", thread.getName(), pauseMillis, e);
-        }
+      long pause = pauseMillis;
+      Throwable thrown =
+          ApplicationCode.failureOf(
+              () -> {
+                TimeUnit.MILLISECONDS.sleep(pause);
+                attempt.run(this);
+              });
+      pauseMillis = 0;
+      if (thrown != null && isRunning()) {
+        failure = thrown;
+        pauseMillis = backoffMillis;
+        backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
+        ApplicationCode.warn(
+            LOG, thread.getName() + " failed; retrying in " + pauseMillis + " ms", thrown);
       }
       boolean unused = Thread.interrupted(); // it was meant for the attempt that has ended
     }

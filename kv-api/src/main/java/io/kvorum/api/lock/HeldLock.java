@@ -6,6 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.api.internal.LockKeys.Seat;
 import io.kvorum.api.internal.LockKeys.SeatKey;
 import java.util.ArrayList;
@@ -100,7 +101,11 @@ public final class HeldLock implements Guard, AutoCloseable {
         return;
       }
     }
-    Lease.CALLBACKS.execute(listener);
+    callLater(listener);
+  }
+
+  private static void callLater(Runnable listener) {
+    Lease.CALLBACKS.execute(() -> ApplicationCode.runReportingUncaught(listener::run));
   }
 
   /**
@@ -162,7 +167,7 @@ public final class HeldLock implements Guard, AutoCloseable {
       told = List.copyOf(listeners);
       listeners.clear();
     }
-    told.forEach(Lease.CALLBACKS::execute);
+    told.forEach(HeldLock::callLater);
     return true;
   }
 }

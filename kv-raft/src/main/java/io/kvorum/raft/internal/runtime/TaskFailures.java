@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import io.kvorum.api.internal.ApplicationCode;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -13,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * fails again and again, so each type of failure from one place is logged once a minute.
  * Thread-safe.
  */
-final class TaskFailures {
+final class TaskFailures implements ApplicationCode.NodeHandler {
 
   /** For {@link Scheduler#SYSTEM}. */
   static final TaskFailures ALL = new TaskFailures(Ticker.SYSTEM);
@@ -64,12 +65,26 @@ final class TaskFailures {
     }
   }
 
-  private synchronized void log(String owner, Throwable failure) {
+  @Override
+  public void uncaughtException(Thread thread, Throwable failure) {
+    report(thread.getName(), failure);
+  }
+
+  @Override
+  public void listenerFailed(Thread thread, Throwable failure) {
+    log(thread.getName(), "a listener", failure);
+  }
+
+  private void log(String owner, Throwable failure) {
+    log(owner, "a background task", failure);
+  }
+
+  private synchronized void log(String owner, String task, Throwable failure) {
     StackTraceElement[] trace = failure.getStackTrace();
     String kind = owner + " " + failure.getClass() + (trace.length == 0 ? "" : " at " + trace[0]);
     quiet.values().removeIf(Deadline::hasPassed);
     if (quiet.putIfAbsent(kind, ticker.deadline(QUIET)) == null) {
-      LOG.warn("{}: a background task has failed", owner, failure);
+      LOG.warn("{}: {} has failed", owner, task, failure);
     }
   }
 }

@@ -29,7 +29,7 @@ final class Threads {
   static Thread create(String name, Runnable task, TaskFailures failures) {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
-    thread.setUncaughtExceptionHandler((ended, failure) -> failures.report(name, failure));
+    thread.setUncaughtExceptionHandler(failures);
     return thread;
   }
 

@@ -4,6 +4,7 @@ package io.kvorum.store.rocks.db;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.internal.ApplicationCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -44,10 +45,11 @@ public final class FailStop {
     if (failure != null) {
       Consumer<StoreFailedException> told = listener.getAndSet(null);
       if (told != null) {
-        try {
-          told.accept(failure);
-        } catch (RuntimeException e) { // the caller must still learn that the store has failed
-          failure.addSuppressed(new IllegalStateException("the failure listener threw " + e));
+        Throwable thrown = ApplicationCode.failureOf(() -> told.accept(failure));
+        if (thrown != null) { // the caller must still learn that the store has failed
+          failure.addSuppressed(
+              new IllegalStateException(
+                  "the failure listener threw " + ApplicationCode.describe(thrown)));
         }
       }
     }

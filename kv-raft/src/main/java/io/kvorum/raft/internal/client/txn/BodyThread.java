@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.txn;
 
-import io.kvorum.raft.internal.runtime.StackReserve;
+import io.kvorum.api.internal.StackReserve;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**

@@ -7,6 +7,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.api.internal.DeferredUpdates;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -145,14 +146,11 @@ public abstract sealed class RunningTransaction implements Transaction, Deferred
   public final @Nullable Throwable committed(Commit commit) {
     Throwable first = null;
     for (Consumer<Commit> listener : listeners) {
-      try {
-        listener.accept(commit);
-      } catch (Throwable e) {
-        if (first == null) {
-          first = e;
-        } else if (e != first) {
-          first.addSuppressed(e);
-        }
+      Throwable thrown = ApplicationCode.failureOf(() -> listener.accept(commit));
+      if (first == null) {
+        first = thrown;
+      } else if (thrown != null && thrown != first) {
+        first.addSuppressed(thrown);
       }
     }
     return first;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.health;
 
+import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.raft.internal.group.write.DiskReserve;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
@@ -153,11 +154,7 @@ public final class Callbacks implements AutoCloseable {
         });
   }
 
-  private static void tell(Runnable call) {
-    try {
-      call.run();
-    } catch (Throwable e) { // of a user, and nothing depends on it
-      LOG.warn("a listener of this replica threw", e);
-    }
+  private static void tell(ApplicationCode.Call call) {
+    ApplicationCode.run(LOG, "a listener of this replica threw", call);
   }
 }

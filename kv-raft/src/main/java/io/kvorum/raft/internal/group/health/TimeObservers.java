@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.health;
 
+import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.raft.observe.CallOutcome;
@@ -53,7 +55,7 @@ public final class TimeObservers {
     if (!any) {
       return work.get();
     }
-    long begin = ticker.nanos();
+    long begin = begin();
     T result;
     try {
       result = work.get();
@@ -73,7 +75,7 @@ public final class TimeObservers {
     if (!any) {
       return work.get();
     }
-    long begin = ticker.nanos();
+    long begin = begin();
     T begun;
     try {
       begun = work.get();
@@ -84,6 +86,12 @@ public final class TimeObservers {
     CompletableFuture<?> unused =
         end.apply(begun).whenComplete((result, error) -> ended(call, begin, error));
     return begun;
+  }
+
+  /* On a full stack a sound observer would overflow, and be removed. */
+  private long begin() {
+    StackReserve.check();
+    return ticker.nanos();
   }
 
   private void ended(Call call, long begin, @Nullable Throwable error) {
@@ -109,11 +117,9 @@ public final class TimeObservers {
 
   private void tell(Consumer<TimeObserver> what) {
     for (TimeObserver observer : all) {
-      try {
-        what.accept(observer);
-      } catch (Throwable e) { // a write must not suffer for it
+      if (!ApplicationCode.run(
+          LOG, "a TimeObserver failed and is removed", () -> what.accept(observer))) {
         remove(observer);
-        LOG.warn("an observer of times threw, and is told nothing more", e);
       }
     }
   }

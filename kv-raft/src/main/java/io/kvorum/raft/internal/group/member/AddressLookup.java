@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.member;
 
-import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.raft.internal.net.rpc.HostNames;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.HashMap;
@@ -74,16 +74,15 @@ public final class AddressLookup implements AutoCloseable {
 
   /* The last address found stays in use while the user's code has nothing better. */
   private void lookUp(String member, Function<String, Optional<String>> known) {
-    String complaint = "";
-    try {
-      Optional<String> address = known.apply(member);
-      address.ifPresent(HostNames::check);
-      address.ifPresent(where -> found.accept(member, where));
-    } catch (InvalidArgumentException e) {
-      complaint = String.valueOf(e.getMessage());
-    } catch (RuntimeException e) {
-      complaint = e.toString();
-    }
+    Throwable failure =
+        ApplicationCode.failureOf(
+            () -> {
+              Optional<String> address = known.apply(member);
+              address.ifPresent(HostNames::check);
+              address.ifPresent(where -> found.accept(member, where));
+            });
+    Thread.interrupted(); // a lookup that restores an interrupt must not end this thread
+    String complaint = failure == null ? "" : ApplicationCode.describe(failure);
     String before = warnings.put(member, complaint);
     if (!complaint.isEmpty() && !complaint.equals(before)) {
       LOG.warn("{}: the address of {} was not found: {}", self, member, complaint);

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.watch;
 
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.List;
@@ -88,11 +89,7 @@ final class Subscription implements Flow.Subscription, Runnable {
     boolean isRefused = error.get() != null;
     Flow.Subscriber<? super CommitEvent> known = subscriber;
     if (known != null) {
-      try {
-        known.onSubscribe(this);
-      } catch (Throwable e) {
-        brokenSubscriber(e);
-      }
+      signal(() -> known.onSubscribe(this));
     }
     if (!isRefused || REFUSING.get()) {
       queue();
@@ -218,11 +215,7 @@ final class Subscription implements Flow.Subscription, Runnable {
     }
     demand.getAndUpdate(d -> d == Long.MAX_VALUE ? d : d - 1);
     progress.reported(event.commitTs());
-    try {
-      known.onNext(event);
-    } catch (Throwable e) {
-      brokenSubscriber(e);
-    }
+    signal(() -> known.onNext(event));
   }
 
   private boolean isOver(Flow.Subscriber<? super CommitEvent> known) {
@@ -236,11 +229,7 @@ final class Subscription implements Flow.Subscription, Runnable {
     reader.close();
     whenEnded.accept(this);
     if (!cancelled && why != null) {
-      try {
-        known.onError(why);
-      } catch (Throwable e) {
-        brokenSubscriber(e);
-      }
+      signal(() -> known.onError(why));
     }
     return true;
   }
@@ -291,8 +280,9 @@ final class Subscription implements Flow.Subscription, Runnable {
    * exception to that: if it left this thread, the turn would never end, and the place would be
    * lost.
    */
-  private void brokenSubscriber(Throwable e) {
-    cancelled = true;
-    LOG.warn("a watch was cancelled, because its subscriber threw", e);
+  private void signal(ApplicationCode.Call call) {
+    if (!ApplicationCode.run(LOG, "a watch was cancelled, because its subscriber threw", call)) {
+      cancelled = true;
+    }
   }
 }

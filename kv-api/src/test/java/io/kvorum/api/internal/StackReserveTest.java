@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.runtime;
+package io.kvorum.api.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
