@@ -101,6 +101,7 @@
     <spring.boot3.version>3.5.16</spring.boot3.version>    <!-- the starter's tests run on Spring Boot 3, too -->
     <spring.session3.version>3.5.7</spring.session3.version> <!-- the one of that Spring Boot -->
     <spring.boot3.integration.version>6.5.10</spring.boot3.integration.version> <!-- likewise -->
+    <spring.boot3.tracing.version>1.5.12</spring.boot3.tracing.version> <!-- likewise -->
 
     <!-- Build. -->
     <errorprone.version>2.42.0</errorprone.version>        <!-- the last that runs on JDK 17 -->

@@ -36,6 +36,8 @@
         <exclusion><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></exclusion>
       </exclusions>
     </dependency>
+    <!-- For beans of tables and queues, and for JobHandler. -->
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-records</artifactId><optional>true</optional></dependency>
     <!-- For kvorum.backup.folder=s3://... -->
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-s3</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
@@ -56,6 +58,8 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-security</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-session</artifactId><scope>test</scope></dependency>
     <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-test-support</artifactId><scope>test</scope></dependency>
+    <!-- A real tracer, for the test that a trace follows a job. -->
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-tracing-bridge-brave</artifactId><scope>test</scope></dependency>
     <!-- One suite runs on the adapters and on the JDBC back ends that they replace. -->
     <dependency><groupId>org.springframework.session</groupId><artifactId>spring-session-jdbc</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-jdbc</artifactId><scope>test</scope></dependency>
@@ -136,6 +140,7 @@
                 <additionalClasspathDependency><groupId>org.springframework.session</groupId><artifactId>spring-session-jdbc</artifactId><version>${spring.session3.version}</version></additionalClasspathDependency>
                 <additionalClasspathDependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-jdbc</artifactId><version>${spring.boot3.integration.version}</version></additionalClasspathDependency>
                 <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-websocket</artifactId><version>${spring.boot3.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>io.micrometer</groupId><artifactId>micrometer-tracing-bridge-brave</artifactId><version>${spring.boot3.tracing.version}</version></additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>
           </execution>

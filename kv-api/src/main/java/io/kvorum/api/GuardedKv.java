@@ -79,6 +79,11 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLif
   }
 
   @Override
+  public Duration callTimeout() {
+    return StoreLifeCycle.timeoutOf(kv);
+  }
+
+  @Override
   public boolean isClosedForGood() {
     return StoreLifeCycle.hasEnded(kv);
   }

@@ -767,6 +767,7 @@ public final class KvNode implements AutoCloseable {
      * process alive: when {@code main} has ended, or thrown, and no thread of yours is left, the
      * process ends, as if it was killed; so a server waits for something, or closes the node and
      * ends. An interrupt does not break off a start that has begun; the thread stays interrupted.
+     * Only while the JVM shuts down does an interrupt end the wait, with UnavailableException.
      *
      * <p>A replica that is named alone, at a fixed address and on an empty directory, first listens
      * for three election timeouts, 3 to 30 seconds. If a group calls the replica as its member, the

@@ -430,7 +430,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
               + " another one, or clear the flag with Thread.interrupted()",
           null);
     }
-    return scheduler.call(
+    return scheduler.callUntilExit(
         "kvorum-" + id + "-start",
         () -> {
           environment.checkLibraries();

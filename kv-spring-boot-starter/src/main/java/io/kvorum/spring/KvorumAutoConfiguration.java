@@ -49,6 +49,11 @@ public class KvorumAutoConfiguration {
   }
 
   @Bean
+  static StartupInterrupter kvorumStartupInterrupter() {
+    return new StartupInterrupter();
+  }
+
+  @Bean
   static BootLogLevels kvorumLogLevels() {
     return new BootLogLevels();
   }

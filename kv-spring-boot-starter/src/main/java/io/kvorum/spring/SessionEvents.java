@@ -13,6 +13,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.ApplicationCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,11 +129,7 @@ final class SessionEvents implements AutoCloseable {
     }
     published.set(commit.commitTs());
     for (Runnable event : events) {
-      try {
-        event.run();
-      } catch (RuntimeException | Error e) { // must not stop the events of other sessions
-        LOG.error("A listener of sessions has failed", e);
-      }
+      ApplicationCode.run(LOG, "A session listener failed", event::run);
     }
   }
 

@@ -3,12 +3,14 @@ package io.kvorum.spring;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StoreLifeCycle;
 import io.kvorum.raft.KvNode;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
@@ -58,6 +60,8 @@ final class TrainingRun {
         (store, method, arguments) ->
             switch (method.getName()) {
               case "withTimeout" -> store;
+              case "isClosedForGood" -> true; // so that background tasks do not retry
+              case "callTimeout" -> Duration.ZERO;
               case "equals" -> store == arguments[0];
               case "hashCode" -> System.identityHashCode(store);
               case "toString" -> "no store";
@@ -69,7 +73,7 @@ final class TrainingRun {
                     "a training run (spring.context.exit=onRefresh) has no store", null);
               }
             };
-    Class<?>[] types = {ReplicatedKv.class};
+    Class<?>[] types = {ReplicatedKv.class, StoreLifeCycle.class};
     return (ReplicatedKv) Proxy.newProxyInstance(ReplicatedKv.class.getClassLoader(), types, calls);
   }
 

@@ -2,12 +2,21 @@
 package io.kvorum.api.internal;
 
 import io.kvorum.api.ReplicatedKv;
+import java.time.Duration;
 
-/** A {@link ReplicatedKv} that can tell its end from an outage. */
+/** A {@link ReplicatedKv} that can tell its end from an outage, and how long its calls wait. */
 public interface StoreLifeCycle {
 
   /** Whether its node, group or client is closed, and no later call can succeed. Never blocks. */
   boolean isClosedForGood();
+
+  /** The timeout of this store's calls. */
+  Duration callTimeout();
+
+  /** As {@link #callTimeout}; the default of a node for a store that cannot tell. */
+  static Duration timeoutOf(ReplicatedKv kv) {
+    return kv instanceof StoreLifeCycle store ? store.callTimeout() : Duration.ofSeconds(10);
+  }
 
   /** As {@link #isClosedForGood}; false for a store that cannot tell. */
   static boolean hasEnded(ReplicatedKv kv) {

@@ -111,6 +111,11 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
   }
 
   @Override
+  public Duration callTimeout() {
+    return timeout;
+  }
+
+  @Override
   public ReplicatedKv withOneDeadline() {
     return new KvClient(router, threads, times, timeout, deadline());
   }

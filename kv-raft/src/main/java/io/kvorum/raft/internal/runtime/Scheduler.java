@@ -206,7 +206,15 @@ public final class Scheduler implements Ticker, AutoCloseable {
    * that Ratis starts from there are daemons, too.
    */
   public <T> T call(String name, Supplier<T> work) {
-    return Threads.call(work, task -> start(name, task), ticker);
+    return Threads.call(work, task -> start(name, task), ticker, /* endsAtExit= */ false);
+  }
+
+  /**
+   * As {@link #call}, but an interrupt during the JVM's shutdown ends the wait with an
+   * UnavailableException. The work then ends with the process, so it must be safe against a crash.
+   */
+  public <T> T callUntilExit(String name, Supplier<T> work) {
+    return Threads.call(work, task -> start(name, task), ticker, /* endsAtExit= */ true);
   }
 
   /**

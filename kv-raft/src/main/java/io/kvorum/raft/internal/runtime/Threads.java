@@ -2,9 +2,11 @@
 package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -12,6 +14,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -52,7 +55,7 @@ final class Threads {
         (task, pool) -> task.run());
   }
 
-  static <T> T call(Supplier<T> work, Executor thread, Ticker ticker) {
+  static <T> T call(Supplier<T> work, Executor thread, Ticker ticker, boolean endsAtExit) {
     CompletableFuture<T> result = new CompletableFuture<>();
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
     thread.execute(
@@ -63,8 +66,11 @@ final class Threads {
             failure.complete(e);
           }
         });
-    boolean unused =
-        Waiting.untilDone(CompletableFuture.anyOf(result, failure), YEAR_SECONDS, ticker);
+    CompletableFuture<?> end = CompletableFuture.anyOf(result, failure);
+    if (endsAtExit) {
+      awaitEndOrInterrupt(end);
+    }
+    boolean unused = Waiting.untilDone(end, YEAR_SECONDS, ticker);
     if (result.isDone()) {
       return result.join();
     }
@@ -77,6 +83,29 @@ final class Threads {
       throw error;
     }
     throw (RuntimeException) thrown;
+  }
+
+  private static void awaitEndOrInterrupt(CompletableFuture<?> end) {
+    try {
+      end.get(YEAR_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      if (isJvmExiting()) {
+        throw new UnavailableException("the JVM is shutting down", e);
+      }
+    } catch (ExecutionException | TimeoutException e) {
+      // The caller inspects the future.
+    }
+  }
+
+  /* The JDK has no query for this. The thread is not a hook, so nothing is removed. */
+  private static boolean isJvmExiting() {
+    try {
+      Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
+      return false;
+    } catch (IllegalStateException shutdownInProgress) {
+      return true;
+    }
   }
 
   static void report(Exception failure, TaskFailures failures) {

@@ -8,6 +8,7 @@ import io.kvorum.raft.observe.Call;
 import io.kvorum.raft.observe.CallOutcome;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.raft.observe.TimeObserver;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -56,14 +57,15 @@ public final class TimeObservers {
       return work.get();
     }
     long begin = begin();
+    List<Span> spans = started(call, /* isBlocking= */ true);
     T result;
     try {
       result = work.get();
     } catch (Throwable e) {
-      ended(call, begin, e);
+      ended(call, begin, spans, e);
       throw e;
     }
-    ended(call, begin, null);
+    ended(call, begin, spans, null);
     return result;
   }
 
@@ -76,15 +78,16 @@ public final class TimeObservers {
       return work.get();
     }
     long begin = begin();
+    List<Span> spans = started(call, /* isBlocking= */ false);
     T begun;
     try {
       begun = work.get();
     } catch (Throwable e) {
-      ended(call, begin, e);
+      ended(call, begin, spans, e);
       throw e;
     }
     CompletableFuture<?> unused =
-        end.apply(begun).whenComplete((result, error) -> ended(call, begin, error));
+        end.apply(begun).whenComplete((result, error) -> ended(call, begin, spans, error));
     return begun;
   }
 
@@ -94,11 +97,29 @@ public final class TimeObservers {
     return ticker.nanos();
   }
 
-  private void ended(Call call, long begin, @Nullable Throwable error) {
+  /* The last span comes first, because the scopes of a thread close in reverse order. */
+  private List<Span> started(Call call, boolean isBlocking) {
+    if (call != Call.TRANSACTION) {
+      return List.of();
+    }
+    List<Span> spans = new ArrayList<>();
+    tell(
+        observer -> {
+          if (observer instanceof TransactionObserver tracer) {
+            spans.add(0, new Span(tracer, tracer.transactionStarted(isBlocking)));
+          }
+        });
+    return spans;
+  }
+
+  private void ended(Call call, long begin, List<Span> spans, @Nullable Throwable error) {
     long nanos = ticker.nanos() - begin;
     Throwable cause = error instanceof CompletionException ? error.getCause() : error;
     CallOutcome outcome = CallOutcome.of(cause);
     tell(observer -> observer.called(call, outcome, nanos));
+    for (Span span : spans) {
+      tell(span.observer(), observer -> span.end().accept(cause));
+    }
   }
 
   /** An entry was applied. */
@@ -117,10 +138,16 @@ public final class TimeObservers {
 
   private void tell(Consumer<TimeObserver> what) {
     for (TimeObserver observer : all) {
-      if (!ApplicationCode.run(
-          LOG, "a TimeObserver failed and is removed", () -> what.accept(observer))) {
-        remove(observer);
-      }
+      tell(observer, what);
     }
   }
+
+  private void tell(TimeObserver observer, Consumer<TimeObserver> what) {
+    if (!ApplicationCode.run(
+        LOG, "a TimeObserver failed and is removed", () -> what.accept(observer))) {
+      remove(observer);
+    }
+  }
+
+  private record Span(TimeObserver observer, Consumer<@Nullable Throwable> end) {}
 }
