@@ -63,7 +63,7 @@
     <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Run time. -->
-    <jspecify.version>1.0.1</jspecify.version>             <!-- null annotations: kv-api's only dependency -->
+    <jspecify.version>1.0.1</jspecify.version>             <!-- null annotations -->
     <rocksdb.version>11.8.1</rocksdb.version>              <!-- storage engine -->
     <ratis.version>3.3.0</ratis.version>                   <!-- consensus -->
     <slf4j.version>2.0.20</slf4j.version>                  <!-- logging facade -->
@@ -396,7 +396,7 @@
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-Xlint:all,-processing,-serial,-options,-try,-classfile</arg>
                 <arg>-Werror</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF ${errorprone.otherLibraries}</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF -Xep:InlineMeSuggester:OFF ${errorprone.otherLibraries}</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -411,6 +411,15 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
+            <executions>
+              <execution>
+                <!-- Deprecated calls must keep working, so tests call them. -->
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.children="append"><arg>-Xlint:-deprecation</arg></compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <!-- The compiler takes the classes of a quick build for up to date, and would leave

@@ -264,6 +264,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLif
     return kv.openCursor(range, reverse, options);
   }
 
+  @Deprecated
   @Override
   public ScanPage scanPage(KeyRange range, boolean reverse, int limit, ReadOptions options) {
     return kv.scanPage(range, reverse, limit, options);
@@ -275,6 +276,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLif
     return kv.scanPage(token, limit);
   }
 
+  @Deprecated
   @Override
   public CompletableFuture<ScanPage> scanPageAsync(
       KeyRange range, boolean reverse, int limit, ReadOptions options) {

@@ -447,29 +447,42 @@ public final class KvMap<K, V> {
 
   /** All entries in the order of their keys, see {@link KvListing#stream} and {@link KvEntry}. */
   public Stream<Map.Entry<K, V>> stream() {
-    return stream(null, null);
+    return stored(format.range()).stream().map(format::toEntry);
   }
 
   /**
    * As {@link #stream()}, from {@code from}, inclusive, to {@code to}, exclusive; null is no bound.
+   * Null components at the end of a record key stand for the lowest values. Any other key is an
+   * exact bound.
+   *
+   * @deprecated use {@code entries().from(from).to(to).stream()}
    */
+  @Deprecated(since = "0.6")
   public Stream<Map.Entry<K, V>> stream(@Nullable K from, @Nullable K to) {
     return stored(format.range(from, to)).stream().map(format::toEntry);
   }
 
-  /** As {@link #stream(Object, Object)}, from the last entry downwards. */
+  /**
+   * As {@link #stream(Object, Object)}, from the last entry downwards.
+   *
+   * @deprecated use {@code entries().from(from).to(to).reverse().stream()}
+   */
+  @Deprecated(since = "0.6")
   public Stream<Map.Entry<K, V>> reverseStream(@Nullable K from, @Nullable K to) {
     return stored(format.range(from, to)).reverse().stream().map(format::toEntry);
   }
 
   /** The number of entries. This call scans all of them. */
   public long size() {
-    return size(null, null);
+    return entries().count();
   }
 
   /**
    * The number of entries from {@code from}, inclusive, to {@code to}, exclusive; null is no bound.
+   *
+   * @deprecated use {@code entries().from(from).to(to).count()}
    */
+  @Deprecated(since = "0.6")
   public long size(@Nullable K from, @Nullable K to) {
     return stored(format.range(from, to)).count();
   }

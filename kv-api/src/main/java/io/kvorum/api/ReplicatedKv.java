@@ -226,9 +226,8 @@ public interface ReplicatedKv {
    * makes writes exactly-once. The record holds outcomes in doubt while that node or client is
    * alive, and by default for an hour after its last sign of life. This is true for a killed
    * process, too. An outage of the group does not count towards that hour. A node's setting {@code
-   * sessionTimeToLive} changes this time, and has nothing to do with HTTP sessions. After more than
-   * a hundred thousand later writes a process may forget older outcomes. {@code Forgotten} does not
-   * mean that nothing was written.
+   * outcomeTimeToLive} changes this time. After more than a hundred thousand later writes a process
+   * may forget older outcomes. {@code Forgotten} does not mean that nothing was written.
    *
    * @throws UnavailableException if the answer was not found before the deadline
    * @throws InvalidArgumentException if no write can have this id
@@ -377,12 +376,24 @@ public interface ReplicatedKv {
     return openCursor(range, false, options);
   }
 
-  /** As {@link #openCursor(KeyRange)}, from the last key of the range downwards. */
+  /**
+   * As {@link #openCursor(KeyRange)}, from the last key of the range downwards.
+   *
+   * @deprecated use {@code entries(range).reverse()}, or {@link #openCursor(KeyRange, boolean,
+   *     ReadOptions)}
+   */
+  @Deprecated(since = "0.6")
   default MvccCursor openReverseCursor(KeyRange range) {
     return openReverseCursor(range, DefaultRead.OPTIONS);
   }
 
-  /** As {@link #openCursor(KeyRange, ReadOptions)}, from the last key of the range downwards. */
+  /**
+   * As {@link #openCursor(KeyRange, ReadOptions)}, from the last key of the range downwards.
+   *
+   * @deprecated use {@code entries(range).reverse()}, or {@link #openCursor(KeyRange, boolean,
+   *     ReadOptions)}
+   */
+  @Deprecated(since = "0.6")
   default MvccCursor openReverseCursor(KeyRange range, ReadOptions options) {
     return openCursor(range, true, options);
   }
@@ -441,11 +452,12 @@ public interface ReplicatedKv {
   }
 
   /**
-   * The first page of a scan, with the range that remains and the timestamp that was read. For
-   * pagination use {@link #entries}.
+   * The first page of a scan, with the range that remains and the timestamp that was read.
    *
    * @param limit the maximum number of keys on the page, 1 or more
+   * @deprecated use {@link #entries} and {@link KvListing#page}
    */
+  @Deprecated(since = "0.6")
   ScanPage scanPage(KeyRange range, boolean reverse, int limit, ReadOptions options);
 
   /**
@@ -560,7 +572,13 @@ public interface ReplicatedKv {
   CompletableFuture<List<KeyValue>> reverseScanAsync(
       KeyRange range, int limit, ReadOptions options);
 
-  /** See {@link #scanPage(KeyRange, boolean, int, ReadOptions)}. */
+  /**
+   * See {@link #scanPage(KeyRange, boolean, int, ReadOptions)}.
+   *
+   * @deprecated use {@link #scanAsync} or {@link #reverseScanAsync}, and {@link #entries} for
+   *     pagination
+   */
+  @Deprecated(since = "0.6")
   CompletableFuture<ScanPage> scanPageAsync(
       KeyRange range, boolean reverse, int limit, ReadOptions options);
 

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * #from} returns a new object.
  *
  * <pre>{@code
- * Routes routes = Routes.all("a").from("h".getBytes(UTF_8), "b").from("q".getBytes(UTF_8), "c");
- * node.groups().route(routes); // once, when all three groups run
- * ReplicatedKv kv = node.groups().sharded();
+ * node.groups().route(Routes.all(KvGroups.FIRST));
+ * node.groups().move(KeyRange.from("q".getBytes(UTF_8)), "c", Duration.ofMinutes(1));
+ * ReplicatedKv kv = node.kv();
  * kv.write(List.of(Mutation.put(adam, value), Mutation.put(zoe, value))); // both or none
  * return kv.scan(KeyRange.all(), 100); // one moment of all groups
  * }</pre>

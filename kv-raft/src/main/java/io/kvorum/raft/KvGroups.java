@@ -53,7 +53,8 @@ public final class KvGroups {
    * The name of the first group in routes. After {@code route(Routes.all(FIRST))}, the keys of
    * {@link KvNode#kv} can be {@link #move moved} to additional groups while the service runs. From
    * then on {@link KvNode#kv} and {@link KvorumClient#kv()} are the store that {@link #sharded}
-   * describes, and only {@link #backup} and {@link #keepBackups} back it up. That cannot be undone.
+   * describes, and only {@link #backup} and {@link KvNode#keepClusterBackups} back it up. That
+   * cannot be undone.
    */
   public static final String FIRST = Sharding.FIRST;
 
@@ -319,11 +320,11 @@ public final class KvGroups {
    * <p>These groups are written only through this store: they refuse keys that they do not hold.
    * Keys that a group held before, outside of its range, are not seen.
    *
-   * <p>Most services need only {@link KvNode#kv()}, which can be {@link #FIRST spread} over groups
-   * too.
-   *
    * @throws UnavailableException if no routes are defined
+   * @deprecated include {@link #FIRST} in the routes, and use {@link KvNode#kv()}. A store whose
+   *     routes began without that group still needs this method
    */
+  @Deprecated(since = "0.6")
   public ReplicatedKv sharded() {
     return sharding.kv();
   }
@@ -354,7 +355,9 @@ public final class KvGroups {
    *
    * @param every time between two backups of everything, 1 minute or more; a restore carries out
    *     the commits since the last one
+   * @deprecated use {@link KvNode#keepClusterBackups}, which fails over
    */
+  @Deprecated(since = "0.6")
   public GroupsBackup keepBackups(Path folder, Duration every) {
     return services.keepBackups(folder, every);
   }

@@ -59,7 +59,8 @@ import org.jspecify.annotations.Nullable;
  * the others go on without it. {@link #failure()} tells the reason, and reads and writes throw
  * StoreFailedException. Close the node, fix the cause, and start it again.
  *
- * <p><b>Threads.</b> All methods may be called from any thread. Nodes of one process share nothing.
+ * <p><b>Threads.</b> All methods may be called from any thread. Nodes of one process share only the
+ * threads of Netty and RocksDB.
  */
 public final class KvNode implements AutoCloseable {
 
@@ -228,10 +229,11 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * The level of the features that the cluster uses: 1 for those of version 0.1, 2 for 0.2, and 3
-   * for 0.3 and 0.4. It rises by itself once all nodes run a release that knows the next one,
-   * unless a node {@link Builder#holdFeatureLevel holds} it. From then on no node can go back to a
-   * release of a lower level. Additional groups follow the first one, and never rise above it.
+   * The level of the features that the cluster uses: 1 for those of version 0.1, 2 for 0.2, 3 for
+   * 0.3 and 0.4, and 4 from 0.5 on. It rises by itself once all nodes run a release that knows the
+   * next one, unless a node {@link Builder#holdFeatureLevel holds} it. From then on no node can go
+   * back to a release of a lower level. Additional groups follow the first one, and never rise
+   * above it.
    */
   public int featureLevel() {
     return first().featureLevel();
@@ -308,18 +310,21 @@ public final class KvNode implements AutoCloseable {
    *
    * @param every time between two backups, 1 minute or more; a restore carries out the commits
    *     since the last one
+   * @deprecated use {@link #keepClusterBackups}, which fails over and also works after sharding
    */
+  @Deprecated(since = "0.6")
   public ContinuousBackup keepBackups(Path folder, Duration every) {
     return first().keepBackups(folder, every);
   }
 
   /**
    * Lets the cluster keep every commit of its store in a folder that all nodes reach, such as a
-   * bucket. Call it on every node, at each start. One node then does the work of {@link
-   * #keepBackups}, or of {@link KvGroups#keepBackups} once there are routes, and another node takes
-   * over when that one is lost. Every node reports the folder's {@link #backupAge}. This returns at
-   * once, and the node's part ends when the node or the result is closed. Pass the same folder to
-   * {@link Builder#checkBackupsBeforeFounding}.
+   * bucket. Call it on every node, at each start. One node then archives the commits, so that
+   * {@link Builder#restore(Path, Instant)} can go to any time since the first backup, or to one
+   * point a minute in a sharded store. Another node takes over when that one is lost. Every node
+   * reports the folder's {@link #backupAge}. This returns at once, and the node's part ends when
+   * the node or the result is closed. Pass the same folder to {@link
+   * Builder#checkBackupsBeforeFounding}.
    *
    * @param every time between two full backups, 1 minute or more
    */
@@ -479,8 +484,9 @@ public final class KvNode implements AutoCloseable {
 
     /**
      * The id of this node, and the address under which the other nodes reach it. With {@link
-     * #seeds}, both have defaults. A node with this setting alone founds a group of one; the usual
-     * way is to add {@link #seeds} and {@link #replicas replicas(3)}.
+     * #seeds}, both have defaults. A node with this setting alone founds a group of one. <b>That
+     * use is deprecated</b>, because a lost disk can then split the cluster. Add {@link #seeds} and
+     * {@link #replicas replicas(3)}, or use {@link KvNode#open} for a single node.
      */
     Builder peer(String id, String address);
 
@@ -610,9 +616,11 @@ public final class KvNode implements AutoCloseable {
      * {@code host:port,host:port}, and {@link #peer(String, String)} with the address under which
      * the others reach this replica. {@link #start} asks these members for all others. The replica
      * then gets a copy of the data in the background, and votes once it has everything. Later
-     * starts may use the same settings. The usual way is {@link #seeds} with {@link #replicas
-     * replicas(3)} instead.
+     * starts may use the same settings.
+     *
+     * @deprecated use {@link #seeds}, which only joins unless {@link #replicas} is set
      */
+    @Deprecated(since = "0.6")
     default Builder join(String addresses) {
       throw new UnsupportedOperationException("this builder joins no group");
     }
@@ -697,9 +705,20 @@ public final class KvNode implements AutoCloseable {
     /**
      * How long the outcomes of this node's writes are remembered after its last sign of life, from
      * 1 s to 24 h; 1 h by default. For that long, {@link ReplicatedKv#outcomeOf} can still answer
-     * after the node was killed. This setting has nothing to do with HTTP sessions; its Spring
-     * property is {@code kvorum.outcome-time-to-live}.
+     * after the node was killed.
+     *
+     * @since 0.6
      */
+    default Builder outcomeTimeToLive(Duration timeToLive) {
+      return sessionTimeToLive(timeToLive);
+    }
+
+    /**
+     * The former name of {@link #outcomeTimeToLive}.
+     *
+     * @deprecated use {@link #outcomeTimeToLive}
+     */
+    @Deprecated(since = "0.6")
     Builder sessionTimeToLive(Duration timeToLive);
 
     /**
@@ -749,8 +768,9 @@ public final class KvNode implements AutoCloseable {
 
     /**
      * As {@link #restore(Path)}, with the state at a moment, by the clock of the group. Between two
-     * backups it takes the commits that {@link KvNode#keepBackups} has kept; without them it is
-     * refused. For a moment after the last commit that is known, this is the state of that commit.
+     * backups it takes the commits that {@link KvNode#keepClusterBackups} has kept; without them it
+     * is refused. For a moment after the last commit that is known, this is the state of that
+     * commit.
      */
     default Commit restore(Path source, Instant time) {
       ArgumentChecks.notNull(time, "time");

@@ -87,7 +87,10 @@ public final class KvorumClient implements AutoCloseable {
    *
    * @throws io.kvorum.api.UnavailableException if none are defined, or the cluster does not answer
    *     within the request timeout
+   * @deprecated use {@link #kv()}. A store whose routes began without {@link KvGroups#FIRST} still
+   *     needs this method
    */
+  @Deprecated(since = "0.6")
   public ReplicatedKv sharded() {
     return remote.sharded();
   }

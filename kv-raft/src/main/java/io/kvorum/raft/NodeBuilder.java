@@ -164,6 +164,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   }
 
   @Override
+  @Deprecated
   public KvNode.Builder join(String addresses) {
     join = addressList(addresses);
     return this;
@@ -327,6 +328,14 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
     return this;
   }
 
+  @Override
+  public KvNode.Builder outcomeTimeToLive(Duration timeToLive) {
+    between(timeToLive, MIN_SESSION, MAX_SESSION, "outcomeTimeToLive");
+    sessionTimeToLive = timeToLive;
+    return this;
+  }
+
+  @Deprecated
   @Override
   public KvNode.Builder sessionTimeToLive(Duration timeToLive) {
     between(timeToLive, MIN_SESSION, MAX_SESSION, "sessionTimeToLive");

@@ -66,7 +66,7 @@ final class JobLocks {
   }
 
   void announce(Lease lease, UUID process) {
-    lease.announce(processes, process, NOTHING);
+    lease.register(processes, process, NOTHING);
   }
 
   boolean isFree(Transaction tx, String name) {

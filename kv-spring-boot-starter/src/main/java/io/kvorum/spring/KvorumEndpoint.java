@@ -3,6 +3,7 @@ package io.kvorum.spring;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.internal.LockKeys.Seat;
@@ -113,7 +114,7 @@ final class KvorumEndpoint {
   private static void addLocks(Map<String, Object> status, ReplicatedKv kv) {
     List<Map<String, Object>> locks = new ArrayList<>();
     // Backwards, so that the limit leaves out waiters before holders.
-    try (MvccCursor cursor = kv.openReverseCursor(LockKeys.ALL)) {
+    try (MvccCursor cursor = kv.openCursor(LockKeys.ALL, true, ReadOptions.linearizable())) {
       while (locks.size() < MAX_SHOWN && cursor.next()) {
         SeatKey key = SeatKey.decode(cursor.key());
         Ticket ticket = Ticket.decode(cursor.key());

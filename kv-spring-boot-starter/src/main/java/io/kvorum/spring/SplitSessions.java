@@ -15,13 +15,11 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -269,9 +267,7 @@ final class SplitSessions {
     Due end = new Due(now + 1, new UUID(0, 0));
     List<Due> due;
     do {
-      try (Stream<Map.Entry<Due, byte[]>> entries = queue.stream(null, end)) {
-        due = entries.limit(CLEANED_AT_ONCE).map(Map.Entry::getKey).toList();
-      }
+      due = queue.keys().to(end).page(null, CLEANED_AT_ONCE).items();
       CompletableFuture.allOf(
               due.stream()
                   .map(entry -> kv.transactAsync(tx -> cleanUp(tx, entry)))

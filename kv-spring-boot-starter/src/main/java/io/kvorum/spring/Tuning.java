@@ -38,7 +38,7 @@ final class Tuning {
     set(
         "outcome-time-to-live",
         values.duration("outcome-time-to-live"),
-        builder::sessionTimeToLive);
+        builder::outcomeTimeToLive);
     set("upload-time-to-live", values.duration("upload-time-to-live"), builder::uploadTimeToLive);
   }
 

@@ -5,7 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.backup.ClusterBackup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,8 +17,8 @@ final class BackupGuide {
 
   // guide: keep
   /** Keeps every commit, and adds a backup of everything once a day. */
-  static ContinuousBackup keep(KvNode node, Path folder) {
-    return node.keepBackups(folder, Duration.ofDays(1));
+  static ClusterBackup keep(KvNode node, Path folder) {
+    return node.keepClusterBackups(folder, Duration.ofDays(1));
   }
 
   // guide ends

@@ -7,7 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Commit;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.testkit.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,22 +23,24 @@ class BackupGuideTest {
 
   @TempDir Path folder;
 
+  private static boolean isRestorable(Path backups, Commit commit) {
+    return BackupFolder.holdsBackups(backups)
+        && BackupFolder.verify(backups).spans().stream()
+            .anyMatch(span -> span.last() >= commit.timestamp());
+  }
+
   @Test
   void aMomentComesBack() {
     Path backups = folder.resolve("backups");
     Instant between;
     try (KvNode node = KvNode.open(folder.resolve("old"))) {
       Commit good = node.kv().put(KEY, "good".getBytes(UTF_8));
-      try (ContinuousBackup kept = BackupGuide.keep(node, backups)) {
-        await()
-            .atMost(Duration.ofSeconds(30))
-            .until(() -> kept.reached().index() >= good.position().index());
+      try (ClusterBackup unused = BackupGuide.keep(node, backups)) {
+        await().atMost(Duration.ofSeconds(30)).until(() -> isRestorable(backups, good));
         between = Instant.now(); // the first backup is older: no earlier moment comes back
         await().until(() -> Instant.now().isAfter(between.plusMillis(5)));
         Commit bad = node.kv().put(KEY, "bad".getBytes(UTF_8));
-        await()
-            .atMost(Duration.ofSeconds(30))
-            .until(() -> kept.reached().index() >= bad.position().index());
+        await().atMost(Duration.ofSeconds(30)).until(() -> isRestorable(backups, bad));
       }
     }
     assertThat(BackupGuide.prune(backups).isSound()).isTrue();

@@ -13,6 +13,7 @@ import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnknownGroupException;
 import io.kvorum.raft.KvGroup;
+import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
@@ -50,11 +51,8 @@ class GroupExamplesTest {
   void groupsAreOneStore(@TempDir Path folder) {
     try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
       KvNode node = cluster.awaitLeader();
-      for (String group : List.of("a", "b", "c")) {
-        String unused = node.groups().add(group, cluster.group()).awaitLeader(PATIENCE);
-      }
+      String unused = node.groups().add("c", cluster.group()).awaitLeader(PATIENCE);
       assertThat(spread(node)).extracting(KeyValue::key).containsExactly(adam, zoe);
-      assertThat(node.groups().get("a").kv().get(adam)).isEqualTo(value);
       assertThat(node.groups().get("c").kv().get(zoe)).isEqualTo(value);
       assertThat(holder(node, zoe)).isEqualTo("c, led by " + node.id());
     }
@@ -62,9 +60,9 @@ class GroupExamplesTest {
 
   private List<KeyValue> spread(KvNode node) {
     // javadoc: Routes
-    Routes routes = Routes.all("a").from("h".getBytes(UTF_8), "b").from("q".getBytes(UTF_8), "c");
-    node.groups().route(routes); // once, when all three groups run
-    ReplicatedKv kv = node.groups().sharded();
+    node.groups().route(Routes.all(KvGroups.FIRST));
+    node.groups().move(KeyRange.from("q".getBytes(UTF_8)), "c", Duration.ofMinutes(1));
+    ReplicatedKv kv = node.kv();
     kv.write(List.of(Mutation.put(adam, value), Mutation.put(zoe, value))); // both or none
     return kv.scan(KeyRange.all(), 100); // one moment of all groups
     // javadoc ends

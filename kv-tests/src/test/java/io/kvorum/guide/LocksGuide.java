@@ -55,7 +55,7 @@ final class LocksGuide {
   // guide: registry
   static Map<String, String> announce(ReplicatedKv kv, Lease lease, String id, String address) {
     KvMap<String, String> services = kv.map("services/", Codec.utf8(), Codec.utf8());
-    lease.announce(services, id, address); // there until the lease is closed, or this process dies
+    lease.register(services, id, address); // there until the lease is closed, or this process dies
     return services.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
   // guide ends

@@ -4,7 +4,6 @@ package io.kvorum.guide;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvCluster;
@@ -23,16 +22,6 @@ final class PlacementGuide {
     node.groups().route(Routes.all(KvGroups.FIRST));
     node.cluster().createGroup("orders", timeout);
     node.groups().move(KeyRange.prefix("orders/".getBytes(UTF_8)), "orders", timeout);
-  }
-
-  // guide ends
-
-  // guide: group
-  /** Any node may call this, at each start. */
-  static ReplicatedKv orders(KvNode node) {
-    node.cluster().createGroup("orders", Duration.ofMinutes(1));
-    node.groups().route(Routes.all("orders"));
-    return node.groups().sharded();
   }
 
   // guide ends

@@ -58,8 +58,9 @@ class PlacementGuideTest {
   void aGroupIsCreatedByItsName() {
     try (KvNode node = startFirstOfThree()) {
       byte[] key = "a".getBytes(UTF_8);
-      var unused = PlacementGuide.orders(node).put(key, key);
-      assertThat(PlacementGuide.orders(node).get(key)).isEqualTo(key);
+      PlacementGuide.spread(node, Duration.ofMinutes(1));
+      var unused = node.kv().put(key, key);
+      assertThat(node.kv().get(key)).isEqualTo(key);
       assertThat(node.cluster().status().groups())
           .extracting(ClusterStatus.Group::lacking)
           .containsExactly(2, 2);

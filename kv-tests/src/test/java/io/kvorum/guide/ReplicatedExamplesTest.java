@@ -213,7 +213,7 @@ class ReplicatedExamplesTest {
   void aCursorTellsItsTimestamp() {
     KeyRange range = KeyRange.prefix(bytes("told/"));
     Commit first = kv.put(bytes("told/1"), value);
-    try (MvccCursor cursor = kv.openReverseCursor(range)) {
+    try (MvccCursor cursor = kv.openCursor(range, true, ReadOptions.linearizable())) {
       Commit second = kv.put(bytes("told/2"), value);
       assertThat(cursor.readTimestamp()).isBetween(first.timestamp(), second.timestamp() - 1);
       ReadOptions same = ReadOptions.at(cursor.readTimestamp());

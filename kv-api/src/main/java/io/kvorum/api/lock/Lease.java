@@ -189,7 +189,12 @@ public final class Lease implements AutoCloseable {
     return seat == null || seat.isFree() ? Optional.empty() : Optional.of(seat.holder());
   }
 
-  /** As {@link #register}, for an entry that stays as it is until the lease is closed. */
+  /**
+   * As {@link #register}, for an entry that stays as it is until the lease is closed.
+   *
+   * @deprecated use {@link #register}, whose result you may ignore
+   */
+  @Deprecated(since = "0.6")
   public <K, V> void announce(KvMap<K, V> map, K key, V value) {
     Announcement<V> unused = register(map, key, value);
   }

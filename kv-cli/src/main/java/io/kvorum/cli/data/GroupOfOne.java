@@ -7,6 +7,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
@@ -121,8 +122,7 @@ final class GroupOfOne implements KeySpace {
 
   @Override
   public void forEach(KeyRange range, boolean reverse, Visitor visitor) {
-    try (MvccCursor cursor =
-        reverse ? node.kv().openReverseCursor(range) : node.kv().openCursor(range)) {
+    try (MvccCursor cursor = node.kv().openCursor(range, reverse, ReadOptions.linearizable())) {
       boolean goesOn = true;
       while (goesOn && cursor.next()) {
         goesOn = visitor.visitAt(cursor, cursor.expireAt());

@@ -50,6 +50,7 @@ public final class ReplicaCommand implements Callable<Integer> {
             Spread::read));
   }
 
+  @SuppressWarnings("deprecation") // the setting join still works
   private KvNode start() {
     LogFile.open(log);
     KvNode.Builder builder = KvNode.builder().dataDir(dir).peer(id, address).fsmSyncMode(syncMode);

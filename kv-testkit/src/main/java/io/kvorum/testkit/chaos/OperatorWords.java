@@ -214,6 +214,7 @@ final class OperatorWords {
     node.groups().move(KeyRange.of(start, bytes(words[2])), other, timeout(words));
   }
 
+  @SuppressWarnings("deprecation") // deprecated calls are tested too
   private synchronized void keep(KvNode node, String[] words) {
     if (Boolean.parseBoolean(words[1])) {
       if (keptGroups == null) {

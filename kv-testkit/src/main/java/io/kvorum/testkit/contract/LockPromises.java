@@ -205,8 +205,8 @@ final class LockPromises {
     ReplicatedKv kv = replicas.get(0);
     KvMap<String, String> services = kv.map(prefix, Codec.utf8(), Codec.utf8());
     try (Lease lease = Lease.open(replicas.get(replicas.size() - 1), SHORT_LIFE)) {
-      lease.announce(services, "a", "host-a");
-      lease.announce(services, "b", "host-b");
+      lease.register(services, "a", "host-a");
+      lease.register(services, "b", "host-b");
       equal("host-a", services.get("a"), "announced");
       Commit gone = services.remove("a");
       Commit taken = services.put("b", "host-c");

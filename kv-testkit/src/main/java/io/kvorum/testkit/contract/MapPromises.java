@@ -40,6 +40,7 @@ final class MapPromises {
     return kv.map(prefix, Codec.utf8(), Codec.int64());
   }
 
+  @SuppressWarnings("deprecation") // deprecated calls are tested too
   private static void puts(List<ReplicatedKv> replicas, String prefix) {
     KvMap<String, Long> writer = map(replicas.get(0), prefix + "a/");
     Commit one = writer.put("one", 1L);
@@ -99,6 +100,7 @@ final class MapPromises {
     equal(30L, map(replicas.get(0), prefix).get("count"), "the count");
   }
 
+  @SuppressWarnings("deprecation") // deprecated calls are tested too
   private static void order(List<ReplicatedKv> replicas, String prefix) {
     Map<Long, String> entries = new TreeMap<>();
     for (long i = 0; i < MANY; i++) {

@@ -121,6 +121,7 @@ final class ReadPromises {
     }
   }
 
+  @SuppressWarnings("deprecation") // deprecated calls are tested too
   private static void invalid(List<ReplicatedKv> replicas, String prefix) {
     for (ReplicatedKv kv : replicas) {
       write(kv, prefix, "1", "a");

@@ -623,6 +623,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
     return times.time(Call.SCAN, () -> read(range, true, limit, options, Kind.LIST).entries());
   }
 
+  @Deprecated
   @Override
   public ScanPage scanPage(KeyRange range, boolean reverse, int limit, ReadOptions options) {
     return times.time(
@@ -654,6 +655,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
         () -> readAsync(range, true, limit, options, Kind.LIST).thenApply(Scanned::entries));
   }
 
+  @Deprecated
   @Override
   public CompletableFuture<ScanPage> scanPageAsync(
       KeyRange range, boolean reverse, int limit, ReadOptions options) {
