@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.StoredEntry;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,41 @@ public interface StoreReader {
       }
     }
     return found;
+  }
+
+  /**
+   * As {@link #getAllAt}, with the timestamps of each entry.
+   *
+   * @hidden
+   */
+  default List<StoredEntry> entriesAt(List<byte[]> keys, long ts) {
+    return keys.stream()
+        .flatMap(key -> entriesAt(KeyRange.only(key), false, 1, ts).stream())
+        .toList();
+  }
+
+  /**
+   * As {@link #scanAt} or {@link #reverseScanAt}, with the timestamps of each entry.
+   *
+   * @hidden
+   */
+  default List<StoredEntry> entriesAt(KeyRange range, boolean reverse, int limit, long ts) {
+    List<StoredEntry> found = new ArrayList<>();
+    try (MvccCursor cursor = openCursor(range, ts, reverse)) {
+      while (found.size() < limit && cursor.next()) {
+        found.add(StoredEntry.at(cursor));
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Whether each call is a round trip to another node.
+   *
+   * @hidden
+   */
+  default boolean isRemote() {
+    return false;
   }
 
   @Nullable LargeReference largeAt(byte[] key, long ts);

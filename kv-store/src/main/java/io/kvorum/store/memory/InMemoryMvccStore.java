@@ -18,6 +18,7 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.ConflictCounters;
 import io.kvorum.store.PlainWrites;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -113,12 +115,22 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   @Override
   public List<KeyValue> scanAt(KeyRange range, int limit, long ts) {
-    return scan(range, limit, ts, false);
+    return scan(range, limit, ts, false, MvccCursor::entry);
   }
 
   @Override
   public List<KeyValue> reverseScanAt(KeyRange range, int limit, long ts) {
-    return scan(range, limit, ts, true);
+    return scan(range, limit, ts, true, MvccCursor::entry);
+  }
+
+  /**
+   * Public for the replica; no part of the API.
+   *
+   * @hidden
+   */
+  @Override
+  public List<StoredEntry> entriesAt(KeyRange range, boolean reverse, int limit, long ts) {
+    return scan(range, limit, ts, reverse, StoredEntry::at);
   }
 
   @Override
@@ -531,13 +543,14 @@ public final class InMemoryMvccStore implements CheckpointableStore {
     return new MemoryCursor(handles, now, range, ts, reverse);
   }
 
-  private List<KeyValue> scan(KeyRange range, int limit, long ts, boolean reverse) {
+  private <T> List<T> scan(
+      KeyRange range, int limit, long ts, boolean reverse, Function<MvccCursor, T> read) {
     return call(
         () -> {
           MemoryCursor cursor = cursor(range, ts, reverse);
-          List<KeyValue> found = new ArrayList<>();
+          List<T> found = new ArrayList<>();
           while (found.size() < limit && cursor.next()) {
-            found.add(cursor.entry());
+            found.add(read.apply(cursor));
           }
           return found;
         });

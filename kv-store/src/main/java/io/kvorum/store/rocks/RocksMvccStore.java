@@ -17,6 +17,7 @@ import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.ConflictCounters;
 import io.kvorum.store.MemoryBudget;
@@ -236,22 +237,55 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   @Override
   public List<KeyValue> scanAt(KeyRange range, int limit, long ts) {
-    return scan(range, limit, ts, false);
+    return scan(range, limit, ts, false, MvccCursor::entry);
   }
 
   @Override
   public List<KeyValue> reverseScanAt(KeyRange range, int limit, long ts) {
-    return scan(range, limit, ts, true);
+    return scan(range, limit, ts, true, MvccCursor::entry);
   }
 
-  private List<KeyValue> scan(KeyRange range, int limit, long ts, boolean reverse) {
+  /**
+   * Public for the replica; no part of the API.
+   *
+   * @hidden
+   */
+  @Override
+  public List<StoredEntry> entriesAt(KeyRange range, boolean reverse, int limit, long ts) {
+    return scan(range, limit, ts, reverse, StoredEntry::at);
+  }
+
+  /**
+   * Public for the replica; no part of the API.
+   *
+   * @hidden
+   */
+  @Override
+  public List<StoredEntry> entriesAt(List<byte[]> keys, long ts) {
+    List<StoredEntry> found = new ArrayList<>(keys.size());
+    for (byte[] key : keys) {
+      byte[] version = liveAt(key, ts);
+      if (version != null) {
+        KeyValue entry =
+            VersionBytes.isLarge(version)
+                ? KeyValue.large(key.clone(), VersionBytes.reference(version).length())
+                : new KeyValue(key.clone(), VersionBytes.value(key, version));
+        found.add(
+            new StoredEntry(entry, VersionBytes.commitTs(version), VersionBytes.expireAt(version)));
+      }
+    }
+    return found;
+  }
+
+  private <T> List<T> scan(
+      KeyRange range, int limit, long ts, boolean reverse, Function<MvccCursor, T> read) {
     ArgumentChecks.range(range);
     ArgumentChecks.timestamp(ts, "ts");
-    List<KeyValue> found = new ArrayList<>();
+    List<T> found = new ArrayList<>();
     live.enter(); // for all of it: a restore must not close the cursor half way
     try (MvccCursor cursor = cursor(range, ts, reverse)) {
       while (found.size() < limit && cursor.next()) {
-        found.add(cursor.entry());
+        found.add(read.apply(cursor));
       }
     } finally {
       live.exit();

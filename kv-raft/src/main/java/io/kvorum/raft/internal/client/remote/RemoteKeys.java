@@ -2,9 +2,9 @@
 package io.kvorum.raft.internal.client.remote;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
@@ -29,7 +29,7 @@ final class RemoteKeys {
   private final Failover members;
   private final List<byte[]> keys;
   private final Deadline deadline;
-  private final List<KeyValue> found = new ArrayList<>();
+  private final List<StoredEntry> found = new ArrayList<>();
   private int done;
   private boolean sendsLists = true;
 
@@ -40,7 +40,7 @@ final class RemoteKeys {
   }
 
   /** Reads at a timestamp that the member finds for all of the keys. */
-  List<KeyValue> read(RemoteTimestamps timestamps, ReadOptions options) {
+  List<StoredEntry> read(RemoteTimestamps timestamps, ReadOptions options) {
     if (options instanceof ReadOptions.At || keys.size() == 1) {
       return readRest(() -> timestamps.read(options, deadline));
     }
@@ -60,11 +60,11 @@ final class RemoteKeys {
   }
 
   /** Reads at a timestamp that was found for these keys before. */
-  List<KeyValue> readAt(long ts) {
+  List<StoredEntry> readAt(long ts) {
     return readRest(() -> Protos.applied(ts));
   }
 
-  private List<KeyValue> readRest(Supplier<ReadProto.Builder> read) {
+  private List<StoredEntry> readRest(Supplier<ReadProto.Builder> read) {
     while (done < keys.size()) {
       take(ask(read.get()));
     }
@@ -96,7 +96,7 @@ final class RemoteKeys {
   private void take(ResultProto page) {
     for (EntryProto entry : page.getEntriesList()) {
       found.add(
-          Protos.entry(
+          Protos.stored(
               sendsLists ? entry : entry.toBuilder().setKey(Protos.bytes(keys.get(done))).build()));
     }
     done += Math.max(1, page.getKeysRead());

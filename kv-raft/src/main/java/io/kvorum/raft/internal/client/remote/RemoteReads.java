@@ -7,6 +7,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.LargeReads;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
@@ -53,7 +54,7 @@ final class RemoteReads extends GroupReads {
 
   @Override
   public List<KeyValue> getAll(List<byte[]> keys, ReadOptions options, Deadline deadline) {
-    return new RemoteKeys(members, keys, deadline).read(timestamps, options);
+    return StoredEntry.plain(new RemoteKeys(members, keys, deadline).read(timestamps, options));
   }
 
   private CompletableFuture<Failover.Answered> ask(
@@ -80,26 +81,27 @@ final class RemoteReads extends GroupReads {
   @Override
   public CompletableFuture<Scanned> scanAsync(
       KeyRange range, boolean reverse, int limit, ReadOptions options, Deadline deadline) {
-    return scan(members, timestamps.read(options, deadline), range, reverse, limit, deadline);
+    List<StoredEntry> found = new ArrayList<>();
+    return pages(
+            members,
+            timestamps.read(options, deadline).setReverse(reverse),
+            range,
+            limit,
+            found,
+            deadline)
+        .thenApply(ts -> new Scanned(StoredEntry.plain(found), ts));
   }
 
-  /** Reads page after page, all at the timestamp of the first page. */
-  static CompletableFuture<Scanned> scan(
-      Failover members,
-      ReadProto.Builder first,
-      KeyRange range,
-      boolean reverse,
-      int limit,
-      Deadline deadline) {
-    return pages(members, first.setReverse(reverse), range, limit, new ArrayList<>(), deadline);
-  }
-
-  private static CompletableFuture<Scanned> pages(
+  /**
+   * Reads page after page into a list, all at the timestamp of the first page, and returns that
+   * timestamp.
+   */
+  static CompletableFuture<Long> pages(
       Failover members,
       ReadProto.Builder read,
       KeyRange range,
       int limit,
-      List<KeyValue> found,
+      List<StoredEntry> found,
       Deadline deadline) {
     read.setKeys(Protos.range(range)).setLimit(Math.max(0, limit - found.size()));
     return members
@@ -108,12 +110,13 @@ final class RemoteReads extends GroupReads {
             answered -> {
               ResultProto page = answered.result();
               long ts = members.reached(page.getTimestamp());
-              page.getEntriesList().forEach(entry -> found.add(Protos.entry(entry)));
+              page.getEntriesList().forEach(entry -> found.add(Protos.stored(entry)));
               if (!page.getMore() || found.size() >= limit) {
-                return CompletableFuture.completedFuture(new Scanned(found, ts));
+                return CompletableFuture.completedFuture(ts);
               }
               boolean reverse = read.getReverse();
-              KeyRange rest = Ranges.after(range, found.get(found.size() - 1).key(), reverse);
+              KeyRange rest =
+                  Ranges.after(range, found.get(found.size() - 1).entry().key(), reverse);
               return pages(
                   members, Protos.applied(ts).setReverse(reverse), rest, limit, found, deadline);
             });

@@ -9,6 +9,7 @@ import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
@@ -73,6 +74,16 @@ final class RemoteStore implements StoreReader {
 
   @Override
   public List<KeyValue> getAllAt(List<byte[]> keys, long ts) {
+    return StoredEntry.plain(entriesAt(keys, ts));
+  }
+
+  @Override
+  public boolean isRemote() {
+    return true;
+  }
+
+  @Override
+  public List<StoredEntry> entriesAt(List<byte[]> keys, long ts) {
     return new RemoteKeys(members, keys, ofQuestion.get()).readAt(ts);
   }
 
@@ -86,21 +97,24 @@ final class RemoteStore implements StoreReader {
 
   @Override
   public List<KeyValue> scanAt(KeyRange range, int limit, long ts) {
-    return scan(range, false, limit, ts);
+    return StoredEntry.plain(entriesAt(range, false, limit, ts));
   }
 
   @Override
   public List<KeyValue> reverseScanAt(KeyRange range, int limit, long ts) {
-    return scan(range, true, limit, ts);
+    return StoredEntry.plain(entriesAt(range, true, limit, ts));
   }
 
-  private List<KeyValue> scan(KeyRange range, boolean reverse, int limit, long ts) {
+  @Override
+  public List<StoredEntry> entriesAt(KeyRange range, boolean reverse, int limit, long ts) {
     Deadline deadline = ofQuestion.get();
-    return Waiting.until(
-            deadline,
-            RemoteReads.scan(members, Protos.applied(ts), range, reverse, limit, deadline),
-            UnavailableException::new)
-        .entries();
+    List<StoredEntry> found = new ArrayList<>();
+    ReadProto.Builder read = Protos.applied(ts).setReverse(reverse);
+    Waiting.until(
+        deadline,
+        RemoteReads.pages(members, read, range, limit, found, deadline),
+        UnavailableException::new);
+    return found;
   }
 
   @Override

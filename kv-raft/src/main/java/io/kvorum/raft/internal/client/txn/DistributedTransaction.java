@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,12 +137,32 @@ public final class DistributedTransaction extends RunningTransaction {
     thread.check();
     ArgumentChecks.notNull(keys, "keys");
     keys.forEach(ArgumentChecks::readKey);
-    Map<String, List<byte[]>> groups = new TreeMap<>();
-    keys.forEach(
-        key -> groups.computeIfAbsent(routes.groupOf(key), first -> new ArrayList<>()).add(key));
+
     List<KeyValue> found = new ArrayList<>();
-    groups.forEach((group, own) -> found.addAll(part(group).getAll(own)));
+    byGroup(keys).forEach((group, own) -> found.addAll(part(group).getAll(own)));
     return KeyOrder.of(keys, found);
+  }
+
+  @Override
+  public void prefetch(Supplier<List<byte[]>> keys, List<byte[]> optional) {
+    thread.check();
+    byGroup(keys.get())
+        .forEach(
+            (group, own) -> {
+              if (snapshots.store(group).isRemote()) {
+                part(group).prefetch(() -> own, byGroup(optional).getOrDefault(group, List.of()));
+              }
+            });
+  }
+
+  private Map<String, List<byte[]>> byGroup(Collection<byte[]> keys) {
+    return keys.stream()
+        .collect(Collectors.groupingBy(routes::groupOf, TreeMap::new, Collectors.toList()));
+  }
+
+  @Override
+  void release() {
+    parts.values().forEach(OpenTransaction::release);
   }
 
   @Override

@@ -33,7 +33,7 @@ public final class KeyOrder {
     return ordered;
   }
 
-  private static KeyValue copy(KeyValue entry) {
+  static KeyValue copy(KeyValue entry) {
     return entry.isLarge()
         ? KeyValue.large(entry.key().clone(), entry.valueLength())
         : new KeyValue(entry.key().clone(), entry.value().clone());

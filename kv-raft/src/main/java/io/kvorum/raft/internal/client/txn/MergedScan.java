@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.client.txn;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
-import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.Ranges;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,13 +17,13 @@ import org.jspecify.annotations.Nullable;
 /** Walks a snapshot and a transaction's own writes side by side; an own write wins. */
 final class MergedScan {
 
-  private final StoreReader store;
+  private final SnapshotCache snapshot;
   private final long readTs;
   private final boolean reverse;
 
-  MergedScan(StoreReader store, long readTs, boolean reverse) {
+  MergedScan(SnapshotCache snapshot, long readTs, boolean reverse) {
     this.reverse = reverse;
-    this.store = store;
+    this.snapshot = snapshot;
     this.readTs = readTs;
   }
 
@@ -98,10 +97,7 @@ final class MergedScan {
     @Nullable KeyValue peek() {
       KeyRange range = rest;
       if (page.isEmpty() && range != null) {
-        page.addAll(
-            reverse
-                ? store.reverseScanAt(range, pageSize, readTs)
-                : store.scanAt(range, pageSize, readTs));
+        page.addAll(snapshot.scan(range, reverse, pageSize));
         rest = page.size() < pageSize ? null : Ranges.after(range, page.getLast().key(), reverse);
         pageSize = (int) Math.min(2L * pageSize, Integer.MAX_VALUE);
       }

@@ -32,10 +32,11 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction while its body runs. It reads the local store at a timestamp that can be read.
+ * A transaction while its body runs. It reads a store at a timestamp that can be read.
  *
  * <p>Invariants: (1) everything that the body has learned about a key, its absence included, is
  * covered by {@link #readKeys}, {@link #storeKeys} or {@link #readRanges}, unless the body wrote
@@ -49,6 +50,7 @@ public final class OpenTransaction extends RunningTransaction {
   private static final byte[] NOTHING = {};
 
   private final StoreReader store;
+  private final SnapshotCache snapshot;
   private final ArgumentChecks checks;
   private final long readTs;
   private final long begun;
@@ -82,7 +84,8 @@ public final class OpenTransaction extends RunningTransaction {
   private final ReadRanges readRanges = new ReadRanges();
   private long bytes;
   private boolean hasExposedTimestamp;
-  private boolean hasScanned; // a scan that throws leaves no range
+  private boolean hasStoreScans;
+  private int unfinishedScans; // a scan that throws leaves no range
 
   /** A large value, and the key that has it in the snapshot. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -109,6 +112,7 @@ public final class OpenTransaction extends RunningTransaction {
       Ticker ticker) {
     super(thread);
     this.store = store;
+    this.snapshot = new SnapshotCache(store, readTs);
     this.checks = checks;
     this.readTs = readTs;
     this.isOfGroup = isOfGroup;
@@ -127,8 +131,13 @@ public final class OpenTransaction extends RunningTransaction {
   }
 
   /** As {@link #readTimestamp}, without telling the body. */
-  long snapshotTs() {
+  public long snapshotTs() {
     return readTs;
+  }
+
+  @Override
+  void release() {
+    snapshot.clear();
   }
 
   void noteStoreRead(byte[] key) {
@@ -138,7 +147,7 @@ public final class OpenTransaction extends RunningTransaction {
   }
 
   void noteStoreRead(ReadRanges.Range range) {
-    hasScanned = true;
+    hasStoreScans = true;
     readRanges.add(range);
   }
 
@@ -201,7 +210,30 @@ public final class OpenTransaction extends RunningTransaction {
 
   @Override
   public boolean hasRead() {
-    return hasExposedTimestamp || hasScanned || !readKeys.isEmpty() || !storeKeys.isEmpty();
+    return hasExposedTimestamp
+        || unfinishedScans > 0
+        || readRanges.size() > 0
+        || !readKeys.isEmpty()
+        || !storeKeys.isEmpty();
+  }
+
+  /**
+   * Whether the body would have read the same at a later timestamp, if nothing has written its
+   * {@link #readSet}.
+   */
+  public boolean canAdvanceTo(long ts) {
+    return !hasExposedTimestamp
+        && unfinishedScans == 0
+        && storeKeys.isEmpty()
+        && !hasStoreScans
+        && ts < snapshot.firstExpiry();
+  }
+
+  /** The keys and ranges that the body has read. */
+  public List<KeyRange> readSet() {
+    List<KeyRange> read = new ArrayList<>(readRanges.keys());
+    Stream.concat(readKeys.stream(), storeKeys.stream()).map(KeyRange::only).forEach(read::add);
+    return read;
   }
 
   /** How long ago the transaction began. */
@@ -276,7 +308,16 @@ public final class OpenTransaction extends RunningTransaction {
       return copy(MergedScan.visible(own, readTs));
     }
     read(key);
-    return store.getAt(key, readTs);
+    return snapshot.get(key);
+  }
+
+  @Override
+  public void prefetch(Supplier<List<byte[]>> keys, List<byte[]> optional) {
+    if (store.isRemote()) {
+      thread.check();
+      snapshot.prefetch(
+          keys.get().stream().filter(key -> !writes.containsKey(key)).toList(), optional);
+    }
   }
 
   @Override
@@ -292,7 +333,7 @@ public final class OpenTransaction extends RunningTransaction {
     checkRoom(unread.size(), unread.stream().mapToLong(key -> key.length).sum());
     unread.forEach(this::read);
     List<KeyValue> found = new ArrayList<>(super.getAll(own));
-    found.addAll(store.getAllAt(List.copyOf(stored), readTs));
+    found.addAll(snapshot.getAll(stored));
     return KeyOrder.of(keys, found);
   }
 
@@ -306,9 +347,7 @@ public final class OpenTransaction extends RunningTransaction {
       return MergedScan.visible(own, readTs) == null ? 0 : ((Mutation.Put) own).expireAt(readTs);
     }
     read(key);
-    try (MvccCursor cursor = store.openCursor(KeyRange.only(key), readTs, false)) {
-      return cursor.next() ? cursor.expireAt() : 0;
-    }
+    return snapshot.expireAt(key);
   }
 
   @Override
@@ -391,11 +430,10 @@ public final class OpenTransaction extends RunningTransaction {
       return MergedScan.visible(own, readTs) == null ? new Mutation.Delete(key) : own;
     }
     read(key);
-    try (MvccCursor cursor = store.openCursor(KeyRange.only(key), readTs, false)) {
-      return cursor.next()
-          ? new Mutation.Put(key, cursor.value(), cursor.expireAt())
-          : new Mutation.Delete(key);
-    }
+    byte[] value = snapshot.get(key);
+    return value == null
+        ? new Mutation.Delete(key)
+        : new Mutation.Put(key, value, snapshot.expireAt(key));
   }
 
   private void dropUpdates(byte[] key) {
@@ -455,17 +493,19 @@ public final class OpenTransaction extends RunningTransaction {
     if (limit <= 0 || range.isEmpty()) {
       return List.of();
     }
-    hasScanned = true;
+    unfinishedScans++;
     List.copyOf(within(deferred, range).keySet()).forEach(this::resolve);
     ScanProgress progress = new ScanProgress(range, reverse);
     List<KeyValue> found =
-        new MergedScan(store, readTs, reverse).scan(range, limit, within(writes, range), progress);
+        new MergedScan(snapshot, readTs, reverse)
+            .scan(range, limit, within(writes, range), progress);
     found.replaceAll(
         entry -> {
           Copy copy = copies.get(entry.key());
           return copy == null ? entry : KeyValue.large(entry.key(), copy.length());
         });
     progress.passed().forEach(this::remember);
+    unfinishedScans--;
     return found;
   }
 

@@ -9,6 +9,7 @@ import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.api.internal.DeferredUpdates;
+import io.kvorum.api.internal.Prefetching;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * One run of a transaction's body, in one group or over several. It belongs to the thread that made
  * it, see {@link BodyThread}.
  */
-public abstract sealed class RunningTransaction implements Transaction, DeferredUpdates
+public abstract sealed class RunningTransaction implements Transaction, DeferredUpdates, Prefetching
     permits OpenTransaction, DistributedTransaction {
 
   /** Opens values as streams. */
@@ -120,7 +121,11 @@ public abstract sealed class RunningTransaction implements Transaction, Deferred
     if (storeReads != null) {
       storeReads.end();
     }
+    release();
   }
+
+  /** Drops the entries that were cached for the body. */
+  abstract void release();
 
   /**
    * To be asked after {@link #end}, before anything is committed.

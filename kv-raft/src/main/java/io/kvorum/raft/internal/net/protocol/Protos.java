@@ -9,6 +9,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto.Kind;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EventProto;
@@ -94,6 +95,10 @@ public final class Protos {
     return isLarge(entry)
         ? KeyValue.large(key, entry.getLargeLength())
         : new KeyValue(key, entry.getValue().toByteArray());
+  }
+
+  public static StoredEntry stored(EntryProto entry) {
+    return new StoredEntry(entry(entry), entry.getCommitTs(), entry.getExpireAt());
   }
 
   public static boolean isLarge(EntryProto entry) {

@@ -8,6 +8,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.util.List;
 import java.util.function.Supplier;
@@ -61,6 +62,16 @@ final class ServedStore implements StoreReader {
   @Override
   public List<KeyValue> getAllAt(List<byte[]> keys, long ts) {
     return read(() -> store.getAllAt(keys, ts));
+  }
+
+  @Override
+  public List<StoredEntry> entriesAt(List<byte[]> keys, long ts) {
+    return read(() -> store.entriesAt(keys, ts));
+  }
+
+  @Override
+  public List<StoredEntry> entriesAt(KeyRange range, boolean reverse, int limit, long ts) {
+    return read(() -> store.entriesAt(range, reverse, limit, ts));
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.read.TimestampSource;
@@ -226,11 +227,14 @@ public final class ReadCalls implements AutoCloseable {
     int keys = 0;
     for (long bytes = 0; keys < read.getKeyListCount() && bytes < PAGE_BYTES; keys++) {
       ByteString key = read.getKeyList(keys);
-      for (KeyValue found : store.getAllAt(List.of(key.toByteArray()), ts)) {
+      for (StoredEntry stored : store.entriesAt(List.of(key.toByteArray()), ts)) {
+        KeyValue found = stored.entry();
         EntryProto entry =
             (found.isLarge()
                     ? large(key, found.valueLength())
                     : EntryProto.newBuilder().setKey(key).setValue(Protos.bytes(found.value())))
+                .setCommitTs(stored.commitTs())
+                .setExpireAt(stored.expireAt())
                 .build();
         bytes += entry.getSerializedSize();
         page.addEntries(entry);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
@@ -17,8 +18,10 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.ArgumentChecks;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -53,15 +56,20 @@ final class RemoteKeysTest {
           .limit(page)
           .forEach(key -> result.addEntries(EntryProto.newBuilder().setKey(key).setValue(key)));
       result.setKeysRead(result.getEntriesCount());
+    } else if (call.hasScan() && Protos.range(call.getScan().getKeys()).start() != null) {
+      var key = Protos.bytes(KEYS.get(0));
+      result.addEntries(
+          EntryProto.newBuilder().setKey(key).setValue(key).setCommitTs(1).setExpireAt(99));
     }
     return CompletableFuture.completedFuture(new PeerAnswer.Result(result.build()));
   }
 
   private List<KeyValue> getAll() {
-    return new RemoteKeys(members, KEYS, deadline)
-        .read(
-            new RemoteTimestamps(members, ReadProto.Scope.SHARD, (options, until) -> {}),
-            ReadOptions.linearizable());
+    return StoredEntry.plain(
+        new RemoteKeys(members, KEYS, deadline)
+            .read(
+                new RemoteTimestamps(members, ReadProto.Scope.SHARD, (options, until) -> {}),
+                ReadOptions.linearizable()));
   }
 
   private OpenTransaction transaction() {
@@ -74,6 +82,49 @@ final class RemoteKeysTest {
     assertThat(getAll()).isEqualTo(ALL);
     assertThat(transaction().getAll(KEYS)).isEqualTo(ALL);
     assertThat(asked).hasSize(2);
+  }
+
+  @Test
+  void aTransactionFetchesEachKeyOnceAndHandsOutCopies() {
+    OpenTransaction tx = transaction();
+    tx.getAll(KEYS).forEach(entry -> Arrays.fill(entry.value(), (byte) 9));
+    Arrays.fill(tx.get(KEYS.get(1)), (byte) 9);
+
+    assertThat(tx.getAll(KEYS)).isEqualTo(ALL);
+    assertThat(asked).hasSize(1);
+  }
+
+  @Test
+  void prefetchedKeysDoNotJoinTheReadSet() {
+    OpenTransaction tx = transaction();
+    tx.prefetch(() -> KEYS.subList(0, 2), KEYS.subList(2, 3));
+    tx.prefetch(() -> KEYS.subList(0, 2), KEYS);
+
+    assertThat(tx.get(KEYS.get(2))).isEqualTo(KEYS.get(2));
+    assertThat(tx.request().readKeys()).containsExactly(KEYS.get(2));
+    assertThat(asked).hasSize(1);
+  }
+
+  @Test
+  void theExpiryComesFromAScanIfTheMemberOmitsIt() {
+    OpenTransaction tx = transaction();
+
+    assertThat(tx.expireAt(KEYS.get(0))).isEqualTo(99);
+    assertThat(tx.expireAt(KEYS.get(0))).isEqualTo(99);
+    assertThat(asked).extracting(CallProto::hasScan).containsExactly(false, true);
+  }
+
+  @Test
+  void aTransactionEvictsTheKeysThatItHasUsedLeastRecently() {
+    OpenTransaction tx = transaction();
+    for (int i = 0; i < 3_000; i++) {
+      tx.get(KEYS.get(0));
+      tx.get(ByteBuffer.allocate(1_000).putInt(i).array());
+    }
+    assertThat(asked).hasSize(3_001);
+
+    assertThat(tx.get(new byte[1_000])).hasSize(1_000);
+    assertThat(asked).hasSize(3_002);
   }
 
   @Test

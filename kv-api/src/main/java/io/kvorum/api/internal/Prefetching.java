@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.internal;
+
+import java.util.List;
+import java.util.function.Supplier;
+
+/** A {@link io.kvorum.api.Transaction} that can save round trips by reading ahead. */
+public interface Prefetching {
+
+  /**
+   * Fetches keys that the body is about to read, if they are on other nodes. They do not join the
+   * read set.
+   *
+   * @param optional fetched only if they need no request of their own
+   */
+  void prefetch(Supplier<List<byte[]>> keys, List<byte[]> optional);
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.StoredEntry;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The snapshot of one run. It keeps the entries that it has fetched, and the absence of keys, so
+ * the run fetches each key once. Callers get copies. For the body's thread.
+ */
+final class SnapshotCache {
+
+  /** Beyond this size the least recently used keys are evicted. */
+  static final int MAX_BYTES = 4 << 20;
+
+  private static final int ENTRY_OVERHEAD = 200;
+
+  /** A longer scan would only evict the keys that the body reads again. */
+  private static final int MAX_SCANNED = 4_096;
+
+  private final StoreReader store;
+  private final long readTs;
+  private final Map<ByteBuffer, Optional<StoredEntry>> known = new LinkedHashMap<>(16, 0.75f, true);
+  private long bytes;
+  private long firstExpiry = Long.MAX_VALUE;
+
+  SnapshotCache(StoreReader store, long readTs) {
+    this.store = store;
+    this.readTs = readTs;
+  }
+
+  /** None of the entries fetched so far expires before this timestamp. */
+  long firstExpiry() {
+    return firstExpiry;
+  }
+
+  byte @Nullable [] get(byte[] key) {
+    return find(key).map(stored -> stored.entry().value().clone()).orElse(null);
+  }
+
+  long expireAt(byte[] key) {
+    Optional<StoredEntry> found = find(key);
+    if (found.isPresent() && found.get().commitTs() == 0) { // scans of all releases have timestamps
+      found = keep(key, store.entriesAt(KeyRange.only(key), false, 1, readTs));
+    }
+    return found.map(StoredEntry::expireAt).orElse(0L);
+  }
+
+  /** The entries of the keys that have a value, in any order. */
+  List<KeyValue> getAll(Collection<byte[]> keys) {
+    List<KeyValue> found = new ArrayList<>(keys.size());
+    fetch(keys, stored -> found.add(KeyOrder.copy(stored.entry())));
+    return found;
+  }
+
+  void prefetch(List<byte[]> keys, List<byte[]> optional) {
+    if (!keys.stream().map(ByteBuffer::wrap).allMatch(known::containsKey)) {
+      fetch(Stream.concat(keys.stream(), optional.stream()).toList(), stored -> {});
+    }
+  }
+
+  List<KeyValue> scan(KeyRange range, boolean reverse, int limit) {
+    List<KeyValue> found = new ArrayList<>();
+    for (StoredEntry stored : store.entriesAt(range, reverse, limit, readTs)) {
+      if (found.size() < MAX_SCANNED) {
+        keep(stored.entry().key(), List.of(stored));
+        found.add(KeyOrder.copy(stored.entry()));
+      } else {
+        noteExpiry(stored);
+        found.add(stored.entry());
+      }
+    }
+    return found;
+  }
+
+  /** Releases the memory, because a run may wait long for its commit. */
+  void clear() {
+    known.clear();
+    bytes = 0;
+  }
+
+  private Optional<StoredEntry> find(byte[] key) {
+    Optional<StoredEntry> found = known.get(ByteBuffer.wrap(key));
+    return found != null ? found : keep(key, store.entriesAt(List.of(key), readTs));
+  }
+
+  private void fetch(Collection<byte[]> keys, Consumer<StoredEntry> found) {
+    List<byte[]> missing = new ArrayList<>();
+    for (byte[] key : keys) {
+      Optional<StoredEntry> cached = known.get(ByteBuffer.wrap(key));
+      if (cached == null) {
+        missing.add(key);
+      } else {
+        cached.ifPresent(found);
+      }
+    }
+    if (!missing.isEmpty()) {
+      List<StoredEntry> fetched = store.entriesAt(missing, readTs);
+      int next = 0;
+      for (byte[] key : missing) {
+        boolean exists =
+            next < fetched.size() && Arrays.equals(fetched.get(next).entry().key(), key);
+        keep(key, exists ? List.of(fetched.get(next++)) : List.of()).ifPresent(found);
+      }
+    }
+  }
+
+  private Optional<StoredEntry> keep(byte[] key, List<StoredEntry> oneOrNone) {
+    Optional<StoredEntry> found =
+        oneOrNone.isEmpty() ? Optional.empty() : Optional.of(oneOrNone.get(0));
+    found.ifPresent(this::noteExpiry);
+    ByteBuffer own = ByteBuffer.wrap(found.isPresent() ? found.get().entry().key() : key.clone());
+    if (known.put(own, found) == null) {
+      bytes += size(own, found);
+    }
+    while (bytes > MAX_BYTES && known.size() > 1) {
+      Map.Entry<ByteBuffer, Optional<StoredEntry>> oldest = known.entrySet().iterator().next();
+      bytes -= size(oldest.getKey(), oldest.getValue());
+      known.remove(oldest.getKey());
+    }
+    return found;
+  }
+
+  private void noteExpiry(StoredEntry stored) {
+    if (stored.expireAt() != 0 || stored.commitTs() == 0) {
+      firstExpiry = Math.min(firstExpiry, stored.expireAt());
+    }
+  }
+
+  private static long size(ByteBuffer key, Optional<StoredEntry> found) {
+    boolean hasBytes = found.isPresent() && !found.get().entry().isLarge();
+    return (hasBytes ? found.get().entry().valueLength() : 0) + key.capacity() + ENTRY_OVERHEAD;
+  }
+}
