@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * Entries or keys in key order, to read in pages, stream or count. A listing comes from {@link
  * KvMap#entries}, {@link KvMap#keys} or {@link ReplicatedKv#entries}.
  *
- * <p>A listing is an immutable description. Only {@link #page}, {@link #stream} and {@link #count}
- * read the store. Unless {@link #with} chooses another read, they are linearizable, and a
- * transaction checks them if its body makes them.
+ * <p>A listing is an immutable description. Only {@link #first}, {@link #page}, {@link #stream} and
+ * {@link #count} read the store. Unless {@link #with} chooses another read, they are linearizable,
+ * and a transaction checks them if its body makes them.
  *
  * <pre>{@code
  * // record OrderKey(String customer, LocalDate day, long id) {}
@@ -116,6 +116,20 @@ public final class KvListing<T> {
   }
 
   /**
+   * The first item; null if there is none. Unlike a page of one item, this call does not look for a
+   * second one, so a transaction does not depend on the items after it.
+   *
+   * @since 0.6
+   */
+  public @Nullable T first() {
+    List<KeyValue> found =
+        keys.index() == null
+            ? scan(keys.range(), 1)
+            : hits(keys.index(), keys.range(), 1).limit(1).map(IndexWalk.Hit::entry).toList();
+    return found.isEmpty() ? null : toItem.apply(found.get(0));
+  }
+
+  /**
    * Reads one page.
    *
    * <p>A token is URL-safe, works on every node and never expires. It is safe to accept from a
@@ -144,10 +158,7 @@ public final class KvListing<T> {
       return new KvPage<>(
           hits.stream().limit(limit).map(IndexWalk.Hit::entry).<T>map(toItem).toList(), next);
     }
-    List<KeyValue> found = reader.scan(rest, reverse, wanted);
-    if (!found.stream().allMatch(entry -> keys.includes(entry.key()))) {
-      found = stored(rest).limit(wanted).toList();
-    }
+    List<KeyValue> found = scan(rest, wanted);
     String next = found.size() > limit ? tokens.after(found.get(limit - 1).key()) : null;
     return new KvPage<>(found.stream().limit(limit).<T>map(toItem).toList(), next);
   }
@@ -167,6 +178,13 @@ public final class KvListing<T> {
     return keys.index() != null
         ? stored(keys.range()).count()
         : reader.count(keys.range(), keys::includes);
+  }
+
+  private List<KeyValue> scan(KeyRange range, int limit) {
+    List<KeyValue> found = reader.scan(range, reverse, limit);
+    return found.stream().allMatch(entry -> keys.includes(entry.key()))
+        ? found
+        : stored(range).limit(limit).toList();
   }
 
   private Stream<IndexWalk.Hit> hits(ListingIndex index, KeyRange range, int batch) {

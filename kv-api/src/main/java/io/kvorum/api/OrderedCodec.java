@@ -2,12 +2,11 @@
 package io.kvorum.api;
 
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.util.Arrays;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -159,20 +158,22 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
   }
 
   /* An unpaired surrogate is invalid. String.getBytes would map many such strings to one key. */
+  /* String's own conversions are much faster, but replace bad input instead of reporting it. */
   private static byte[] toUtf8(String text) {
-    try {
-      return rest(StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text)));
-    } catch (CharacterCodingException e) {
-      throw new InvalidArgumentException(
-          "the text holds half a surrogate pair, which UTF-8 cannot encode");
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    if (new String(bytes, StandardCharsets.UTF_8).equals(text)) {
+      return bytes;
     }
+    throw new InvalidArgumentException(
+        "the text holds half a surrogate pair, which UTF-8 cannot encode");
   }
 
   private static String fromUtf8(ByteBuffer in) {
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(in).toString();
-    } catch (CharacterCodingException e) {
-      throw new InvalidArgumentException("the bytes are not UTF-8");
+    byte[] bytes = rest(in);
+    String text = new String(bytes, StandardCharsets.UTF_8);
+    if (text.indexOf(0xFFFD) < 0 || Arrays.equals(text.getBytes(StandardCharsets.UTF_8), bytes)) {
+      return text;
     }
+    throw new InvalidArgumentException("the bytes are not UTF-8");
   }
 }

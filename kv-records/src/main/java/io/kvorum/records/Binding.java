@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
+import static java.util.Objects.requireNonNull;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.records.internal.FieldValues;
 import io.kvorum.records.internal.Json;
+import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
@@ -20,10 +26,26 @@ import org.jspecify.annotations.Nullable;
 /** Converts between a Java type of this version of the application and JSON trees. Immutable. */
 sealed interface Binding {
 
+  /** See {@link #read}. */
+  Object MISMATCH = new Object();
+
   /** The tree of a value. It has only the fields that this version knows. */
   @Nullable Object encode(@Nullable Object value);
 
   @Nullable Object decode(@Nullable Object node);
+
+  /**
+   * Parses the value at the current token. Returns {@link #MISMATCH} unless each record in it has
+   * exactly the fields of this version, in their order.
+   */
+  default @Nullable Object read(JsonParser in) throws IOException {
+    return Json.read(in);
+  }
+
+  /** Whether this version knows all fields of a shape, at any depth. */
+  default boolean covers(Shape shape) {
+    return true;
+  }
 
   /** The binding of the value inside an {@code Optional}; otherwise this binding. */
   default Binding unwrapped() {
@@ -58,6 +80,16 @@ sealed interface Binding {
     public Object decode(@Nullable Object node) {
       return Optional.ofNullable(unwrapped.decode(node));
     }
+
+    @Override
+    public @Nullable Object read(JsonParser in) throws IOException {
+      return unwrapped.read(in);
+    }
+
+    @Override
+    public boolean covers(Shape shape) {
+      return unwrapped.covers(shape);
+    }
   }
 
   record OfCollection(Binding element, boolean isSet) implements Binding {
@@ -81,6 +113,27 @@ sealed interface Binding {
       }
       List<Object> list = Json.array(node).stream().map(element::decode).toList();
       return isSet ? Collections.unmodifiableSet(new LinkedHashSet<>(list)) : list;
+    }
+
+    @Override
+    public @Nullable Object read(JsonParser in) throws IOException {
+      if (!in.isExpectedStartArrayToken()) {
+        return nullOrMismatch(in);
+      }
+      List<Object> array = new ArrayList<>();
+      while (in.nextToken() != JsonToken.END_ARRAY) {
+        Object each = element.read(in);
+        if (each == MISMATCH) {
+          return MISMATCH;
+        }
+        array.add(each);
+      }
+      return array;
+    }
+
+    @Override
+    public boolean covers(Shape shape) {
+      return element.covers(requireNonNull(shape.element));
     }
   }
 
@@ -108,6 +161,28 @@ sealed interface Binding {
           .forEach((key, each) -> map.put(keys.parser().apply(key), element.decode(each)));
       return Collections.unmodifiableMap(map);
     }
+
+    @Override
+    public @Nullable Object read(JsonParser in) throws IOException {
+      if (!in.isExpectedStartObjectToken()) {
+        return nullOrMismatch(in);
+      }
+      Map<String, Object> object = new LinkedHashMap<>();
+      for (String key = in.nextFieldName(); key != null; key = in.nextFieldName()) {
+        in.nextToken();
+        Object each = element.read(in);
+        if (each == MISMATCH) {
+          return MISMATCH;
+        }
+        object.put(key, each);
+      }
+      return object;
+    }
+
+    @Override
+    public boolean covers(Shape shape) {
+      return element.covers(requireNonNull(shape.element));
+    }
   }
 
   /**
@@ -117,19 +192,40 @@ sealed interface Binding {
    * @param removed the stored names of the fields that this version has declared as removed
    */
   record OfRecord(
-      Constructor<?> constructor, List<Field> fields, Shape shape, String path, Set<String> removed)
+      Constructor<?> constructor,
+      List<Field> fields,
+      Shape shape,
+      String path,
+      Set<String> removed,
+      FieldValues.Names names)
       implements Binding {
+
+    OfRecord(
+        Constructor<?> constructor,
+        List<Field> fields,
+        Shape shape,
+        String path,
+        Set<String> removed) {
+      this(
+          constructor,
+          fields,
+          shape,
+          path,
+          removed,
+          new FieldValues.Names(fields.stream().map(Field::storedName).toList()));
+    }
 
     @Override
     public @Nullable Object encode(@Nullable Object value) {
       if (value == null) {
         return null;
       }
-      Map<String, Object> object = new LinkedHashMap<>();
-      for (Field field : fields) {
-        object.put(field.storedName(), field.binding().encode(field.of(value)));
+      @Nullable Object[] values = new Object[fields.size()];
+      for (int i = 0; i < values.length; i++) {
+        Field field = fields.get(i);
+        values[i] = field.binding().encode(field.of(value));
       }
-      return object;
+      return new FieldValues(names, values);
     }
 
     @Override
@@ -152,6 +248,35 @@ sealed interface Binding {
       } catch (ReflectiveOperationException e) {
         throw unchecked(e);
       }
+    }
+
+    @Override
+    public @Nullable Object read(JsonParser in) throws IOException {
+      if (!in.isExpectedStartObjectToken()) {
+        return nullOrMismatch(in);
+      }
+      @Nullable Object[] values = new Object[fields.size()];
+      for (int i = 0; i < values.length; i++) {
+        if (!names.isNext(in, i)) {
+          return MISMATCH;
+        }
+        in.nextToken();
+        values[i] = fields.get(i).binding().read(in);
+        if (values[i] == MISMATCH) {
+          return MISMATCH;
+        }
+      }
+      return in.nextToken() == JsonToken.END_OBJECT ? new FieldValues(names, values) : MISMATCH;
+    }
+
+    @Override
+    public boolean covers(Shape current) {
+      for (Field field : fields) {
+        if (!field.binding().covers(current.field(field.storedName()))) {
+          return false;
+        }
+      }
+      return current.fields.size() == fields.size();
     }
 
     Field field(String name) {
@@ -177,6 +302,10 @@ sealed interface Binding {
         throw unchecked(e);
       }
     }
+  }
+
+  private static @Nullable Object nullOrMismatch(JsonParser in) {
+    return in.hasToken(JsonToken.VALUE_NULL) ? null : MISMATCH;
   }
 
   private static RuntimeException unchecked(ReflectiveOperationException e) {

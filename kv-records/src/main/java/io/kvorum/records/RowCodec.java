@@ -3,8 +3,11 @@ package io.kvorum.records;
 
 import static java.util.Objects.requireNonNull;
 
+import com.fasterxml.jackson.core.JsonParser;
 import io.kvorum.api.Codec;
+import io.kvorum.records.internal.FieldValues;
 import io.kvorum.records.internal.Json;
+import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -13,12 +16,31 @@ record RowCodec<R>(String name, Class<R> type, Binding.OfRecord binding) impleme
 
   @Override
   public byte[] encode(R row) {
-    return Json.bytes(rewrite(binding.encode(row), binding.shape(), null));
+    return Json.bytes(rewrite(tree(row), binding.shape(), null));
   }
 
   @Override
   public R decode(byte[] bytes) {
-    return decode(Json.parse(bytes));
+    return decode(parse(bytes));
+  }
+
+  /**
+   * The tree of a stored row; a {@link FieldValues} if the row has just the fields of this version.
+   */
+  Map<String, Object> parse(byte[] bytes) {
+    try (JsonParser in = Json.parser(Codec.utf8().decode(bytes))) {
+      in.nextToken();
+      return binding.read(in) instanceof FieldValues row && in.nextToken() == null
+          ? row
+          : Json.parse(bytes);
+    } catch (IOException e) {
+      throw new IllegalArgumentException("malformed JSON", e);
+    }
+  }
+
+  /** The fields of a row that this version knows. */
+  Map<String, Object> tree(R row) {
+    return Json.object(binding.encode(row));
   }
 
   R decode(Map<String, Object> tree) {
@@ -28,6 +50,9 @@ record RowCodec<R>(String name, Class<R> type, Binding.OfRecord binding) impleme
   /** The tree to store for an encoded row that replaces a stored row, see {@link Rewrite}. */
   Map<String, Object> rewrite(
       @Nullable Object encoded, Shape current, @Nullable Map<String, Object> stored) {
-    return Json.object(Rewrite.of(name, binding, current, encoded, stored));
+    boolean knowsAllFields =
+        (stored == null || stored instanceof FieldValues) && binding.covers(current);
+    return Json.object(
+        knowsAllFields ? encoded : Rewrite.of(name, binding, current, encoded, stored));
   }
 }

@@ -15,6 +15,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.Prefetching;
 import io.kvorum.records.internal.Json;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
@@ -23,10 +24,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +62,9 @@ final class RowStore {
       return new Expiry(false, Arguments.notNull(timeToLive, "timeToLive"));
     }
   }
+
+  /** A row to write, with only the fields that its writer knows. */
+  record Encoded(byte[] primaryKey, Map<String, Object> tree) {}
 
   final ReplicatedKv kv;
   final String name;
@@ -133,8 +140,92 @@ final class RowStore {
     return schema;
   }
 
+  /** At a client, fetches rows together with the schema, which a later write needs. */
+  void prefetchRows(Transaction tx, Supplier<Stream<byte[]>> primaryKeys) {
+    prefetch(tx, () -> primaryKeys.get().map(this::rowKey));
+  }
+
+  /**
+   * At a client, fetches the keys that the writes of these rows will read, in one or two round
+   * trips.
+   */
+  void prefetchWrites(Transaction tx, List<Encoded> rows) {
+    prefetch(
+        tx,
+        () -> {
+          Stream.Builder<byte[]> keys = Stream.builder();
+          for (Encoded row : rows) {
+            keys.add(rowKey(row.primaryKey()));
+            exclusiveKeys(row.primaryKey(), row::tree).forEach(keys);
+          }
+          return keys.build();
+        });
+    if (rows.size() > 1) { // the entries of the replaced rows
+      prefetch(
+          tx,
+          () ->
+              rows.stream()
+                  .map(Encoded::primaryKey)
+                  .flatMap(
+                      primaryKey -> {
+                        byte[] old = tx.get(rowKey(primaryKey));
+                        return old == null
+                            ? Stream.empty()
+                            : exclusiveKeys(primaryKey, () -> Json.parse(old));
+                      }));
+    }
+  }
+
+  /* A guess, by the last schema seen. The write itself reports a row that does not fit. */
+  private Stream<byte[]> exclusiveKeys(byte[] primaryKey, Supplier<Map<String, Object>> row) {
+    Schema schema = lastSeen;
+    return schema.indexes.values().stream()
+        .filter(Index::isUnique)
+        .map(index -> entryOf(schema, index, primaryKey, row))
+        .filter(Objects::nonNull)
+        .filter(Index.Entry::isExclusive)
+        .map(Index.Entry::key);
+  }
+
+  private void prefetch(Transaction tx, Supplier<Stream<byte[]>> keys) {
+    if (tx instanceof Prefetching ahead) {
+      ahead.prefetch(
+          () -> keys.get().filter(key -> key.length <= MvccStore.MAX_KEY_BYTES).toList(),
+          List.of(schemaKey));
+    }
+  }
+
   Row read(Transaction tx, byte[] primaryKey) {
     return new Row(tx, primaryKey);
+  }
+
+  /**
+   * Changes a row, which is parsed once, and keeps its expiry. Returns null if there is no such
+   * row.
+   */
+  <R> @Nullable R update(
+      Transaction tx, byte[] primaryKey, RowCodec<R> codec, UnaryOperator<R> change) {
+    prefetchRows(tx, () -> Stream.of(primaryKey));
+    byte[] stored = tx.get(rowKey(primaryKey));
+    if (stored == null) {
+      return null;
+    }
+    Map<String, Object> tree;
+    R old;
+    try {
+      tree = codec.parse(stored);
+      old = codec.decode(tree);
+    } catch (RuntimeException e) {
+      throw new CodecException("value", rowKey(primaryKey), e);
+    }
+    R changed = change.apply(old); // may itself write the row
+    read(tx, primaryKey)
+        .write(
+            codec,
+            codec.tree(changed),
+            now -> Arrays.equals(now, stored) ? tree : codec.parse(now),
+            Expiry.KEPT);
+    return changed;
   }
 
   /** Acts on a row if it exists, and returns whether it does. */
@@ -176,8 +267,13 @@ final class RowStore {
 
   /** The entry of a stored row; null if a write from outside the table has damaged the row. */
   static Index.@Nullable Entry entryOf(Schema schema, Index index, byte[] primaryKey, byte[] row) {
+    return entryOf(schema, index, primaryKey, () -> Json.parse(row));
+  }
+
+  private static Index.@Nullable Entry entryOf(
+      Schema schema, Index index, byte[] primaryKey, Supplier<Map<String, Object>> row) {
     try {
-      return index.entryOf(schema.row, Json.parse(row), primaryKey);
+      return index.entryOf(schema.row, row.get(), primaryKey);
     } catch (IllegalArgumentException | DateTimeException damaged) {
       return null;
     }
@@ -235,23 +331,36 @@ final class RowStore {
       this.tx = tx;
       this.primaryKey = primaryKey;
       key = rowKey(primaryKey);
-      Values found = new Values(tx.getAll(List.of(schemaKey, key)));
-      schema = schemaToWrite(found.get(schemaKey));
-      stored = found.get(key);
+      prefetch(tx, () -> Stream.of(key));
+      schema = schemaToWrite(tx.get(schemaKey));
+      stored = tx.get(key);
     }
 
     boolean exists() {
       return stored != null;
     }
 
-    <R> void write(RowCodec<R> codec, R row, Expiry expiry) {
-      Object known = codec.binding().encode(row);
-      write((shape, old) -> codec.rewrite(known, shape, old), expiry);
+    /** Writes the fields that a version of the application knows, and keeps the others. */
+    void write(RowCodec<?> codec, Map<String, Object> known, Expiry expiry) {
+      write(codec, known, codec::parse, expiry);
+    }
+
+    private void write(
+        RowCodec<?> codec,
+        Map<String, Object> known,
+        Function<byte[], Map<String, Object>> parser,
+        Expiry expiry) {
+      write((shape, old) -> codec.rewrite(known, shape, old), parser, expiry);
     }
 
     /** Returns false if the row needs no write. */
     boolean write(Edit edit, Expiry expiry) {
-      Map<String, Object> old = stored == null ? null : parse(stored);
+      return write(edit, Json::parse, expiry);
+    }
+
+    private boolean write(Edit edit, Function<byte[], Map<String, Object>> parser, Expiry expiry) {
+      Map<String, Object> old =
+          stored == null ? null : fromStored(() -> parser.apply(requireNonNull(stored)));
       Map<String, Object> tree = fromStored(() -> edit.apply(schema.row, old));
       if (expiry.isKept() && tree.equals(old)) {
         return false;
@@ -271,6 +380,18 @@ final class RowStore {
               && !expiry.isKept()
               && !schema.indexes.isEmpty()
               && (expiry.timeToLive() != null || tx.expireAt(key) != 0);
+      prefetch(
+          tx,
+          () -> {
+            if (old == null) {
+              return exclusiveKeys(primaryKey, () -> tree);
+            }
+            byte[][] before = exclusiveKeys(primaryKey, () -> old).toArray(byte[][]::new);
+            byte[][] after = exclusiveKeys(primaryKey, () -> tree).toArray(byte[][]::new);
+            return isExpiryChanged || !Arrays.deepEquals(before, after)
+                ? Stream.concat(Stream.of(before), Stream.of(after))
+                : Stream.empty();
+          });
       List<Index.Entry> added = new ArrayList<>();
       List<Index.Entry> renewed = new ArrayList<>();
       List<Index.Entry> outdated = new ArrayList<>();
@@ -298,11 +419,12 @@ final class RowStore {
     }
 
     void expire(Expiry expiry) {
-      Map<String, Object> tree = parse(requireNonNull(stored));
-      write(tree, tree, stored, expiry);
+      Map<String, Object> tree = fromStored(() -> Json.parse(requireNonNull(stored)));
+      write(tree, tree, requireNonNull(stored), expiry);
     }
 
     void remove() {
+      prefetch(tx, () -> exclusiveKeys(primaryKey, () -> Json.parse(requireNonNull(stored))));
       rawRows.in(tx).remove(primaryKey);
       for (Index index : schema.indexes.values()) {
         Index.Entry entry = entryOf(schema, index, primaryKey, requireNonNull(stored));
@@ -339,10 +461,6 @@ final class RowStore {
           && (!entry.isExclusive() || Arrays.equals(tx.get(entry.key()), primaryKey))) {
         tx.delete(entry.key());
       }
-    }
-
-    private Map<String, Object> parse(byte[] value) {
-      return fromStored(() -> Json.parse(value));
     }
 
     /** Runs a step that fails if a write from outside the table has damaged the row. */

@@ -15,8 +15,10 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +60,9 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of the rows
  */
 public final class Table<K, R extends Record> {
+
+  /** Bulk writes fetch this many rows ahead, which a transaction can usually keep. */
+  private static final int PREFETCHED_ROWS = 500;
 
   private final RowStore store;
   private final PrimaryKey<K> keys;
@@ -111,7 +116,9 @@ public final class Table<K, R extends Record> {
 
   /** The row with this key; null if there is none. */
   public @Nullable R get(K key) {
-    return transaction == null ? rows.get(key) : rows.in(transaction).get(key);
+    return transaction == null
+        ? rows.get(key)
+        : reading(transaction, Collections.singleton(key)).get(key);
   }
 
   /** The row that a read with these options sees. No transaction checks this read. */
@@ -121,12 +128,24 @@ public final class Table<K, R extends Record> {
 
   /** The rows with these keys, from one snapshot. Absent keys are left out. */
   public Map<K, R> getAll(Collection<? extends K> keys) {
-    return transaction == null ? rows.getAll(keys) : rows.in(transaction).getAll(keys);
+    return transaction == null ? rows.getAll(keys) : reading(transaction, keys).getAll(keys);
+  }
+
+  /**
+   * The rows that a read with these options sees. No transaction checks this read, so use it for
+   * rows that never change.
+   *
+   * @since 0.6
+   */
+  public Map<K, R> getAll(Collection<? extends K> keys, ReadOptions options) {
+    return rows.getAll(keys, options);
   }
 
   /** The row with its version, for {@link #replaceIfVersion}; null if there is none. */
   public @Nullable KvEntry<K, R> getEntry(K key) {
-    return transaction == null ? rows.getEntry(key) : rows.in(transaction).getEntry(key);
+    return transaction == null
+        ? rows.getEntry(key)
+        : reading(transaction, Collections.singleton(key)).getEntry(key);
   }
 
   /** The rows in the order of their primary keys. */
@@ -182,6 +201,18 @@ public final class Table<K, R extends Record> {
   }
 
   /**
+   * Inserts rows in their order, in one transaction. A client checks hundreds of them in one round
+   * trip.
+   *
+   * @throws DuplicateKeyException as {@link #insert(Record)} does, also for two of these rows. If
+   *     the body of a transaction catches it, the rows before the duplicate stay inserted
+   * @since 0.6
+   */
+  public void insertAll(Collection<? extends R> rows) {
+    writeAll(rows, RowStore.Expiry.NEVER, false);
+  }
+
+  /**
    * Adds a row, or replaces the row with the same key. The row then never expires.
    *
    * @throws DuplicateKeyException if another row has the same values in a unique index
@@ -196,6 +227,15 @@ public final class Table<K, R extends Record> {
   }
 
   /**
+   * As {@link #insertAll}, but writes each row as {@link #put(Record)} does.
+   *
+   * @since 0.6
+   */
+  public void putAll(Collection<? extends R> rows) {
+    writeAll(rows, RowStore.Expiry.NEVER, true);
+  }
+
+  /**
    * Changes a row atomically, and keeps its expiry.
    *
    * @param change may run more than once; must return a row with the same key
@@ -205,20 +245,16 @@ public final class Table<K, R extends Record> {
   public @Nullable R update(K key, UnaryOperator<R> change) {
     byte[] primaryKey = keys.encode(key);
     Arguments.notNull(change, "change");
-    return transact(
-        tx -> {
-          R old = rows.in(tx).get(key);
-          if (old == null) {
-            return null;
-          }
+    UnaryOperator<R> checked =
+        old -> {
           R changed = change.apply(old);
           if (!Arrays.equals(keys.ofRow(changed), primaryKey)) {
             throw new InvalidArgumentException(
                 "an update must not change the key " + keys.show(primaryKey));
           }
-          store.read(tx, primaryKey).write(codec, changed, RowStore.Expiry.KEPT);
           return changed;
-        });
+        };
+    return transact(tx -> store.update(tx, primaryKey, codec, checked));
   }
 
   /**
@@ -268,16 +304,37 @@ public final class Table<K, R extends Record> {
   }
 
   private void write(R row, RowStore.Expiry expiry, boolean mayReplace) {
-    byte[] primaryKey = keys.ofRow(row);
+    writeAll(Collections.singleton(row), expiry, mayReplace);
+  }
+
+  private void writeAll(Collection<? extends R> all, RowStore.Expiry expiry, boolean mayReplace) {
+    List<RowStore.Encoded> encoded = new ArrayList<>();
+    for (R row : Arguments.notNull(all, "rows")) {
+      encoded.add(new RowStore.Encoded(keys.ofRow(row), codec.tree(row)));
+    }
     transact(
         tx -> {
-          RowStore.Row stored = store.read(tx, primaryKey);
-          if (stored.exists() && !mayReplace) {
-            throw new DuplicateKeyException(store.name, keys.show(primaryKey));
+          for (int i = 0; i < encoded.size(); i++) {
+            if (i % PREFETCHED_ROWS == 0) {
+              store.prefetchWrites(
+                  tx, encoded.subList(i, Math.min(i + PREFETCHED_ROWS, encoded.size())));
+            }
+            RowStore.Encoded row = encoded.get(i);
+            RowStore.Row stored = store.read(tx, row.primaryKey());
+            if (stored.exists() && !mayReplace) {
+              throw new DuplicateKeyException(store.name, keys.show(row.primaryKey()));
+            }
+            stored.write(codec, row.tree(), expiry);
           }
-          stored.write(codec, row, expiry);
           return null;
         });
+  }
+
+  private TransactionMap<K, R> reading(Transaction tx, Collection<? extends K> wanted) {
+    if (Arguments.notNull(wanted, "keys").size() <= PREFETCHED_ROWS) {
+      store.prefetchRows(tx, () -> wanted.stream().map(keys::encode));
+    }
+    return rows.in(tx);
   }
 
   private boolean ifPresent(K key, Consumer<RowStore.Row> action) {
@@ -287,7 +344,7 @@ public final class Table<K, R extends Record> {
 
   private boolean hasVersion(Transaction tx, K key, String version) {
     Arguments.notNull(version, "version");
-    KvEntry<K, R> entry = rows.in(tx).getEntry(key);
+    KvEntry<K, R> entry = in(tx).getEntry(key);
     return entry != null && entry.version().equals(version);
   }
 

@@ -64,7 +64,13 @@ public final class Json {
     }
   }
 
-  private static @Nullable Object read(JsonParser in) throws IOException {
+  /** A parser for text that is read token by token. */
+  public static JsonParser parser(String text) throws IOException {
+    return FACTORY.createParser(text);
+  }
+
+  /** The tree of the value that begins at the parser's current token. */
+  public static @Nullable Object read(JsonParser in) throws IOException {
     return switch (in.currentToken()) {
       case START_OBJECT -> {
         Map<String, Object> object = new LinkedHashMap<>();
@@ -103,7 +109,7 @@ public final class Json {
     return text.toString();
   }
 
-  private static void write(JsonGenerator out, @Nullable Object node) throws IOException {
+  static void write(JsonGenerator out, @Nullable Object node) throws IOException {
     if (node == null) {
       out.writeNull();
     } else if (node instanceof String text) {
@@ -112,6 +118,8 @@ public final class Json {
       out.writeNumber(node.toString());
     } else if (node instanceof Boolean flag) {
       out.writeBoolean(flag);
+    } else if (node instanceof FieldValues record) {
+      record.writeTo(out);
     } else if (node instanceof List<?> array) {
       out.writeStartArray();
       for (Object element : array) {
