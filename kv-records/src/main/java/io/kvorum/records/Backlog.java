@@ -14,16 +14,19 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.Flow;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * One process's view of a queue: the oldest unclaimed jobs, and the other processes that work on
- * it. A watch keeps the view current. It only advises; transactions decide.
+ * One process's view of a queue: the oldest unclaimed jobs, the recurring jobs, and the other
+ * processes that work on it. A watch keeps the view current. It only advises; transactions decide.
  *
  * <p>The dispatcher calls the methods, and the watch delivers events. All state is guarded by this
  * object, whose monitor is never held during a call of the store or of {@code onChange}.
@@ -41,6 +44,8 @@ final class Backlog {
    * owner takes from the front and other thieves want some, too.
    */
 
+  private static final Logger LOG = LoggerFactory.getLogger(Backlog.class);
+  private static final long UNREADABLE_SCHEDULE_MILLIS = 60_000;
   private static final long IDLE_STEAL_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
   private static final long OVERTAKEN_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int MAX_STEAL_DELAYS = 4;
@@ -49,6 +54,7 @@ final class Backlog {
   private static final String END = "~"; // behind every position
 
   private final QueueStore queue;
+  private final RecurringJobs recurring;
   private final String self;
   private final Runnable onChange;
 
@@ -57,6 +63,7 @@ final class Backlog {
 
   Backlog(QueueStore queue, String self, Runnable onChange) {
     this.queue = queue;
+    recurring = new RecurringJobs(queue);
     this.self = self;
     this.onChange = onChange;
   }
@@ -81,12 +88,15 @@ final class Backlog {
     close();
     KeyRange live = queue.range(QueueStore.LIVE);
     long timestamp = queue.kv.readTimestamp(live, ReadOptions.linearizable());
-    List<KeyValue> workers =
-        queue.kv.scan(queue.range(QueueStore.WORKER), Integer.MAX_VALUE, ReadOptions.at(timestamp));
+    List<KeyValue> known = new ArrayList<>();
+    for (String prefix : List.of(QueueStore.WORKER, QueueStore.OCCURRENCE)) {
+      known.addAll(
+          queue.kv.scan(queue.range(prefix), Integer.MAX_VALUE, ReadOptions.at(timestamp)));
+    }
     Flow.Publisher<CommitEvent> events = queue.kv.watch(live, timestamp);
     View fresh = new View();
     synchronized (this) {
-      workers.forEach(worker -> fresh.apply(queue.path(worker.key()), worker.value()));
+      known.forEach(entry -> fresh.apply(queue.path(entry.key()), entry.value()));
       fresh.isWatching = true;
       view = fresh;
     }
@@ -212,6 +222,46 @@ final class Backlog {
     }
   }
 
+  /** Enqueues one occurrence of a recurring job, if any is due. */
+  void enqueueOccurrence() {
+    long now = queue.nowMillis();
+    List<Map.Entry<String, Long>> due;
+    long events;
+    synchronized (this) {
+      events = view.occurrenceEvents;
+      if (now < view.noOccurrenceBefore) {
+        return;
+      }
+      view.noOccurrenceBefore =
+          view.occurrences.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
+      due =
+          view.occurrences.entrySet().stream()
+              .filter(each -> each.getValue() <= now)
+              .map(Map.Entry::copyOf)
+              .toList();
+    }
+    if (due.isEmpty()) {
+      return;
+    }
+    // At random, so that the processes share many that are due together.
+    Map.Entry<String, Long> job = due.get(ThreadLocalRandom.current().nextInt(due.size()));
+    long next;
+    try {
+      next = queue.kv.transact(tx -> recurring.enqueueIfDue(tx, job.getKey()));
+    } catch (SchemaException unreadable) {
+      LOG.warn("{}; leaving it to other workers", unreadable.getMessage());
+      next = now + UNREADABLE_SCHEDULE_MILLIS;
+    }
+    synchronized (this) {
+      // The watch may lag, and reports the same. An event that has arrived meanwhile takes
+      // priority.
+      if (view.occurrenceEvents == events) {
+        view.occurrences.put(job.getKey(), next);
+      }
+    }
+    onChange.run();
+  }
+
   void close() {
     Flow.Subscription subscription;
     synchronized (this) {
@@ -292,6 +342,12 @@ final class Backlog {
     final Lane ready = new Lane(QueueStore.READY);
     final Lane later = new Lane(QueueStore.LATER);
     final NavigableMap<String, Peer> peers = new TreeMap<>();
+
+    /** For each recurring job, the time of its next occurrence. */
+    final Map<String, Long> occurrences = new TreeMap<>();
+
+    long noOccurrenceBefore = Long.MAX_VALUE;
+    long occurrenceEvents;
     Flow.@Nullable Subscription subscription;
     @Nullable Throwable failure;
     boolean isWatching;
@@ -307,6 +363,14 @@ final class Backlog {
         }
       } else if (path.startsWith(QueueStore.WORKER) && !last.equals(self)) {
         peers.compute(last, (id, before) -> value == null ? null : new Peer(id, value));
+      } else if (path.startsWith(QueueStore.OCCURRENCE)) {
+        occurrences.compute(
+            last,
+            (name, before) ->
+                value == null ? null : RecurringJobs.Progress.parse(value).nextMillis());
+        noOccurrenceBefore =
+            Math.min(noOccurrenceBefore, occurrences.getOrDefault(last, Long.MAX_VALUE));
+        occurrenceEvents++;
       }
     }
 

@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.ApplicationCode;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,9 +28,9 @@ public final class Job<J> {
   private final QueueStore.Claimed claimed;
   private final BooleanSupplier isAbandoned;
   private final J payload;
-  private volatile boolean isCompleted;
+  private volatile boolean isSettled;
   private volatile boolean hasReturned;
-  private volatile @Nullable Throwable failedCompletion;
+  private volatile @Nullable Throwable failedSettlement;
 
   private Job(
       QueueStore queue, QueueStore.Claimed claimed, BooleanSupplier isAbandoned, J payload) {
@@ -48,10 +54,12 @@ public final class Job<J> {
     } finally {
       job.hasReturned = true;
     }
-    if (!job.isCompleted && job.failedCompletion != null) {
-      throw new KvException("the completion failed: " + job.failedCompletion, job.failedCompletion);
+    if (!job.isSettled && job.failedSettlement != null) {
+      throw new KvException(
+          "the completion failed: " + ApplicationCode.describe(job.failedSettlement),
+          job.failedSettlement);
     }
-    return job.isCompleted;
+    return job.isSettled;
   }
 
   /** The record that was enqueued. */
@@ -59,9 +67,21 @@ public final class Job<J> {
     return payload;
   }
 
-  /** The same in every attempt, and unique: an idempotency key for other systems. */
+  /**
+   * The same in every attempt: an idempotency key for other systems. It is unique, unless the
+   * application reuses an id of its {@linkplain WorkQueue#enqueueIfAbsent own choice}.
+   */
   public String id() {
-    return claimed.ticket().id();
+    return claimed.ticket().jobId();
+  }
+
+  /**
+   * Returns the headers that the job was {@linkplain WorkQueue#withHeaders enqueued with}.
+   *
+   * @since 0.6
+   */
+  public Map<String, String> headers() {
+    return claimed.details().headers();
   }
 
   /** 1 for the first attempt. It begins at 1 again when a dead letter is retried. */
@@ -79,27 +99,60 @@ public final class Job<J> {
    * only if the transaction did not commit.
    *
    * @throws LockLostException if this attempt has lost the job; nothing was written
-   * @throws IllegalStateException if the job is already completed, or its handler has returned
+   * @throws IllegalStateException if the job is already completed or postponed, or its handler has
+   *     returned
    */
   public void complete(Consumer<Transaction> body) {
-    Arguments.notNull(body, "body");
-    if (isCompleted || hasReturned) {
-      throw new IllegalStateException(
-          "job " + id() + " can be completed once, before its handler returns");
-    }
     var done = new QueueStore.Settlement(claimed.claim(), QueueStore.Outcome.DONE, "");
+    settle(tx -> queue.settle(tx, List.of(done)) == 1, body);
+  }
+
+  /**
+   * Gives the job back to run after a delay, without using an attempt. The handler should return
+   * after this call. The job keeps its id, its headers and its place among the jobs of its ordering
+   * key. Failures are as for {@link #complete}.
+   *
+   * @param delay as in {@link WorkQueue#enqueue(Record, Duration)}
+   * @since 0.6
+   */
+  public void postpone(Duration delay) {
+    postpone(delay, tx -> {});
+  }
+
+  /**
+   * As {@link #postpone(Duration)}, in one transaction with the writes of {@code body}.
+   *
+   * @since 0.6
+   */
+  public void postpone(Duration delay, Consumer<Transaction> body) {
+    long delayMillis = WorkQueue.millisOf(delay);
+    settle(tx -> queue.postpone(tx, claimed, delayMillis), body);
+  }
+
+  @JsonValue
+  Map<String, Object> properties() {
+    return new TreeMap<>(
+        Map.of("id", id(), "attempt", attempt(), "headers", headers(), "payload", payload));
+  }
+
+  private void settle(Predicate<Transaction> endClaim, Consumer<Transaction> body) {
+    Arguments.notNull(body, "body");
+    if (isSettled || hasReturned) {
+      throw new IllegalStateException(
+          "job " + id() + " can be completed or postponed once, before its handler returns");
+    }
     try {
       queue.kv.transact(
           tx -> {
-            if (isAbandoned.getAsBoolean() || queue.settle(tx, List.of(done)) == 0) {
+            if (isAbandoned.getAsBoolean() || !endClaim.test(tx)) {
               throw new LockLostException("job " + id(), queue.claimKey(claimed.claim()));
             }
             body.accept(tx);
             return null;
           });
-      isCompleted = true;
+      isSettled = true;
     } catch (Throwable e) {
-      failedCompletion = e;
+      failedSettlement = e;
       throw e;
     }
   }

@@ -2,10 +2,11 @@
 package io.kvorum.records;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** The settings of a queue in this process, see {@link WorkQueue.Builder}. None is stored. */
+/** The settings of a queue in this process. None is stored. */
 record QueueSettings(
     int maxAttempts,
     Duration firstBackoff,
@@ -14,12 +15,33 @@ record QueueSettings(
     Duration timeout,
     InstantSource clock) {
 
+  static final QueueSettings DEFAULTS =
+      new QueueSettings(
+          20,
+          Duration.ofSeconds(1),
+          Duration.ofMinutes(10),
+          Duration.ofSeconds(15),
+          Duration.ofMinutes(15),
+          () -> Instant.now());
+
   /** Exponential, with jitter: jobs that failed together must not return together. */
   long backoffMillis(int failures) {
     double millis =
         Math.min(
             (double) maxBackoff.toMillis(),
             Math.scalb((double) firstBackoff.toMillis(), failures - 1));
+    return withJitter(millis);
+  }
+
+  /**
+   * The pause of a job that workers could not take. It grows slowly, because during a deployment
+   * the job may meet many old workers before a new one.
+   */
+  static long deferralMillis(int deferrals) {
+    return withJitter(Math.min(60_000, 50 * Math.pow(1.15, deferrals)));
+  }
+
+  private static long withJitter(double millis) {
     return (long) (millis * ThreadLocalRandom.current().nextDouble(1, 1.25));
   }
 }

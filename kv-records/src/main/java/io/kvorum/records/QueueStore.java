@@ -9,24 +9,17 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvMap;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
-import io.kvorum.api.internal.DefaultRead;
-import io.kvorum.records.internal.Json;
-import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
-import java.util.HexFormat;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -39,31 +32,31 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariants: (1) a job has exactly one ticket, and a transaction moves it only after reading
  * it; (2) the jobs of an ordering key form a linked list, and all but the first have their ticket
  * in the link of their predecessor; (3) a process with claims has a worker record; (4) the counters
- * add up to the numbers of payloads and of dead letters.
+ * add up to the numbers of payloads and of dead letters; (5) a job has {@link JobDetails} unless
+ * its id contains its due time, or release 0.5 has enqueued it.
  */
 final class QueueStore {
 
   /** Jobs in one transaction. With the longest payloads, they still fit one write. */
   static final int BATCH = 128;
 
-  static final int MAX_PAYLOAD_BYTES = 64 * 1024;
+  private static final int MAX_PAYLOAD_BYTES = 64 * 1024;
+  private static final int MAX_ORDERING_KEY_BYTES = 1024;
 
   // Workers watch the keys below LIVE, which hold no payloads.
   static final String LIVE = "live/";
   static final String READY = LIVE + "ready/";
   static final String LATER = LIVE + "later/";
   static final String WORKER = LIVE + "worker/";
-  private static final String JOB = "job/";
-  private static final String CLAIM = "claim/";
-  private static final String NEXT = "next/";
+  static final String OCCURRENCE = LIVE + "recurring/";
+  static final String RECURRING = "recurring/";
+  static final String DETAILS = "details/";
+  static final String JOB = "job/";
+  static final String CLAIM = "claim/";
+  static final String NEXT = "next/";
   private static final String TAIL = "tail/";
-  private static final String DEAD = "dead/";
-  private static final String COUNT = "count/";
-
-  private static final int MAX_ERROR_CHARS = 1000;
-
-  /** How far a job's time may lie before its commit without being missed by the age. */
-  private static final long LATE_MILLIS = 10_000;
+  static final String DEAD = "dead/";
+  static final String COUNT = "count/";
 
   /** A transaction over several groups locks the counter that it adds to, so there are many. */
   private static final ThreadLocal<Integer> STRIPE =
@@ -78,13 +71,30 @@ final class QueueStore {
   record Claim(String worker, int slot, long round) {}
 
   /** A claim that has succeeded. A payload that was deleted from outside the queue is empty. */
-  record Claimed(Claim claim, Ticket ticket, byte[] payload) {}
+  record Claimed(Claim claim, Ticket ticket, byte[] payload, JobDetails details) {}
+
+  /** What a producer gives a job. The constructor checks the limits. */
+  record Content(byte[] payload, @Nullable String orderingKey, Map<String, String> headers) {
+    Content {
+      Arguments.between(payload.length, 0, MAX_PAYLOAD_BYTES, "the payload's size in bytes");
+      if (orderingKey != null) {
+        Arguments.between(
+            Codec.utf8().encode(orderingKey).length,
+            0,
+            MAX_ORDERING_KEY_BYTES,
+            "the ordering key's size in bytes");
+      }
+      JobDetails.checkHeaders(headers);
+    }
+  }
 
   enum Outcome {
     DONE,
     FAILED,
     /** The job goes back without counting an attempt. */
-    RELEASED
+    RELEASED,
+    /** As released, but after a pause: this worker cannot read the job. */
+    DEFERRED
   }
 
   record Settlement(Claim claim, Outcome outcome, String error) {
@@ -97,20 +107,17 @@ final class QueueStore {
   final String name;
   final QueueSettings settings;
   final KvMap<String, byte[]> payloads;
-  final KvMap<String, Map<String, Object>> deadLetters;
+  final KvMap<String, Letter> deadLetters;
 
   /** Keeps the jobs that a process enqueues within one millisecond in their order. */
   private final AtomicInteger sequence = new AtomicInteger();
-
-  /** Where the search for the oldest job begins. The keys before it are tombstones. */
-  private volatile long oldestMillis;
 
   QueueStore(ReplicatedKv kv, String name, QueueSettings settings) {
     this.kv = kv;
     this.name = name;
     this.settings = settings;
     payloads = kv.map(name + "/" + JOB, Codec.utf8(), Codec.bytes());
-    deadLetters = kv.map(name + "/" + DEAD, Codec.utf8(), Codec.of(Json::bytes, Json::parse));
+    deadLetters = kv.map(name + "/" + DEAD, Codec.utf8(), Codec.of(Letter::bytes, Letter::parse));
   }
 
   /** Whether producers or workers have written under this name. */
@@ -118,12 +125,6 @@ final class QueueStore {
     return Stream.of(COUNT + JOB, WORKER)
         .map(path -> KeyRange.prefix((name + "/" + path).getBytes(UTF_8)))
         .anyMatch(keys -> !tx.scan(keys, 1).isEmpty());
-  }
-
-  String newId() {
-    byte[] random = Codec.uuid().encode(UUID.randomUUID());
-    return HexFormat.of()
-        .formatHex(ByteBuffer.wrap(random).putInt(sequence.getAndIncrement()).array());
   }
 
   long nowMillis() {
@@ -142,17 +143,41 @@ final class QueueStore {
     return new String(key, name.length() + 1, key.length - name.length() - 1, UTF_8);
   }
 
+  /** Adds a job, and returns its generated id. */
+  String enqueue(Transaction tx, Content content, long delayMillis) {
+    long due = nowMillis() + delayMillis;
+    boolean hasHeaders = !content.headers().isEmpty();
+    String id = JobIds.generate(due, hasHeaders, sequence.getAndIncrement());
+    add(tx, new Ticket(id, due, delayMillis > 0, 0, hasHeaders, content.orderingKey()), content);
+    return id;
+  }
+
+  /** Adds a job unless one with this id exists. */
+  boolean enqueueIfAbsent(Transaction tx, String jobId, Content content, long delayMillis) {
+    String id = JobIds.choose(jobId);
+    if (JobReader.of(this, tx).exists(id)) {
+      return false;
+    }
+    long due = nowMillis() + delayMillis;
+    add(tx, new Ticket(id, due, delayMillis > 0, 0, true, content.orderingKey()), content);
+    return true;
+  }
+
   /* A body may catch the exception at a transaction's size limit, and commit what has fitted. */
-  void enqueue(Transaction tx, Ticket ticket, byte[] payload) {
+  private void add(Transaction tx, Ticket ticket, Content content) {
     byte[] tailKey = ticket.orderingKey() == null ? null : key(TAIL + ticket.orderingKey());
     byte[] tail = tailKey == null ? null : tx.get(tailKey);
     byte[] ticketKey = tail == null ? laneKey(ticket) : key(NEXT + new String(tail, UTF_8));
     List<Runnable> undo = new ArrayList<>();
     try {
-      payloads.in(tx).put(ticket.position(), payload);
+      payloads.in(tx).put(ticket.position(), content.payload());
       undo.add(() -> tx.delete(payloadKey(ticket)));
       tx.put(ticketKey, ticket.bytes());
       undo.add(() -> tx.delete(ticketKey));
+      if (ticket.mayHaveDetails()) {
+        putDetails(tx, ticketKey, ticket, JobDetails.of(content.headers()));
+        undo.add(() -> tx.delete(detailsKey(ticket)));
+      }
       if (tailKey != null) {
         tx.put(tailKey, ticket.id().getBytes(UTF_8));
         undo.add(tail == null ? () -> tx.delete(tailKey) : () -> tx.put(tailKey, tail));
@@ -162,6 +187,81 @@ final class QueueStore {
       undo.forEach(Runnable::run);
       throw e;
     }
+  }
+
+  /** Deletes a job that is neither claimed nor dead. A claim reads the same ticket, so one wins. */
+  boolean cancel(Transaction tx, String jobId) {
+    JobReader.Located job = JobReader.of(this, tx).locate(JobIds.encode(jobId));
+    if (job == null || !job.isPending()) {
+      return false;
+    }
+    Ticket ticket = job.ticket();
+    byte[] ticketKey = key(job.path());
+    List<byte[]> keys = new ArrayList<>(List.of(ticketKey, payloadKey(ticket), detailsKey(ticket)));
+    keys.addAll(keysOfSuccession(tx, ticket));
+    allOrNothing(
+        tx,
+        keys,
+        () -> {
+          payloads.in(tx).remove(ticket.position());
+          tx.delete(ticketKey);
+          tx.delete(detailsKey(ticket));
+          if (job.path().startsWith(NEXT)) {
+            unlink(tx, job.path().substring(NEXT.length()), ticket);
+          } else {
+            admitSuccessors(tx, List.of(ticket));
+          }
+          count(tx, JOB, -1);
+        });
+    return true;
+  }
+
+  private void unlink(Transaction tx, String predecessor, Ticket ticket) {
+    byte[] successor = tx.get(key(NEXT + ticket.id()));
+    if (successor == null) {
+      tx.put(key(TAIL + ticket.orderingKey()), predecessor.getBytes(UTF_8));
+    } else {
+      tx.delete(key(NEXT + ticket.id()));
+      tx.put(key(NEXT + predecessor), successor);
+    }
+  }
+
+  /** Gives a job that is neither claimed nor dead a new due time. */
+  boolean reschedule(Transaction tx, String jobId, long delayMillis) {
+    JobReader.Located job = JobReader.of(this, tx).locate(JobIds.encode(jobId));
+    if (job == null || !job.isPending()) {
+      return false;
+    }
+    JobDetails details = JobDetails.parse(tx.get(detailsKey(job.ticket())));
+    move(tx, key(job.path()), job.ticket(), details, delayMillis);
+    return true;
+  }
+
+  /** Ends a claim, and gives its job a new due time. Returns false if the claim was lost. */
+  boolean postpone(Transaction tx, Claimed job, long delayMillis) {
+    byte[] key = claimKey(job.claim());
+    if (heldTicket(job.claim(), tx.get(key)) == null) {
+      return false;
+    }
+    move(tx, key, job.ticket(), JobDetails.of(job.details().headers()), delayMillis);
+    return true;
+  }
+
+  /* The payload moves too, because the age of the queue is read from its key. */
+  private void move(Transaction tx, byte[] from, Ticket old, JobDetails details, long delayMillis) {
+    Ticket moved = old.rescheduled(nowMillis(), delayMillis);
+    byte[] to = path(from).startsWith(NEXT) ? from : laneKey(moved);
+    byte[] payload = orEmpty(tx.get(payloadKey(old)));
+    allOrNothing(
+        tx,
+        List.of(from, to, payloadKey(old), payloadKey(moved), detailsKey(old)),
+        () -> {
+          payloads.in(tx).remove(old.position());
+          tx.delete(from);
+          tx.put(payloadKey(moved), payload);
+          tx.put(to, moved.bytes());
+          putDetails(tx, to, moved, details);
+        });
   }
 
   /**
@@ -176,7 +276,7 @@ final class QueueStore {
     if (isLeaving) {
       tx.delete(key);
     } else {
-      tx.put(key, (settings.lease().toMillis() + " " + round).getBytes(UTF_8));
+      tx.put(key, (settings.lease().toMillis() + " " + round + " " + nowMillis()).getBytes(UTF_8));
     }
     return existed;
   }
@@ -185,21 +285,46 @@ final class QueueStore {
     return Long.parseLong(new String(heartbeat, UTF_8).split(" ", 2)[0]);
   }
 
-  /** Claims the tickets at these paths, except those that another process has taken. */
-  List<Claimed> claim(Transaction tx, Map<String, Claim> wanted) {
+  /** When a heartbeat was written, by its process's clock. Release 0.5 does not record that. */
+  static Optional<Instant> timeOf(byte[] heartbeat) {
+    String[] parts = new String(heartbeat, UTF_8).split(" ", -1);
+    return parts.length < 3
+        ? Optional.empty()
+        : Optional.of(Instant.ofEpochMilli(Long.parseLong(parts[2])));
+  }
+
+  /**
+   * Claims the tickets at these paths, except those that another process has taken.
+   *
+   * @param holdsSuspect whether the process has a {@linkplain JobDetails#isSuspect suspect} already
+   */
+  List<Claimed> claim(Transaction tx, Map<String, Claim> wanted, boolean holdsSuspect) {
     Map<Claim, Ticket> tickets = new LinkedHashMap<>();
     for (KeyValue found : getAll(tx, wanted.keySet().stream().map(this::key))) {
-      Claim claim = requireNonNull(wanted.get(path(found.key())));
-      Ticket ticket = Ticket.parse(found.value());
       tx.delete(found.key());
-      tx.put(claimKey(claim), (claim.round() + " " + ticket.text()).getBytes(UTF_8));
-      tickets.put(claim, ticket);
+      tickets.put(requireNonNull(wanted.get(path(found.key()))), Ticket.parse(found.value()));
     }
-    Values found = new Values(getAll(tx, tickets.values().stream().map(this::payloadKey)));
+    Values found =
+        new Values(
+            getAll(
+                tx,
+                Stream.concat(
+                    tickets.values().stream().map(this::payloadKey),
+                    detailsKeys(tickets.values()))));
     List<Claimed> claimed = new ArrayList<>();
-    tickets.forEach(
-        (claim, ticket) ->
-            claimed.add(new Claimed(claim, ticket, orEmpty(found.get(payloadKey(ticket))))));
+    boolean hasSuspect = holdsSuspect;
+    for (Map.Entry<Claim, Ticket> each : tickets.entrySet()) {
+      Claim claim = each.getKey();
+      Ticket ticket = each.getValue();
+      JobDetails details = detailsOf(ticket, found);
+      if (hasSuspect && details.isSuspect()) {
+        putBack(tx, ticket, details, ThreadLocalRandom.current().nextLong(100, 2000));
+      } else {
+        hasSuspect |= details.isSuspect();
+        tx.put(claimKey(claim), (claim.round() + " " + ticket.text()).getBytes(UTF_8));
+        claimed.add(new Claimed(claim, ticket, orEmpty(found.get(payloadKey(ticket))), details));
+      }
+    }
     return claimed;
   }
 
@@ -208,29 +333,51 @@ final class QueueStore {
     Values claims =
         new Values(getAll(tx, settlements.stream().map(each -> claimKey(each.claim()))));
     List<Ticket> done = new ArrayList<>();
+    Map<Ticket, Settlement> unfinished = new LinkedHashMap<>();
     int held = 0;
     for (Settlement settlement : settlements) {
       byte[] key = claimKey(settlement.claim());
-      String[] claim = new String(orEmpty(claims.get(key)), UTF_8).split(" ", 2);
-      if (claim[0].equals(Long.toString(settlement.claim().round()))) {
+      Ticket ticket = heldTicket(settlement.claim(), claims.get(key));
+      if (ticket != null) {
         held++;
         tx.delete(key);
-        Ticket ticket = Ticket.parse(claim[1]);
         switch (settlement.outcome()) {
           case DONE -> done.add(ticket);
-          case FAILED -> fail(tx, ticket.failed(), settlement.error(), settings.maxAttempts());
+          case FAILED, DEFERRED -> unfinished.put(ticket, settlement);
           case RELEASED -> tx.put(laneKey(ticket), ticket.bytes());
         }
       }
     }
+    Values found = new Values(getAll(tx, detailsKeys(unfinished.keySet())));
+    unfinished.forEach(
+        (ticket, settlement) -> {
+          JobDetails details = detailsOf(ticket, found);
+          if (settlement.outcome() == Outcome.FAILED) {
+            fail(tx, ticket.failed(), details.failed(settlement.error()), settings.maxAttempts());
+          } else {
+            long pause = QueueSettings.deferralMillis(details.deferrals());
+            putBack(tx, ticket, details.deferred(settlement.error()), pause);
+          }
+        });
     done.forEach(ticket -> tx.delete(payloadKey(ticket)));
+    detailsKeys(done).forEach(tx::delete);
     count(tx, JOB, -done.size());
     admitSuccessors(tx, done);
     return held;
   }
 
+  private static @Nullable Ticket heldTicket(Claim claim, byte @Nullable [] stored) {
+    String[] parts = new String(orEmpty(stored), UTF_8).split(" ", 2);
+    return parts[0].equals(Long.toString(claim.round())) ? Ticket.parse(parts[1]) : null;
+  }
+
+  static Ticket ticketOfClaim(byte[] claim) {
+    return Ticket.parse(new String(claim, UTF_8).split(" ", 2)[1]);
+  }
+
   /**
-   * Takes a batch of jobs from a process whose record still has this heartbeat.
+   * Takes a batch of jobs from a process whose record still has this heartbeat. The loss counts as
+   * an attempt only for a job that probably caused it: the process's only job, or its suspect.
    *
    * @return whether more jobs may be left
    */
@@ -239,34 +386,49 @@ final class QueueStore {
       return false;
     }
     List<KeyValue> claims = tx.scan(range(CLAIM + worker + "/"), BATCH);
-    for (KeyValue claim : claims) {
-      tx.delete(claim.key());
-      Ticket lost = Ticket.parse(new String(claim.value(), UTF_8).split(" ", 2)[1]);
-      // The job may not have started, so it gets one attempt more.
-      fail(tx, lost.failed(), "its worker was lost", settings.maxAttempts() + 1L);
+    boolean hasMore = claims.size() == BATCH;
+    // Two stay for the next batch, where a single one would be taken for the only job.
+    List<KeyValue> batch = hasMore ? claims.subList(0, BATCH - 2) : claims;
+    batch.forEach(claim -> tx.delete(claim.key()));
+    List<Ticket> tickets = batch.stream().map(claim -> ticketOfClaim(claim.value())).toList();
+    Values found = new Values(getAll(tx, detailsKeys(tickets)));
+    for (Ticket lost : tickets) {
+      JobDetails details = detailsOf(lost, found);
+      if (tickets.size() == 1 || details.isSuspect()) {
+        // The job may not have started, so it gets one attempt more.
+        fail(tx, lost.failed(), details.lost(), settings.maxAttempts() + 1L);
+      } else {
+        putBack(tx, lost, details.lost(), settings.backoffMillis(1));
+      }
     }
-    if (claims.size() < BATCH) {
+    if (!hasMore) {
       tx.delete(key(WORKER + worker));
     }
-    return claims.size() == BATCH;
+    return hasMore;
   }
 
-  private void fail(Transaction tx, Ticket ticket, String error, long maxFailures) {
-    if (ticket.failures() < maxFailures || !bury(tx, ticket, error)) {
-      long due = nowMillis() + settings.backoffMillis(ticket.failures());
-      tx.put(key(LATER + Ticket.position(due, ticket.id())), ticket.bytes());
+  private void fail(Transaction tx, Ticket ticket, JobDetails details, long maxFailures) {
+    if (ticket.failures() < maxFailures || !bury(tx, ticket, details.error())) {
+      putBack(tx, ticket, details, settings.backoffMillis(ticket.failures()));
+    }
+  }
+
+  private void putBack(Transaction tx, Ticket ticket, JobDetails details, long pauseMillis) {
+    byte[] key = key(LATER + Ticket.position(nowMillis() + pauseMillis, ticket.id()));
+    tx.put(key, ticket.marked().bytes());
+    try {
+      putDetails(tx, key, ticket, details);
+    } catch (InvalidArgumentException tooLong) {
+      // The store limits its values to a few KiB. The stored due time and headers are still right,
+      // and a failed round would be repeated for ever.
     }
   }
 
   /** Makes a job a dead letter. Returns false if the store does not take so long a value. */
   private boolean bury(Transaction tx, Ticket ticket, String error) {
-    byte[] shortError =
-        error.substring(0, Math.min(error.length(), MAX_ERROR_CHARS)).getBytes(UTF_8);
-    Map<String, Object> letter = new LinkedHashMap<>();
-    letter.put("ticket", ticket.text());
-    letter.put("failedAt", Instant.ofEpochMilli(nowMillis()).toString());
-    letter.put("error", new String(shortError, UTF_8)); // without unpaired surrogates
-    letter.put("payload", Base64.getEncoder().encodeToString(orEmpty(tx.get(payloadKey(ticket)))));
+    Letter letter =
+        new Letter(
+            ticket, Instant.ofEpochMilli(nowMillis()), error, orEmpty(tx.get(payloadKey(ticket))));
     try {
       deadLetters.in(tx).put(ticket.id(), letter);
     } catch (InvalidArgumentException tooLong) {
@@ -278,31 +440,18 @@ final class QueueStore {
     return true;
   }
 
-  static <J> WorkQueue.DeadLetter<J> toDeadLetter(Map<String, Object> letter, Codec<J> codec) {
-    return new WorkQueue.DeadLetter<>(
-        ticketOf(letter),
-        Instant.parse(Json.string(letter.get("failedAt"))),
-        Json.string(letter.get("error")),
-        payloadOf(letter),
-        codec);
-  }
-
   /** Runs a dead letter again, or discards it. */
-  boolean resolve(Transaction tx, String id, boolean runsAgain) {
-    Map<String, Object> letter = deadLetters.in(tx).get(id);
+  boolean resolve(Transaction tx, String jobId, boolean runsAgain) {
+    String id = JobIds.encode(jobId);
+    Letter letter = deadLetters.in(tx).get(id);
     if (letter == null) {
       return false;
     }
-    Ticket ticket = new Ticket(id, nowMillis(), false, 0, ticketOf(letter).orderingKey());
-    List<byte[]> keys = new ArrayList<>(List.of(key(DEAD + id), counterKey(DEAD)));
-    if (runsAgain) {
-      keys.addAll(List.of(payloadKey(ticket), laneKey(ticket)));
-    } else if (ticket.orderingKey() != null) {
-      byte[] successor = tx.get(key(NEXT + id));
-      keys.add(key(NEXT + id));
-      keys.add(
-          successor == null ? key(TAIL + ticket.orderingKey()) : laneKey(Ticket.parse(successor)));
-    }
+    Ticket ticket = new Ticket(id, nowMillis(), false, 0, true, letter.ticket().orderingKey());
+    List<byte[]> keys =
+        new ArrayList<>(List.of(key(DEAD + id), counterKey(DEAD), detailsKey(ticket)));
+    keys.addAll(
+        runsAgain ? List.of(payloadKey(ticket), laneKey(ticket)) : keysOfSuccession(tx, ticket));
     deadLetters.in(tx).put(id, letter); // a guard takes its room here
     allOrNothing(
         tx,
@@ -311,18 +460,33 @@ final class QueueStore {
           deadLetters.in(tx).remove(id);
           count(tx, DEAD, -1);
           if (runsAgain) {
-            tx.put(payloadKey(ticket), payloadOf(letter));
+            tx.put(payloadKey(ticket), letter.payload());
             tx.put(laneKey(ticket), ticket.bytes());
+            Map<String, String> headers = JobDetails.parse(tx.get(detailsKey(ticket))).headers();
+            putDetails(tx, laneKey(ticket), ticket, JobDetails.of(headers));
             count(tx, JOB, 1);
           } else {
+            tx.delete(detailsKey(ticket));
             admitSuccessors(tx, List.of(ticket));
           }
         });
     return true;
   }
 
+  /** The keys that change when a job leaves the list of its ordering key. */
+  private List<byte[]> keysOfSuccession(Transaction tx, Ticket ticket) {
+    if (ticket.orderingKey() == null) {
+      return List.of();
+    }
+    byte[] link = key(NEXT + ticket.id());
+    byte[] successor = tx.get(link);
+    return List.of(
+        link,
+        successor == null ? key(TAIL + ticket.orderingKey()) : laneKey(Ticket.parse(successor)));
+  }
+
   /* Restores the keys if the writes reach the size limit. Rewriting them first reserves the room. */
-  private static void allOrNothing(Transaction tx, List<byte[]> keys, Runnable writes) {
+  static void allOrNothing(Transaction tx, List<byte[]> keys, Runnable writes) {
     Values before = new Values(tx.getAll(keys));
     Consumer<byte[]> restore =
         key -> {
@@ -359,33 +523,6 @@ final class QueueStore {
     }
   }
 
-  WorkQueue.Statistics statistics() {
-    long now = nowMillis();
-    long searchFrom = oldestMillis;
-    ReadOptions snapshot = ReadOptions.at(kv.readTimestamp(range(""), DefaultRead.OPTIONS));
-    long depth = sum(JOB, snapshot);
-    long oldest = now;
-    if (depth > 0) {
-      oldest =
-          Math.min(now, firstDue(searchFrom, snapshot).or(() -> firstDue(0, snapshot)).orElse(now));
-    }
-    oldestMillis = oldest - LATE_MILLIS;
-    return new WorkQueue.Statistics(depth, sum(DEAD, snapshot), Duration.ofMillis(now - oldest));
-  }
-
-  private Optional<Long> firstDue(long fromMillis, ReadOptions snapshot) {
-    KeyRange jobs = KeyRange.of(key(JOB + Ticket.position(fromMillis, "")), range(JOB).end());
-    return kv.scan(jobs, 1, snapshot).stream()
-        .findFirst()
-        .map(job -> Ticket.millisOf(path(job.key()).substring(JOB.length())));
-  }
-
-  private long sum(String counter, ReadOptions snapshot) {
-    return kv.scan(range(COUNT + counter), Integer.MAX_VALUE, snapshot).stream()
-        .mapToLong(stripe -> Codec.int64().decode(stripe.value()))
-        .sum();
-  }
-
   private void count(Transaction tx, String counter, int delta) {
     if (delta != 0) {
       tx.update(Update.add(counterKey(counter), delta));
@@ -409,12 +546,20 @@ final class QueueStore {
     return key((ticket.isDelayed() ? LATER : READY) + ticket.position());
   }
 
-  private static Ticket ticketOf(Map<String, Object> letter) {
-    return Ticket.parse(Json.string(letter.get("ticket")));
+  byte[] detailsKey(Ticket ticket) {
+    return key(DETAILS + ticket.id());
   }
 
-  private static byte[] payloadOf(Map<String, Object> letter) {
-    return Base64.getDecoder().decode(Json.string(letter.get("payload")));
+  Stream<byte[]> detailsKeys(Collection<Ticket> tickets) {
+    return tickets.stream().filter(Ticket::mayHaveDetails).map(this::detailsKey);
+  }
+
+  JobDetails detailsOf(Ticket ticket, Values found) {
+    return JobDetails.parse(found.get(detailsKey(ticket)));
+  }
+
+  private void putDetails(Transaction tx, byte[] ticketKey, Ticket ticket, JobDetails details) {
+    tx.put(detailsKey(ticket), details.at(path(ticketKey), ticket).bytes());
   }
 
   private static List<KeyValue> getAll(Transaction tx, Stream<byte[]> keys) {
@@ -422,7 +567,7 @@ final class QueueStore {
     return all.isEmpty() ? List.of() : tx.getAll(all);
   }
 
-  private static byte[] orEmpty(byte @Nullable [] bytes) {
+  static byte[] orEmpty(byte @Nullable [] bytes) {
     return bytes == null ? new byte[0] : bytes;
   }
 }

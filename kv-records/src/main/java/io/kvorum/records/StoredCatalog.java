@@ -12,6 +12,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.CallCursor;
 import io.kvorum.records.internal.Catalog;
 import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Jobs;
 import io.kvorum.records.internal.Rows;
 import java.time.Duration;
 import java.time.Instant;
@@ -129,6 +130,15 @@ record StoredCatalog(ReplicatedKv kv, ReadOptions options) implements Catalog {
         options,
         schema(table, false)
             .orElseThrow(() -> new InvalidArgumentException("there is no table " + table)));
+  }
+
+  @Override
+  public Jobs queue(String name) {
+    return new StoredJobs(
+        kv,
+        options,
+        schema(name, true)
+            .orElseThrow(() -> new InvalidArgumentException("there is no queue " + name)));
   }
 
   /** The schema of a table or queue, even of a closed one. */

@@ -10,11 +10,18 @@ import org.jspecify.annotations.Nullable;
  * The state of a job, without its payload. The key that holds the ticket says whether the job is
  * ready, delayed, claimed, behind another job, or dead.
  *
+ * @param id in its stored form, see {@link JobIds}
  * @param dueMillis when the job first became, or will become, due
- * @param failures the attempts that have failed or were lost
+ * @param failures the attempts that count against the job
+ * @param isMarked whether {@link JobDetails} were written. A worker of 0.5 drops the mark
  */
 record Ticket(
-    String id, long dueMillis, boolean isDelayed, int failures, @Nullable String orderingKey) {
+    String id,
+    long dueMillis,
+    boolean isDelayed,
+    int failures,
+    boolean isMarked,
+    @Nullable String orderingKey) {
 
   private static final int TIME_DIGITS = 12;
 
@@ -25,6 +32,7 @@ record Ticket(
         Long.parseLong(parts[1]),
         parts[2].equals("later"),
         Integer.parseInt(parts[3]),
+        parts[3].startsWith("+"),
         parts.length == 5 ? parts[4] : null);
   }
 
@@ -37,6 +45,7 @@ record Ticket(
         + " "
         + dueMillis
         + (isDelayed ? " later " : " now ")
+        + (isMarked ? "+" : "")
         + failures
         + (orderingKey == null ? "" : " " + orderingKey);
   }
@@ -46,7 +55,25 @@ record Ticket(
   }
 
   Ticket failed() {
-    return new Ticket(id, dueMillis, isDelayed, failures + 1, orderingKey);
+    return new Ticket(id, dueMillis, isDelayed, failures + 1, isMarked, orderingKey);
+  }
+
+  Ticket marked() {
+    return new Ticket(id, dueMillis, isDelayed, failures, true, orderingKey);
+  }
+
+  Ticket rescheduled(long nowMillis, long delayMillis) {
+    return new Ticket(id, nowMillis + delayMillis, delayMillis > 0, failures, true, orderingKey);
+  }
+
+  /** False for a plain job, whose details are therefore neither read nor deleted. */
+  boolean mayHaveDetails() {
+    return isMarked || !JobIds.isPlain(id, dueMillis);
+  }
+
+  /** The id as the application knows it. */
+  String jobId() {
+    return JobIds.decode(id);
   }
 
   /** The end of the job's keys. Positions sort by time. */

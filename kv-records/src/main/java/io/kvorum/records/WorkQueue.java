@@ -3,17 +3,26 @@ package io.kvorum.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvListing;
+import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
+import io.kvorum.api.internal.StackReserve;
+import io.kvorum.records.internal.Jobs;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A job's handler runs <b>at least once</b>. The writes that it passes to {@link Job#complete}
  * commit <b>exactly once</b>. A job whose handler throws is retried with a backoff, and finally
- * becomes a {@link DeadLetter}. So does a payload that cannot be decoded, or in which a field that
- * this version does not know differs from its default. A newer version of the application thus gets
- * its chance. Jobs start roughly in the order in which they became due; {@link Builder#orderedBy}
- * gives a strict order.
+ * becomes a {@link DeadLetter}. So does a payload that cannot be decoded. A job with a field or an
+ * enum constant that this version does not know waits for another version, and uses no attempt.
+ * Jobs start roughly in the order in which they became due; {@link Builder#orderedBy} gives a
+ * strict order.
  *
  * <p>A payload is a record of up to 64 KiB as JSON, with the field types of a {@link Table}.
  *
@@ -33,8 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WorkQueue<J extends Record> {
 
-  private static final Duration MAX_DELAY = Duration.ofDays(36_500);
-  private static final int MAX_ORDERING_KEY_BYTES = 1024;
+  static final Duration MAX_DELAY = Duration.ofDays(36_500);
   private static final int MAX_THREADS = 1024;
 
   /** Runs jobs. It is called by several threads at once. */
@@ -45,22 +53,41 @@ public final class WorkQueue<J extends Record> {
     void handle(Job<J> job) throws Exception;
   }
 
+  /** What depends on the stored schema. */
+  private record Opened<J>(RowCodec<J> codec, Schema schema) {}
+
   private final QueueStore store;
-  private final RowCodec<J> codec;
-  private final Schema schema;
+  private final QueueGauges gauges;
+  private final Class<J> type;
+  private final Opened<J> opened;
   private final Function<? super J, @Nullable String> orderingKey;
+  private final Supplier<Map<String, String>> headers;
   private final @Nullable Transaction transaction;
 
   private WorkQueue(
       QueueStore store,
-      RowCodec<J> codec,
-      Schema schema,
-      Function<? super J, @Nullable String> orderingKey,
-      @Nullable Transaction transaction) {
+      Class<J> type,
+      Opened<J> opened,
+      Function<? super J, @Nullable String> orderingKey) {
     this.store = store;
-    this.codec = codec;
-    this.schema = schema;
+    this.type = type;
+    this.opened = opened;
     this.orderingKey = orderingKey;
+    gauges = new QueueGauges(store);
+    headers = Map::of;
+    transaction = null;
+  }
+
+  private WorkQueue(
+      WorkQueue<J> queue,
+      Supplier<Map<String, String>> headers,
+      @Nullable Transaction transaction) {
+    store = queue.store;
+    gauges = queue.gauges;
+    type = queue.type;
+    opened = queue.opened;
+    orderingKey = queue.orderingKey;
+    this.headers = headers;
     this.transaction = transaction;
   }
 
@@ -80,6 +107,15 @@ public final class WorkQueue<J extends Record> {
   }
 
   /**
+   * Returns the class of the payloads.
+   *
+   * @since 0.6
+   */
+  public Class<J> type() {
+    return type;
+  }
+
+  /**
    * This queue inside a transaction: its jobs exist only if the transaction commits. Use the result
    * only in that run of the body. {@link #work} ignores the transaction.
    *
@@ -87,7 +123,26 @@ public final class WorkQueue<J extends Record> {
    */
   public WorkQueue<J> in(Transaction transaction) {
     TransactionMap<String, byte[]> unused = store.payloads.in(transaction);
-    return new WorkQueue<>(store, codec, schema, orderingKey, transaction);
+    return new WorkQueue<>(this, headers, transaction);
+  }
+
+  /**
+   * Returns a view of this queue that gives its jobs {@linkplain Job#headers headers}, such as a
+   * trace id. They are added to the headers of this view, and may take 8 KiB as JSON in all.
+   * Recurring jobs get none.
+   *
+   * @param more called for each job, in the thread that enqueues it
+   * @since 0.6
+   */
+  public WorkQueue<J> withHeaders(Supplier<Map<String, String>> more) {
+    Arguments.notNull(more, "headers");
+    Supplier<Map<String, String>> both =
+        () -> {
+          Map<String, String> all = new LinkedHashMap<>(headers.get());
+          all.putAll(Arguments.notNull(more.get(), "headers"));
+          return all;
+        };
+    return new WorkQueue<>(this, both, transaction);
   }
 
   /** Adds a job, and returns its {@link Job#id}. */
@@ -102,27 +157,125 @@ public final class WorkQueue<J extends Record> {
    *     delay counts as zero
    */
   public String enqueue(J payload, Duration delay) {
-    long delayMillis =
-        Arguments.notNull(delay, "delay").isNegative()
-            ? 0
-            : Arguments.between(delay, Duration.ZERO, MAX_DELAY, "delay").toMillis();
-    byte[] json = codec.encode(Arguments.notNull(payload, "payload"));
-    Arguments.between(json.length, 0, QueueStore.MAX_PAYLOAD_BYTES, "the payload's size in bytes");
-    String key = orderingKey.apply(payload);
-    if (key != null) {
-      Arguments.between(
-          Codec.utf8().encode(key).length,
-          0,
-          MAX_ORDERING_KEY_BYTES,
-          "the ordering key's size in bytes");
-    }
-    String id = store.newId();
-    return transact(
-        tx -> {
-          store.enqueue(
-              tx, new Ticket(id, store.nowMillis() + delayMillis, delayMillis > 0, 0, key), json);
-          return id;
-        });
+    long delayMillis = millisOf(delay);
+    QueueStore.Content content = content(payload, headers.get());
+    return transact(tx -> store.enqueue(tx, content, delayMillis));
+  }
+
+  /**
+   * As {@link #enqueueIfAbsent(String, Record, Duration)}, without a delay.
+   *
+   * @since 0.6
+   */
+  public boolean enqueueIfAbsent(String id, J payload) {
+    return enqueueIfAbsent(id, payload, Duration.ZERO);
+  }
+
+  /**
+   * Adds a job with the given id, unless the queue has a job with that id in any {@link JobState}.
+   * The id is free again once its job is completed, cancelled or discarded.
+   *
+   * @param id any text of 1 to 256 bytes
+   * @param delay as in {@link #enqueue(Record, Duration)}
+   * @return false if the job exists; it keeps its payload and its time
+   * @since 0.6
+   */
+  public boolean enqueueIfAbsent(String id, J payload, Duration delay) {
+    long delayMillis = millisOf(delay);
+    QueueStore.Content content = content(payload, headers.get());
+    return transact(tx -> store.enqueueIfAbsent(tx, id, content, delayMillis));
+  }
+
+  /**
+   * Deletes a job that is waiting, delayed or blocked. If a worker claims the job at the same time,
+   * exactly one of them succeeds.
+   *
+   * @return true if no further attempt will start; false if the job is running, is dead or does not
+   *     exist, which {@link #find} distinguishes
+   * @since 0.6
+   */
+  public boolean cancel(String id) {
+    return transact(tx -> store.cancel(tx, id));
+  }
+
+  /**
+   * Changes when a waiting, delayed or blocked job is due. The job keeps its count of attempts, and
+   * its place among the jobs of its ordering key.
+   *
+   * @param delay as in {@link #enqueue(Record, Duration)}
+   * @return false if the job is running, is dead or does not exist
+   * @since 0.6
+   */
+  public boolean reschedule(String id, Duration delay) {
+    long delayMillis = millisOf(delay);
+    return transact(tx -> store.reschedule(tx, id, delayMillis));
+  }
+
+  /**
+   * Returns the job with this id, in any state. Like {@link #cancel} and {@link #reschedule}, this
+   * takes a few reads, except that a running or blocked job may need a scan of the jobs in those
+   * states.
+   *
+   * @since 0.6
+   */
+  public Optional<QueuedJob<J>> find(String id) {
+    Codec<J> codec = opened().codec();
+    return JobReader.of(store, transaction).find(id).map(job -> new QueuedJob<>(job, codec));
+  }
+
+  /**
+   * Reads one page of the jobs in a state. Delayed jobs are sorted by their due time. So are
+   * waiting jobs, but those that were delayed come first. Each page is a read of its own, so a job
+   * that changes between two pages may be missed or appear twice.
+   *
+   * @param token {@link KvPage#next} of the previous page; null or empty for the first page. It is
+   *     URL-safe, and safe to accept from a browser
+   * @param limit from 1 to 10,000
+   * @throws InvalidArgumentException if the token is malformed, or is for another queue or state
+   * @since 0.6
+   */
+  public KvPage<QueuedJob<J>> jobs(JobState state, @Nullable String token, int limit) {
+    Codec<J> codec = opened().codec();
+    KvPage<Jobs.Entry> page = JobReader.of(store, transaction).page(state, token, limit);
+    return new KvPage<>(
+        page.items().stream().map(job -> new QueuedJob<>(job, codec)).toList(), page.next());
+  }
+
+  /**
+   * Creates or changes a recurring job at run time, see {@link Builder#recurring}.
+   *
+   * @return the time of the next occurrence
+   * @since 0.6
+   */
+  public Instant putRecurring(String name, Schedule schedule, J payload) {
+    Arguments.name(name);
+    Arguments.notNull(schedule, "schedule");
+    QueueStore.Content content = content(payload, Map.of());
+    return transact(tx -> new RecurringJobs(store).put(tx, name, schedule, content));
+  }
+
+  /**
+   * Ends a recurring job. Occurrences that are already enqueued stay.
+   *
+   * @return false if there is none with this name
+   * @since 0.6
+   */
+  public boolean removeRecurring(String name) {
+    Arguments.name(name);
+    return transact(tx -> new RecurringJobs(store).remove(tx, name));
+  }
+
+  /**
+   * Returns the time of each recurring job's next occurrence, sorted by name.
+   *
+   * @since 0.6
+   */
+  public Map<String, Instant> nextOccurrences() {
+    Map<String, Instant> next = new TreeMap<>();
+    new RecurringJobs(store)
+        .list(JobReader.of(store, transaction))
+        .forEach(job -> next.put(job.name(), job.next()));
+    return Collections.unmodifiableMap(next);
   }
 
   /**
@@ -132,20 +285,19 @@ public final class WorkQueue<J extends Record> {
    * @param threads how many jobs run at once in this process, from 1 to 1,024
    */
   public Workers work(int threads, Handler<J> handler) {
+    StackReserve.check();
     Arguments.between(threads, 1, MAX_THREADS, "threads");
     Arguments.notNull(handler, "handler");
-    PayloadReader<J> payloads = new PayloadReader<>(store, codec, schema);
+    PayloadReader<J> payloads = new PayloadReader<>(store, opened().codec(), opened().schema());
     return Workers.start(
         store, threads, (job, isAbandoned) -> Job.run(store, job, isAbandoned, payloads, handler));
   }
 
   /** The jobs that have used up their attempts, by id. They stay until retried or discarded. */
   public KvListing<DeadLetter<J>> deadLetters() {
+    Codec<J> codec = opened().codec();
     KvListing<DeadLetter<J>> all =
-        store
-            .deadLetters
-            .entries()
-            .map(letter -> QueueStore.toDeadLetter(letter.getValue(), codec));
+        store.deadLetters.entries().map(letter -> new DeadLetter<>(letter.getValue(), codec));
     return transaction == null ? all : all.in(transaction);
   }
 
@@ -169,121 +321,169 @@ public final class WorkQueue<J extends Record> {
    * that is added or finished meanwhile. It does not show the transaction's own jobs.
    */
   public Statistics statistics() {
-    return store.statistics();
+    return new Statistics(gauges.read(JobReader.of(store, null)));
+  }
+
+  private Opened<J> opened() {
+    return opened;
+  }
+
+  private QueueStore.Content content(J payload, Map<String, String> jobHeaders) {
+    byte[] json = opened().codec().encode(Arguments.notNull(payload, "payload"));
+    return new QueueStore.Content(json, orderingKey.apply(payload), jobHeaders);
+  }
+
+  static long millisOf(Duration delay) {
+    return Arguments.notNull(delay, "delay").isNegative()
+        ? 0
+        : Arguments.between(delay, Duration.ZERO, MAX_DELAY, "delay").toMillis();
   }
 
   private <T> T transact(Function<Transaction, T> body) {
     return transaction == null ? store.kv.transact(body) : body.apply(transaction);
   }
 
-  /** The state of a queue at one moment, over all processes. */
+  /** The state of a queue at one moment, over all processes. Jackson can serialize it. */
   public static final class Statistics {
-    private final long depth;
-    private final long deadLetters;
-    private final Duration age;
+    private final QueueGauges.Reading reading;
 
-    Statistics(long depth, long deadLetters, Duration age) {
-      this.depth = depth;
-      this.deadLetters = deadLetters;
-      this.age = age;
+    Statistics(QueueGauges.Reading reading) {
+      this.reading = reading;
     }
 
-    /** The jobs that are waiting, delayed or running. Dead letters do not count. */
+    /** The jobs that are waiting, delayed, blocked or running. Dead letters do not count. */
     public long depth() {
-      return depth;
+      return reading.depth();
     }
 
     /** The number of dead letters. */
     public long deadLetters() {
-      return deadLetters;
+      return reading.deadLetters();
     }
 
-    /** How long ago the oldest job of the {@link #depth} first became due; zero if none has. */
+    /**
+     * How long ago the oldest job of the {@link #depth} first became due; zero if none has. It is
+     * wrong by at most the difference between the clocks of the producer and this process.
+     */
     public Duration age() {
-      return age;
+      return reading.age();
+    }
+
+    /**
+     * Returns the number of jobs that workers have claimed.
+     *
+     * @since 0.6
+     */
+    public long running() {
+      return reading.running();
+    }
+
+    @JsonValue
+    Map<String, Object> properties() {
+      return new TreeMap<>(
+          Map.of(
+              "depth",
+              depth(),
+              "running",
+              running(),
+              "deadLetters",
+              deadLetters(),
+              "age",
+              age().toString()));
     }
 
     @Override
     public String toString() {
-      return "Statistics[depth=" + depth + ", deadLetters=" + deadLetters + ", age=" + age + "]";
+      return "Statistics[depth="
+          + depth()
+          + ", deadLetters="
+          + deadLetters()
+          + ", age="
+          + age()
+          + "]";
     }
   }
 
-  /** A job that has used up its attempts. */
+  /** A job that has used up its attempts. Jackson can serialize it. */
   public static final class DeadLetter<J> {
-    private final Ticket ticket;
-    private final Instant failedAt;
-    private final String error;
-    private final byte[] payload;
+    private final Letter letter;
     private final Codec<J> codec;
 
-    DeadLetter(Ticket ticket, Instant failedAt, String error, byte[] payload, Codec<J> codec) {
-      this.ticket = ticket;
-      this.failedAt = failedAt;
-      this.error = error;
-      this.payload = payload;
+    DeadLetter(Letter letter, Codec<J> codec) {
+      this.letter = letter;
       this.codec = codec;
     }
 
     /** The {@link Job#id}. */
     public String id() {
-      return ticket.id();
+      return letter.ticket().jobId();
     }
 
     /** The payload; empty if this version cannot decode it. */
     public Optional<J> payload() {
-      try {
-        return Optional.of(codec.decode(payload));
-      } catch (RuntimeException unreadable) {
-        return Optional.empty();
-      }
+      return QueuedJob.decode(codec, letter.payload());
     }
 
     /** The payload as it is stored. */
     public String json() {
-      return new String(payload, UTF_8);
+      return new String(letter.payload(), UTF_8);
     }
 
     /** The number of attempts. */
     public int attempts() {
-      return ticket.failures();
+      return letter.ticket().failures();
     }
 
     /** When the last attempt failed. */
     public Instant failedAt() {
-      return failedAt;
+      return letter.failedAt();
     }
 
-    /** Why the last attempt failed, in up to 1,000 characters. */
+    /** Why the last attempt failed, with the causes of the exception, in up to 1,000 characters. */
     public String error() {
-      return error;
+      return letter.error();
+    }
+
+    @JsonValue
+    Map<String, Object> properties() {
+      Map<String, Object> all = new LinkedHashMap<>();
+      all.put("id", id());
+      all.put("payload", payload().orElse(null));
+      all.put("json", json());
+      all.put("attempts", attempts());
+      all.put("failedAt", failedAt().toString());
+      all.put("error", error());
+      return all;
     }
 
     @Override
     public String toString() {
-      return "DeadLetter[id=" + id() + ", error=" + error + "]";
+      return "DeadLetter[id=" + id() + ", error=" + error() + "]";
     }
   }
 
   /**
-   * The definition of a queue. Not thread-safe. Only the fields of the payload are stored, and
-   * whether it is ordered; each process uses its own settings.
+   * The definition of a queue. Not thread-safe. Only the fields of the payload are stored, whether
+   * it is ordered, and the recurring jobs; each process uses its own settings.
    */
   public static final class Builder<J extends Record> {
 
     private static final Duration MILLISECOND = Duration.ofMillis(1);
 
+    private record Recurring<J>(Schedule schedule, J payload) {}
+
     private final String name;
     private final Class<J> type;
     private final Binder binder;
+    private final Map<String, Recurring<J>> recurring = new LinkedHashMap<>();
     private Function<? super J, @Nullable String> orderingKey = payload -> null;
     private boolean isOrdered;
-    private int maxAttempts = 20;
-    private Duration firstBackoff = Duration.ofSeconds(1);
-    private Duration maxBackoff = Duration.ofMinutes(10);
-    private Duration lease = Duration.ofSeconds(15);
-    private Duration timeout = Duration.ofMinutes(15);
-    private InstantSource clock = () -> Instant.now();
+    private int maxAttempts = QueueSettings.DEFAULTS.maxAttempts();
+    private Duration firstBackoff = QueueSettings.DEFAULTS.firstBackoff();
+    private Duration maxBackoff = QueueSettings.DEFAULTS.maxBackoff();
+    private Duration lease = QueueSettings.DEFAULTS.lease();
+    private Duration timeout = QueueSettings.DEFAULTS.timeout();
+    private InstantSource clock = QueueSettings.DEFAULTS.clock();
 
     private Builder(String name, Class<J> type) {
       this.name = Arguments.name(name);
@@ -308,10 +508,38 @@ public final class WorkQueue<J extends Record> {
     }
 
     /**
-     * How often a job is tried before it becomes a dead letter; 20 by default. The loss of a worker
-     * counts as an attempt, so that a job cannot crash processes for ever. If the last attempt is
-     * lost, the job gets one more. A dead letter takes up to 100 KiB; a job is retried further if
-     * its letter exceeds the store's limit for values.
+     * Declares a recurring job, which {@link #open} creates or changes. The queue's workers enqueue
+     * each occurrence once in the cluster, as an ordinary job with an id such as {@code
+     * report@2027-03-01T06:00:00Z}. Occurrences may overlap, unless they have an ordering key.
+     *
+     * <p>Occurrences that are up to a minute late are all enqueued. After a longer time without
+     * workers, the first missed occurrence stands for all of them. A changed schedule keeps an
+     * occurrence that is already due.
+     *
+     * <p>The job is stored, and recurs until {@link WorkQueue#removeRecurring} is called, even if
+     * no version declares it any more.
+     *
+     * @param name 1 to 100 letters, digits, dots, hyphens and underscores
+     * @since 0.6
+     */
+    public Builder<J> recurring(String name, Schedule schedule, J payload) {
+      var job =
+          new Recurring<J>(
+              Arguments.notNull(schedule, "schedule"), Arguments.notNull(payload, "payload"));
+      if (recurring.putIfAbsent(Arguments.name(name), job) != null) {
+        throw new InvalidArgumentException("the recurring job " + name + " is declared twice");
+      }
+      return this;
+    }
+
+    /**
+     * How often a job is tried before it becomes a dead letter; 20 by default. A dead letter takes
+     * up to 100 KiB; a job is retried further if its letter exceeds the store's limit for values.
+     *
+     * <p>A job cannot crash processes for ever. The loss of a process counts as an attempt if its
+     * workers held no other job, or if the job's last two processes were lost too. Workers hold
+     * only one job with such a history at a time. If the last attempt is lost, the job gets one
+     * more.
      */
     public Builder<J> maxAttempts(int attempts) {
       maxAttempts = Arguments.between(attempts, 1, Integer.MAX_VALUE, "attempts");
@@ -402,12 +630,14 @@ public final class WorkQueue<J extends Record> {
           "call orderedBy in all definitions of a queue or in none");
       QueueSettings settings =
           new QueueSettings(maxAttempts, firstBackoff, maxBackoff, lease, timeout, clock);
-      return new WorkQueue<>(
-          new QueueStore(kv, name, settings),
-          new RowCodec<>(name, type, binding),
-          schema.reread(schema.writeIfChanged(tx)),
-          orderingKey,
-          null);
+      Opened<J> opened =
+          new Opened<>(
+              new RowCodec<>(name, type, binding), schema.reread(schema.writeIfChanged(tx)));
+      WorkQueue<J> queue =
+          new WorkQueue<>(new QueueStore(kv, name, settings), type, opened, orderingKey);
+      recurring.forEach(
+          (job, each) -> queue.in(tx).putRecurring(job, each.schedule(), each.payload()));
+      return queue;
     }
   }
 }

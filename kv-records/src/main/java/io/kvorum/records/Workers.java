@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
+import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.internal.StoreLifeCycle;
 import io.kvorum.records.QueueStore.Claim;
 import io.kvorum.records.QueueStore.Claimed;
@@ -8,16 +10,18 @@ import io.kvorum.records.QueueStore.Outcome;
 import io.kvorum.records.QueueStore.Settlement;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -53,7 +57,7 @@ public final class Workers implements AutoCloseable {
   /** How often deadlines and the clock are checked. A check reads only memory. */
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** Runs a job. Returns whether it has committed its own completion. */
+  /** Runs a job. Returns whether it has committed its own settlement. */
   interface Runner {
     boolean run(Claimed job, BooleanSupplier isAbandoned) throws Exception;
   }
@@ -61,10 +65,13 @@ public final class Workers implements AutoCloseable {
   /** A claimed job, with the times at which its round began and ended. */
   private record Unstarted(Claimed job, long sentAt, long receivedAt) {}
 
-  private record Running(Thread thread, long startedAt) {}
+  private record Running(Thread thread, String job, long startedAt) {}
 
   private record Round(
-      List<Settlement> settlements, Map<String, Claim> claims, boolean isLeaving) {}
+      List<Settlement> settlements,
+      Map<String, Claim> claims,
+      boolean holdsSuspect,
+      boolean isLeaving) {}
 
   /**
    * @param hadRecord false if the process was idle, or others have taken its jobs
@@ -78,7 +85,8 @@ public final class Workers implements AutoCloseable {
   private final long leaseNanos;
   private final Backlog backlog;
   private final Thread dispatcher;
-  private final List<Thread> threads = new ArrayList<>();
+  private final int concurrency;
+  private final DetailsSweep sweep;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final Condition jobArrived = lock.newCondition();
@@ -88,7 +96,11 @@ public final class Workers implements AutoCloseable {
   private final Map<Claim, Running> running = new LinkedHashMap<>();
   private final Deque<Settlement> ended = new ArrayDeque<>();
   private final BitSet slots = new BitSet();
-  private int busyThreads;
+  private final Set<Thread> threads = new HashSet<>();
+  private final LostThreads lost = new LostThreads();
+  private int suspectSlot = -1;
+  private int startedThreads;
+  private int busyThreads; // without those that were replaced
   private long meanJobNanos; // 0 if unknown
   private boolean hasChanged;
   private boolean isStopping;
@@ -100,7 +112,9 @@ public final class Workers implements AutoCloseable {
   private long lastHeartbeat = System.nanoTime();
   private boolean mayHaveRecord;
   private int failuresInARow;
+  private int failuresSinceStop;
 
+  private final AtomicBoolean hasLoggedDeferral = new AtomicBoolean();
   private volatile @Nullable Throwable failure;
 
   private Workers(QueueStore queue, int count, Runner runner) {
@@ -110,17 +124,16 @@ public final class Workers implements AutoCloseable {
     backlog = new Backlog(queue, id, () -> locked(this::wakeDispatcher));
     dispatcher = new Thread(this::dispatch, "kvorum-queue-" + queue.name);
     dispatcher.setDaemon(false);
-    for (int i = 1; i <= count; i++) {
-      Thread thread = new Thread(this::work, dispatcher.getName() + "-" + i);
-      thread.setDaemon(true); // a handler may ignore its interrupt
-      threads.add(thread);
-    }
+    concurrency = count;
+    sweep = new DetailsSweep(queue);
   }
 
   static Workers start(QueueStore queue, int count, Runner runner) {
     Workers workers = new Workers(queue, count, runner);
     try {
-      workers.threads.forEach(Thread::start);
+      for (int i = 0; i < count; i++) {
+        workers.locked(workers::startThread);
+      }
       workers.dispatcher.start();
     } catch (OutOfMemoryError noThread) {
       workers.close(Duration.ZERO);
@@ -131,10 +144,47 @@ public final class Workers implements AutoCloseable {
 
   /**
    * Why the workers cannot use the store at the moment; empty if they can. They keep trying. The
-   * failures of handlers are not reported here.
+   * failures of handlers are not reported here, unless so many {@linkplain #lostThreads threads are
+   * lost} that they are no longer replaced.
    */
   public Optional<Throwable> failure() {
-    return Optional.ofNullable(failure);
+    Throwable ofStore = failure;
+    int hanging = lostThreads();
+    if (ofStore == null && hanging > LostThreads.LIMIT) {
+      return Optional.of(
+          new IllegalStateException(
+              "queue "
+                  + queue.name
+                  + ": "
+                  + hanging
+                  + " handlers ignore their interrupt, and no more threads are replaced; give their calls a timeout, and restart the process"));
+    }
+    return Optional.ofNullable(ofStore);
+  }
+
+  /**
+   * Returns the number of handlers that still run a second after their attempt was interrupted. Up
+   * to 256 of their threads are replaced, so that other jobs go on.
+   *
+   * @since 0.6
+   */
+  public int lostThreads() {
+    StackReserve.check();
+    return locked(() -> lost.count(System.nanoTime()));
+  }
+
+  /**
+   * Begins a {@link #close(Duration)}, and returns at once. No further job starts. To give several
+   * workers one shared grace period, stop them all and then close each: a later call never extends
+   * the period.
+   *
+   * @param grace from zero to a day
+   * @since 0.6
+   */
+  public void stop(Duration grace) {
+    StackReserve.check();
+    Arguments.between(grace, Duration.ZERO, Duration.ofDays(1), "grace");
+    locked(() -> beginStop(grace));
   }
 
   /** As {@link #close(Duration)}, with 30 seconds. */
@@ -153,9 +203,8 @@ public final class Workers implements AutoCloseable {
    * @param grace from zero to a day
    */
   public void close(Duration grace) {
-    Arguments.between(grace, Duration.ZERO, Duration.ofDays(1), "grace");
-    locked(() -> beginStop(grace));
-    if (!threads.contains(Thread.currentThread())) {
+    stop(grace);
+    if (!locked(() -> threads.contains(Thread.currentThread()))) {
       try {
         dispatcher.join(grace.plus(LAST_ROUNDS).toMillis());
       } catch (InterruptedException e) {
@@ -176,6 +225,13 @@ public final class Workers implements AutoCloseable {
 
   // The threads of the handlers
 
+  private void startThread() {
+    Thread thread = new Thread(this::work, dispatcher.getName() + "-" + ++startedThreads);
+    thread.setDaemon(true); // a handler may ignore its interrupt
+    thread.start();
+    threads.add(thread);
+  }
+
   private void work() {
     for (Claimed job = locked(this::awaitJob); job != null; job = locked(this::awaitJob)) {
       Claim claim = job.claim();
@@ -185,17 +241,28 @@ public final class Workers implements AutoCloseable {
   }
 
   private @Nullable Claimed awaitJob() {
-    while (!isStopping) {
+    while (!isStopping && threads.contains(Thread.currentThread())) {
       long now = System.nanoTime();
       releaseUnstarted(now);
       Unstarted next = unstarted.poll();
-      if (next != null) {
-        boolean unused = Thread.interrupted(); // it was meant for the previous job
-        running.put(next.job().claim(), new Running(Thread.currentThread(), now));
-        busyThreads++;
-        return next.job();
+      if (next == null) {
+        jobArrived.awaitUninterruptibly();
+        continue;
       }
-      jobArrived.awaitUninterruptibly();
+      Claimed job = next.job();
+      String jobId = job.ticket().id();
+      if (!lost.isAtLimit(jobId)) {
+        Thread.interrupted(); // it was meant for the previous job
+        running.put(job.claim(), new Running(Thread.currentThread(), jobId, now));
+        busyThreads++;
+        return job;
+      }
+      ended.add(
+          new Settlement(
+              job.claim(),
+              Outcome.FAILED,
+              LostThreads.LIMIT_PER_JOB + " of its earlier attempts still hang in this process"));
+      wakeDispatcher();
     }
     return null;
   }
@@ -205,30 +272,53 @@ public final class Workers implements AutoCloseable {
       return runner.run(job, () -> locked(() -> !running.containsKey(job.claim())))
           ? null
           : new Settlement(job.claim(), Outcome.DONE, "");
+    } catch (PayloadReader.DeferredException e) {
+      String reason = String.valueOf(e.getMessage());
+      if (!hasLoggedDeferral.getAndSet(true)) {
+        LOG.warn(
+            "queue {}: leaving job {} and any like it to other workers: {}",
+            queue.name,
+            job.ticket().id(),
+            reason);
+      }
+      return new Settlement(job.claim(), Outcome.DEFERRED, reason);
     } catch (Throwable e) { // an Error, too, must neither end the thread nor keep the job
       Ticket ticket = job.ticket();
-      LOG.warn(
-          "queue {}: job {} threw in attempt {}",
-          queue.name,
-          ticket.id(),
-          ticket.failures() + 1,
-          e);
-      return new Settlement(job.claim(), Outcome.FAILED, e.toString());
+      String event =
+          "queue "
+              + queue.name
+              + ": job "
+              + ticket.id()
+              + " threw in attempt "
+              + (ticket.failures() + 1);
+      ApplicationCode.warn(LOG, event, e);
+      return new Settlement(job.claim(), Outcome.FAILED, ErrorText.of(e));
     }
   }
 
   private void finish(Claim claim, @Nullable Settlement settlement) {
-    busyThreads--;
+    if (lost.returned(Thread.currentThread())) {
+      threads.remove(Thread.currentThread());
+    } else {
+      busyThreads--;
+    }
     Running job = running.remove(claim);
     if (job != null) { // otherwise it was abandoned
       meanJobNanos = average(meanJobNanos, System.nanoTime() - job.startedAt());
       if (settlement == null) {
-        slots.clear(claim.slot());
+        free(claim);
       } else {
         ended.add(settlement);
       }
     }
     wakeDispatcher();
+  }
+
+  private void free(Claim claim) {
+    slots.clear(claim.slot());
+    if (claim.slot() == suspectSlot) {
+      suspectSlot = -1;
+    }
   }
 
   /* After a pause as long as the lease, another process may have run the job and its successors. */
@@ -259,6 +349,7 @@ public final class Workers implements AutoCloseable {
       failure = e;
       throw e;
     } finally {
+      sweep.close();
       backlog.close();
     }
   }
@@ -271,6 +362,9 @@ public final class Workers implements AutoCloseable {
     if (!locked(() -> isStopping)) {
       backlog.refresh();
       backlog.reclaimLostJobs();
+      backlog.enqueueOccurrence();
+      locked(this::replaceLostThreads);
+      sweep.startIfDue(round != null);
     }
     failure = null;
     failuresInARow = 0;
@@ -279,8 +373,26 @@ public final class Workers implements AutoCloseable {
     }
   }
 
+  private void replaceLostThreads() {
+    for (LostThreads.Attempt attempt : lost.toReplace(System.nanoTime())) {
+      startThread();
+      lost.replaced(attempt);
+      busyThreads--;
+      hasChanged = true;
+      Exception where = new Exception("the stack of " + attempt.thread().getName());
+      where.setStackTrace(attempt.thread().getStackTrace());
+      LOG.warn(
+          "queue {}: job {} ignores its interrupt, so its thread was replaced; give its calls a timeout",
+          queue.name,
+          attempt.job(),
+          where);
+    }
+  }
+
   private boolean hasStopped() {
-    boolean givesUp = failuresInARow >= (slots.isEmpty() ? 1 : FAILURES_WHEN_STOPPING);
+    boolean givesUp =
+        Math.min(failuresInARow, failuresSinceStop)
+            >= (slots.isEmpty() ? 1 : FAILURES_WHEN_STOPPING);
     return isStopping && running.isEmpty() && (!mayHaveRecord || givesUp);
   }
 
@@ -305,7 +417,7 @@ public final class Workers implements AutoCloseable {
         mayHaveRecord && (now - lastHeartbeat >= leaseNanos / 3 || (isStopping && slots.isEmpty()));
     return settlements.isEmpty() && claims.isEmpty() && !isHeartbeatDue
         ? null
-        : new Round(settlements, claims, slots.isEmpty());
+        : new Round(settlements, claims, suspectSlot >= 0, slots.isEmpty());
   }
 
   private int wantedJobs() {
@@ -315,8 +427,8 @@ public final class Workers implements AutoCloseable {
     long ahead =
         meanJobNanos == 0
             ? 0
-            : Math.min(MAX_AHEAD, 2 * meanRoundNanos * threads.size() / meanJobNanos);
-    long wanted = threads.size() + ahead - busyThreads - unstarted.size();
+            : Math.min(MAX_AHEAD, 2 * meanRoundNanos * concurrency / meanJobNanos);
+    long wanted = concurrency + ahead - busyThreads - unstarted.size();
     return (int) Math.max(0, Math.min(QueueStore.BATCH, wanted));
   }
 
@@ -333,7 +445,7 @@ public final class Workers implements AutoCloseable {
       } else {
         return;
       }
-      job.getValue().thread().interrupt();
+      lost.interrupt(job.getValue().thread(), job.getValue().job(), now);
       oldestFirst.remove();
     }
   }
@@ -348,7 +460,7 @@ public final class Workers implements AutoCloseable {
               tx -> {
                 boolean hadRecord = queue.heartbeat(tx, id, roundNumber, round.isLeaving());
                 // First, or a job that this round puts back could be taken for a wanted one.
-                List<Claimed> jobs = queue.claim(tx, round.claims());
+                List<Claimed> jobs = queue.claim(tx, round.claims(), round.holdsSuspect());
                 queue.settle(tx, round.settlements());
                 return new Committed(hadRecord, jobs);
               });
@@ -364,13 +476,16 @@ public final class Workers implements AutoCloseable {
         average(meanRoundNanos, Math.min(receivedAt - sentAt, MAX_UNSTARTED_NANOS / 4));
     locked(
         () -> {
-          round.settlements().forEach(first -> slots.clear(ended.remove().claim().slot()));
-          round.claims().values().forEach(claim -> slots.clear(claim.slot()));
+          round.settlements().forEach(first -> free(ended.remove().claim()));
+          round.claims().values().forEach(this::free);
           if (!committed.hadRecord()) {
             abandon(receivedAt, true);
           }
           for (Claimed job : committed.claimed()) {
             slots.set(job.claim().slot());
+            if (job.details().isSuspect()) {
+              suspectSlot = job.claim().slot();
+            }
             unstarted.add(new Unstarted(job, sentAt, receivedAt));
             jobArrived.signal();
           }
@@ -394,6 +509,9 @@ public final class Workers implements AutoCloseable {
     long end = System.nanoTime() + Math.min(pause, leaseNanos / 6);
     locked(
         () -> {
+          if (isStopping) {
+            failuresSinceStop++;
+          }
           while (end - System.nanoTime() > 0 && !hasStopped()) {
             await(end - System.nanoTime());
           }

@@ -29,17 +29,27 @@
  * job/position         the payload as a JSON object
  * live/ready/position  ticket of a job that can run
  * live/later/position  ticket of a job that can run from the position's time on
- * live/worker/UUID     LEASE_MILLIS " " ROUND, the heartbeat of a process
+ * live/worker/UUID     LEASE_MILLIS " " ROUND [" " MILLIS], the heartbeat of a process
  * claim/UUID/SLOT      ROUND " " ticket of a job that the process has claimed
  * tail/ORDERING_KEY    the id of the key's last job
  * next/id              ticket of the job that follows this one
  * dead/id              {"ticket": ticket, "failedAt": INSTANT, "error": TEXT, "payload": BASE64}
+ * details/id           {"due": DUE_MILLIS, "path": where the ticket was put last,
+ *                       "headers": {NAME: TEXT}, "error": TEXT, "losses": N, "deferrals": N}
+ * recurring/NAME       {"schedule": schedule, "payload": JSON as TEXT, "orderingKey": TEXT | null}
+ * live/recurring/NAME  NEXT_MILLIS " " LAST_MILLIS, the next and the last occurrence
  * count/job/N          Codec.int64; the sum over all N is the depth
  * count/dead/N         the same for dead letters
- *   id       := 32 hex digits
+ *   id       := 12 hex digits of DUE_MILLIS, "a" or, with headers, "b", 19 hex digits
+ *             | the caller's id, with %xx for "%", "/" and each byte outside 21 to 7D
+ *             | 32 hex digits, of which the 13th is "4", from release 0.5
+ *   schedule := "every " DURATION | CRON " " ZONE
  *   position := 12 hex digits of milliseconds since 1970, id
- *   ticket   := id " " DUE_MILLIS (" now " | " later ") FAILURES [" " ORDERING_KEY]
+ *   ticket   := id " " DUE_MILLIS (" now " | " later ") ["+"] FAILURES [" " ORDERING_KEY]
  * }</pre>
+ *
+ * <p>A job has no details if its id has the "a" and the ticket's time, and the ticket has no "+".
+ * Release 0.5 ignores details and recurring jobs, and may leave details outdated or without a job.
  *
  * <p>While {@code kv undo} writes the keys, the schema has a first field {@code "undo"}, with the
  * value {@code "merge"} or {@code "reset"}. Every call that reads it is then refused.

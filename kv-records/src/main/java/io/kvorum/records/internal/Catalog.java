@@ -58,4 +58,11 @@ public interface Catalog {
    * @throws io.kvorum.api.InvalidArgumentException if there is no such table
    */
   Rows rows(String table);
+
+  /**
+   * The jobs of a queue. A closed queue can be read.
+   *
+   * @throws io.kvorum.api.InvalidArgumentException if there is no such queue
+   */
+  Jobs queue(String name);
 }

@@ -505,12 +505,10 @@ class SchemaTest {
     List<Record> ran = new CopyOnWriteArrayList<>();
 
     try (Workers unused = old.work(1, job -> ran.add(job.payload()))) {
-      Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> old.statistics().depth() == 0);
+      Instances.await(() -> ran.size() == 1 && old.find(id).orElseThrow().error().isPresent());
     }
-    assertThat(old.deadLetters().stream())
-        .singleElement()
-        .matches(letter -> letter.error().contains("field lines.note"));
-    assertThat(old.retry(id)).isTrue();
+    assertThat(old.find(id).orElseThrow().error().orElseThrow()).contains("field lines.note");
+    assertThat(old.find(id).orElseThrow().attempts()).isZero();
     try (Workers unused = newer.work(1, job -> ran.add(job.payload()))) {
       Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> old.statistics().depth() == 0);
     }
@@ -850,7 +848,7 @@ class SchemaTest {
     List<KeyValue> before = kv.scan(jobs, 100);
 
     for (boolean retries : List.of(true, false)) {
-      for (int room : List.of(4, retries ? 8 : 7)) { // the second is one key short
+      for (int room : List.of(4, retries ? 10 : 9)) { // the second is one key short
         Consumer<Transaction> body =
             tx -> {
               IntStream.range(room, 65_536).forEach(i -> tx.delete(Codec.int32().encode(i)));

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records;
+
+import com.cronutils.model.CronType;
+import com.cronutils.model.definition.CronDefinitionBuilder;
+import com.cronutils.model.time.ExecutionTime;
+import com.cronutils.parser.CronParser;
+import io.kvorum.api.InvalidArgumentException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.time.zone.ZoneOffsetTransition;
+import java.time.zone.ZoneRules;
+import java.util.stream.IntStream;
+
+/**
+ * The instants of a cron expression in a time zone. The library matches only local times, in UTC.
+ * This class maps them to the zone, because the library drops a time that a clock change skips.
+ */
+final class CronTimes {
+
+  private static final LocalDateTime ANY_MIDNIGHT = LocalDateTime.of(2024, 1, 1, 0, 0);
+
+  private final String expression;
+  private final ExecutionTime times;
+  private final ZoneRules rules;
+  private final boolean runsEveryHour;
+
+  /** Takes an expression whose fields are separated by single spaces. */
+  CronTimes(String expression, ZoneId zone) {
+    this.expression = expression;
+    rules = zone.getRules();
+    CronType dialect = expression.split(" ", -1).length == 5 ? CronType.UNIX : CronType.SPRING53;
+    try {
+      times =
+          ExecutionTime.forCron(
+              new CronParser(CronDefinitionBuilder.instanceDefinitionFor(dialect))
+                  .parse(expression));
+    } catch (RuntimeException e) {
+      throw new InvalidArgumentException(
+          "the cron expression \""
+              + expression
+              + "\" is invalid ("
+              + e.getMessage()
+              + "); use the five fields of crontab or the six of Spring");
+    }
+    LocalDateTime first = nextLocal(ANY_MIDNIGHT.minusSeconds(1));
+    runsEveryHour =
+        IntStream.range(0, 24)
+            .mapToObj(first::withHour)
+            .allMatch(time -> nextLocal(time.minusSeconds(1)).equals(time));
+  }
+
+  /* Walks through the periods in which the zone's offset is constant. */
+  Instant next(Instant after) {
+    Instant start = after.truncatedTo(ChronoUnit.SECONDS);
+    ZoneOffset offset = rules.getOffset(start);
+    ZoneOffsetTransition change = rules.nextTransition(start);
+    LocalDateTime local = LocalDateTime.ofInstant(start, offset);
+    while (true) {
+      local = nextLocal(local);
+      if (change == null || local.isBefore(change.getDateTimeBefore())) {
+        boolean isRepetition = !rules.getOffset(local).equals(offset);
+        if (runsEveryHour || !isRepetition) {
+          return local.toInstant(offset);
+        }
+      } else if (!runsEveryHour && local.isBefore(change.getDateTimeAfter())) {
+        return change.getInstant(); // the clocks skip this time
+      } else {
+        local = change.getDateTimeAfter().minusSeconds(1);
+        offset = change.getOffsetAfter();
+        change = rules.nextTransition(change.getInstant());
+      }
+    }
+  }
+
+  private LocalDateTime nextLocal(LocalDateTime after) {
+    return times
+        .nextExecution(after.atZone(ZoneOffset.UTC))
+        .map(ZonedDateTime::toLocalDateTime)
+        .filter(after::isBefore)
+        .orElseThrow(
+            () ->
+                new InvalidArgumentException(
+                    "the cron expression \"" + expression + "\" matches no date"));
+  }
+}

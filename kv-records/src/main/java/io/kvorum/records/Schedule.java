@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import io.kvorum.api.InvalidArgumentException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The times of a {@linkplain WorkQueue.Builder#recurring recurring job}. Immutable.
+ *
+ * @since 0.6
+ */
+public final class Schedule {
+
+  private final String text;
+  private final UnaryOperator<Instant> next;
+
+  private Schedule(String text, UnaryOperator<Instant> next) {
+    this.text = text;
+    this.next = next;
+  }
+
+  /**
+   * Returns a schedule with a fixed rate. It counts from 1970 in UTC, so restarts do not shift it:
+   * an interval of one hour occurs at each full hour.
+   *
+   * @param interval from 100 milliseconds to 36,500 days; fractions of a millisecond are dropped
+   */
+  public static Schedule every(Duration interval) {
+    long millis =
+        Arguments.between(interval, Duration.ofMillis(100), WorkQueue.MAX_DELAY, "interval")
+            .toMillis();
+    return new Schedule(
+        "every " + Duration.ofMillis(millis),
+        after -> Instant.ofEpochMilli((Math.floorDiv(after.toEpochMilli(), millis) + 1) * millis));
+  }
+
+  /**
+   * Returns the schedule of a cron expression: the five fields of crontab ({@code "30 2 * * MON"}),
+   * the six of Spring, which begin with the second, or a macro such as {@code "@daily"}.
+   *
+   * <p>If daylight saving time skips a matching time, it occurs at the moment of the change. If the
+   * clocks repeat a matching time, only the first one counts. An expression that matches every hour
+   * keeps its rhythm through both changes.
+   *
+   * @throws InvalidArgumentException if the expression is malformed, or matches no date
+   */
+  public static Schedule cron(String expression, ZoneId zone) {
+    String fields =
+        Arguments.notNull(expression, "expression").replaceAll("[\\s\\h]+", " ").strip();
+    CronTimes times = new CronTimes(fields, Arguments.notNull(zone, "zone"));
+    return new Schedule(fields + " " + zone.getId(), times::next);
+  }
+
+  /** Returns the first occurrence that is later than the given time. */
+  public Instant next(Instant after) {
+    return next.apply(Arguments.notNull(after, "after"));
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof Schedule schedule && text.equals(schedule.text);
+  }
+
+  @Override
+  public int hashCode() {
+    return text.hashCode();
+  }
+
+  /** Returns the stored form, such as {@code every PT5M} or {@code 30 2 * * * Europe/Oslo}. */
+  @Override
+  @JsonValue
+  public String toString() {
+    return text;
+  }
+}
