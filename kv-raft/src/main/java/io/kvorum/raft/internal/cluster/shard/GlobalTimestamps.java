@@ -8,6 +8,7 @@ import io.kvorum.raft.internal.client.BarrierCalls;
 import io.kvorum.raft.internal.group.read.SharedRounds;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -43,6 +44,7 @@ final class GlobalTimestamps implements TimestampSource {
   private final Supplier<List<Shard>> shards;
   private final Function<Deadline, CompletableFuture<Integer>> groups;
   private final LockResolver lockResolver;
+  private final Lifecycle owner;
   private final Scheduler scheduler;
   private final SharedRounds<Long> rounds;
 
@@ -54,8 +56,10 @@ final class GlobalTimestamps implements TimestampSource {
       Supplier<List<Shard>> shards,
       Function<Deadline, CompletableFuture<Integer>> groups,
       LockResolver lockResolver,
+      Lifecycle owner,
       Scheduler scheduler) {
     this.shards = shards;
+    this.owner = owner;
     this.groups = groups;
     this.lockResolver = lockResolver;
     this.scheduler = scheduler;
@@ -69,7 +73,7 @@ final class GlobalTimestamps implements TimestampSource {
     if (options instanceof ReadOptions.At at) {
       return CompletableFuture.completedFuture(at.timestamp());
     }
-    return RetriedRounds.ask(rounds, scheduler, deadline);
+    return RetriedRounds.ask(rounds, owner, scheduler, deadline);
   }
 
   /** A pause of one of the groups. */

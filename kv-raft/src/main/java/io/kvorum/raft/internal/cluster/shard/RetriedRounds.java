@@ -8,6 +8,7 @@ import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.LeaderNews;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -20,21 +21,26 @@ final class RetriedRounds<T> {
   private static final long GRACE_MILLIS = 100;
 
   private final Supplier<CompletableFuture<T>> round;
+  private final Lifecycle owner;
   private final Scheduler scheduler;
   private final Deadline deadline;
   private final CompletableFuture<T> found = new CompletableFuture<>();
 
   private RetriedRounds(
-      Supplier<CompletableFuture<T>> round, Scheduler scheduler, Deadline deadline) {
+      Supplier<CompletableFuture<T>> round,
+      Lifecycle owner,
+      Scheduler scheduler,
+      Deadline deadline) {
     this.round = round;
+    this.owner = owner;
     this.scheduler = scheduler;
     this.deadline = deadline;
   }
 
-  /** Fails at once if keys have moved: the caller needs newer routes. */
+  /** Fails at once if keys have moved, or if the node or client that owns the call is closing. */
   static <T> CompletableFuture<T> ask(
-      SharedRounds<T> rounds, Scheduler scheduler, Deadline deadline) {
-    RetriedRounds<T> retried = new RetriedRounds<>(rounds::ask, scheduler, deadline);
+      SharedRounds<T> rounds, Lifecycle owner, Scheduler scheduler, Deadline deadline) {
+    RetriedRounds<T> retried = new RetriedRounds<>(rounds::ask, owner, scheduler, deadline);
     retried.attempt(0);
     return retried.found;
   }
@@ -53,6 +59,8 @@ final class RetriedRounds<T> {
                 (answer, error) -> {
                   if (error == null) {
                     found.complete(answer);
+                  } else if (owner.isClosing()) {
+                    found.completeExceptionally(owner.refusal());
                   } else if (WrongShardException.isReasonOf(error)) {
                     found.completeExceptionally(WrongShardException.forCaller());
                   } else if (!news.retry(

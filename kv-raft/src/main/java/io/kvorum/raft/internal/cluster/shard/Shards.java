@@ -84,7 +84,9 @@ final class Shards implements AutoCloseable {
         new TransactionRecovery(this::byNumber, this::isRetired, lockResolver, first.scheduler());
     this.backend = new DistributedBackend(this);
     this.routes = new CatalogRoutes(this, first, subscriptions, false);
-    this.globalTimestamps = new GlobalTimestamps(this::all, this::count, lockResolver, scheduler);
+    this.globalTimestamps =
+        new GlobalTimestamps(
+            this::all, this::count, lockResolver, first.group().lifecycle(), scheduler);
     this.snapshots =
         new Snapshots(
             this,

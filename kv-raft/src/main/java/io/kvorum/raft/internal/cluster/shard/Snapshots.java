@@ -123,7 +123,8 @@ final class Snapshots {
     if (question.keys().size() <= 1) {
       return collect(question, options, deadline);
     }
-    return RetriedRounds.ask(join(question), shards.scheduler(), deadline)
+    return RetriedRounds.ask(
+            join(question), shards.first().lifecycle(), shards.scheduler(), deadline)
         .whenComplete((found, error) -> leave(question));
   }
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.group.read.SharedRounds;
+import io.kvorum.raft.internal.runtime.Activity;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
@@ -23,7 +25,11 @@ class RetriedRoundsTest {
             scheduler,
             () -> CompletableFuture.failedFuture(new UnavailableException("it is closed", null)));
     CompletableFuture<Long> call =
-        RetriedRounds.ask(rounds, scheduler, scheduler.deadline(Duration.ofSeconds(5)));
+        RetriedRounds.ask(
+            rounds,
+            new Lifecycle("n1", new Activity(scheduler)),
+            scheduler,
+            scheduler.deadline(Duration.ofSeconds(5)));
     assertThat(call).isNotDone();
 
     scheduler.close();
