@@ -627,10 +627,12 @@ public final class KvNode implements AutoCloseable {
 
     /**
      * Tells where the other members are reached, for example from a service registry. It is asked
-     * for each member by name, once a second, in a thread of its own, and may block. While it
-     * returns nothing, the last known address counts, at first that of {@link #group}. Host names
-     * need no lookup: each new connection asks the JVM, which caches its answers. A replica that
-     * starts with another address tells it to the others by itself.
+     * for each member by name, once a second, in a thread of its own, and may block. It may return
+     * any address at which the member answers, and overrides the address that the member announces.
+     * With TLS, the member's certificate must cover that host. While it throws or returns nothing,
+     * the last known address counts, at first that of {@link #group}. Host names need no lookup:
+     * each new connection asks the JVM, which caches its answers. A replica that starts with
+     * another address tells it to the others by itself.
      */
     default Builder addresses(Function<String, Optional<String>> lookup) {
       throw new UnsupportedOperationException("this builder looks up no addresses");

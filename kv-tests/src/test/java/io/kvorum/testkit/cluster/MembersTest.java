@@ -17,6 +17,7 @@ import io.kvorum.rules.ShortTimeout;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.GeneratedValue;
+import io.kvorum.testkit.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -374,6 +375,31 @@ class MembersTest {
       addresses.put(id, old);
     }
     assertThat(nodes.get("n2").kv().withTimeout(PATIENCE).get(KEY)).isEqualTo(KEY);
+  }
+
+  @Test
+  @Simulated(false)
+  void aLookupMaySpellTheAddressesDifferently() {
+    for (String id : List.of("n1", "n2", "n3")) {
+      KvNode.Builder node =
+          described(id)
+              .seeds(addresses.get("n1"))
+              .addresses(
+                  member -> Optional.of(addresses.get(member).replace("127.0.0.1", "localhost")));
+      if (nodes.isEmpty()) {
+        node.init();
+      }
+      start(id, node);
+      await().atMost(PATIENCE).until(() -> nodes.get(id).ready().isYes());
+    }
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(nodes.get("n1").members().values())
+                    .hasSize(3)
+                    .allMatch(member -> member.role() == GroupMember.Role.VOTER)
+                    .anyMatch(member -> member.address().startsWith("localhost:")));
   }
 
   /** The log names the old address, also to the one that sends a copy. */

@@ -188,7 +188,7 @@ final class SeedDiscovery implements AutoCloseable {
     }
     GroupMember peer = reply.members().get(reply.self());
     if (peer != null && hasMoved(peer) && handle.links().unreachable().containsKey(peer.id())) {
-      handle.port().follow(peer.id(), peer.address());
+      handle.port().addresses().announced(peer.id(), peer.address());
     }
     GroupMember self = reply.members().get(context.id());
     boolean isStale = self != null && !self.address().equals(context.settings().self().address());

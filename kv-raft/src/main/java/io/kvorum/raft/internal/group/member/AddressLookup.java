@@ -28,7 +28,7 @@ public final class AddressLookup implements AutoCloseable {
 
   private final String self;
   private final @Nullable Function<String, Optional<String>> addresses;
-  private final Supplier<Set<String>> others;
+  private final Supplier<Set<String>> members;
   private final BiConsumer<String, String> found;
   private final Scheduler scheduler;
   private final CountDownLatch closing = new CountDownLatch(1);
@@ -38,18 +38,18 @@ public final class AddressLookup implements AutoCloseable {
 
   /**
    * @param addresses the user's code: the address of a member, by name; null when there is none
-   * @param others names of the other members
+   * @param members names of the voters and learners
    * @param found called with a name and its address each time
    */
   public AddressLookup(
       String self,
       @Nullable Function<String, Optional<String>> addresses,
-      Supplier<Set<String>> others,
+      Supplier<Set<String>> members,
       BiConsumer<String, String> found,
       Scheduler scheduler) {
     this.self = self;
     this.addresses = addresses;
-    this.others = others;
+    this.members = members;
     this.found = found;
     this.scheduler = scheduler;
   }
@@ -65,7 +65,9 @@ public final class AddressLookup implements AutoCloseable {
   private void run(Function<String, Optional<String>> known) {
     try {
       do {
-        others.get().forEach(member -> lookUp(member, known));
+        members.get().stream()
+            .filter(member -> !member.equals(self))
+            .forEach(member -> lookUp(member, known));
       } while (!closing.await(PERIOD_MILLIS, TimeUnit.MILLISECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // by the user's code: no other code has this thread

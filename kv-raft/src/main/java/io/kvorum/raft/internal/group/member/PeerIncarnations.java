@@ -77,6 +77,12 @@ public final class PeerIncarnations {
     return Map.copyOf(newcomers);
   }
 
+  /** Whether this start, as text, is the newest with which the replica has greeted this one. */
+  public synchronized boolean hasMet(String replica, String start) {
+    Seen seen = newest.get(replica);
+    return seen != null && seen.start().toString().equals(start);
+  }
+
   /** All replicas that have ever greeted this replica. */
   synchronized Set<String> names() {
     return Set.copyOf(newest.keySet());

@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 
 /**
  * A replica that is to become a member. Its identity is checked first: Raft would wait a minute for
@@ -33,13 +34,20 @@ public record Newcomer(String id, String address) {
    * @param group id of the Raft group
    * @param level the feature level of the group
    * @param members address of each member, by name
+   * @param hasGreeted whether a replica, by name and start, has greeted this one. That proves that
+   *     it means this group, even if it knows the members under other addresses
    */
   public CompletableFuture<Void> check(
-      PeerLinks links, UUID group, int level, SortedMap<String, String> members, Ticker ticker) {
+      PeerLinks links,
+      UUID group,
+      int level,
+      SortedMap<String, String> members,
+      BiPredicate<String, String> hasGreeted,
+      Ticker ticker) {
     PeerLinks link = links.beyond(address);
     return new MemberLookup(link, ticker, ANSWER_MILLIS)
         .ask(address)
-        .thenAccept(response -> judge(group, level, members, response))
+        .thenAccept(response -> judge(group, level, members, hasGreeted, response))
         .whenComplete((nothing, error) -> link.close());
   }
 
@@ -47,6 +55,7 @@ public record Newcomer(String id, String address) {
       UUID group,
       int level,
       SortedMap<String, String> members,
+      BiPredicate<String, String> hasGreeted,
       Response<PeerAnswer.Members> response) {
     PeerAnswer.Members reply = response.answer().orElse(null);
     if (response.isInvalid()) {
@@ -59,7 +68,17 @@ public record Newcomer(String id, String address) {
       throw refused("is named " + reply.self());
     } else if (!reply.group().equals(group)) {
       throw refused("is of another cluster: check the name that it was given with cluster(...)");
-    } else if (Collections.disjoint(reply.addresses().entrySet(), members.entrySet())) {
+    } else if (Collections.disjoint(reply.addresses().entrySet(), members.entrySet())
+        && !hasGreeted.test(id, reply.start())) {
+      if (reply.leader().isEmpty()
+          && !Collections.disjoint(reply.addresses().keySet(), members.keySet())) {
+        throw new UnavailableException(
+            "replica "
+                + id
+                + " has not contacted the leader yet; it expects the members at "
+                + reply.addresses(),
+            null);
+      }
       throw refused(
           "knows no member of this group: start it on an empty directory, with join(\"host:port\"),"
               + " the address of a member");

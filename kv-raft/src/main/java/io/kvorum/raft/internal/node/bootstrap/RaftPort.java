@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.bootstrap;
 
+import io.kvorum.raft.internal.group.member.AddressSources;
 import io.kvorum.raft.internal.group.member.Gates;
 import io.kvorum.raft.internal.group.member.Handshake;
 import io.kvorum.raft.internal.group.member.Identities;
@@ -41,6 +42,7 @@ public final class RaftPort {
   private final ReplicaIdentity identity;
   private final GroupCalls calls;
   private final Environment.Raft raft;
+  private final AddressSources addresses;
   private final Runnable releaseHost;
   private final GroupHandle first;
 
@@ -66,6 +68,7 @@ public final class RaftPort {
                     calls,
                     new Callers((request, caller) -> answer(request, caller, identity.history()))));
     AutoCloseable unusedToo = opened.add(raft::close);
+    this.addresses = new AddressSources(raft::follow, context.scheduler());
     this.first =
         handle(
             context,
@@ -117,7 +120,7 @@ public final class RaftPort {
         new VoteGate(
             server.voter(), eligibility, context.scheduler(), settings.node().electionMin());
     gates.open(id, gate);
-    context.directory().incarnations().moved().forEach(raft::follow);
+    context.directory().incarnations().moved().forEach(addresses::announced);
     GroupMembers members = new GroupMembers(server);
     PeerLinks links = linksOf.apply(members);
     KnownMembers known =
@@ -211,8 +214,8 @@ public final class RaftPort {
     gates.connect(group, handshake, identities);
   }
 
-  /** Connects to a replica at this address from now on, regardless of the settings and the log. */
-  public void follow(String replica, String address) {
-    raft.follow(replica, address);
+  /** Takes addresses of other nodes that override the settings and the log. */
+  public AddressSources addresses() {
+    return addresses;
   }
 }

@@ -35,6 +35,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
@@ -61,6 +62,7 @@ public final class Membership {
   private final MembersChange change;
   private final Joiner joiner;
   private final boolean keepsLearners;
+  private final BiPredicate<String, String> hasGreeted;
   private final Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval;
   private @Nullable Addition addition; // the newest; guarded by this
 
@@ -69,6 +71,7 @@ public final class Membership {
   /**
    * @param level the feature level of the group
    * @param peers asks any member, this one included
+   * @param hasGreeted see {@link Newcomer#check}
    * @param beforeRemoval each removal waits for this step, whose failure refuses it
    */
   Membership(
@@ -82,9 +85,11 @@ public final class Membership {
       Scheduler scheduler,
       Audit audit,
       boolean keepsLearners,
+      BiPredicate<String, String> hasGreeted,
       Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval) {
     this.beforeRemoval = beforeRemoval;
     this.keepsLearners = keepsLearners;
+    this.hasGreeted = hasGreeted;
     this.server = server;
     this.members = members;
     this.memberView = memberView;
@@ -232,7 +237,7 @@ public final class Membership {
     if (server.progress(silent.id()).filter(seen -> seen.silentMillis() > limit).isPresent()) {
       CompletableFuture<Void> unused =
           silent
-              .check(links, members.group(), level.getAsInt(), members.all(), scheduler)
+              .check(links, members.group(), level.getAsInt(), members.all(), hasGreeted, scheduler)
               .whenComplete(
                   (nothing, error) -> {
                     if (error != null && !pending.end().isDone()) {
@@ -265,7 +270,7 @@ public final class Membership {
     return scheduler
         .orTimeout(
             learner
-                .check(links, members.group(), level.getAsInt(), others, scheduler)
+                .check(links, members.group(), level.getAsInt(), others, hasGreeted, scheduler)
                 .thenCompose(nothing -> takeIn(learner, from, asLearner, event)),
             add.timeoutMillis(),
             TimeUnit.MILLISECONDS)

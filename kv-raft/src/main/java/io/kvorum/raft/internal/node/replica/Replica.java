@@ -226,7 +226,7 @@ public final class Replica {
             handle.gate()::term,
             handle.members()::addresses,
             handle.members()::learners,
-            handle.port()::follow,
+            handle.port().addresses()::announced,
             state.clock());
     this.reads = new ReadIndexes(server, links, scheduler, handshake::knownTerm);
     StoreReader served = ServedStore.of(state);
@@ -257,6 +257,7 @@ public final class Replica {
             scheduler,
             context.audit(),
             context.group().keepsLearners(),
+            context.directory().incarnations()::hasMet,
             owner::beforeRemoval);
     this.level =
         new GroupLevel(
@@ -344,8 +345,8 @@ public final class Replica {
         new AddressLookup(
             context.id(),
             settings.addresses(),
-            membership::others,
-            handle.port()::follow,
+            () -> handle.members().known().keySet(),
+            handle.port().addresses()::lookedUp,
             context.scheduler());
     this.caughtUp =
         new CaughtUp(

@@ -117,7 +117,7 @@ final class Standby {
               if (member != null
                   && !id.equals(server.self())
                   && !member.address().equals(address)) {
-                handle.port().follow(id, member.address());
+                handle.port().addresses().announced(id, member.address());
               }
             });
   }
