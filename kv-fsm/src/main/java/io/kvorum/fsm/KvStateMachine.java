@@ -20,10 +20,13 @@ import io.kvorum.fsm.checkpoint.LogRange;
 import io.kvorum.fsm.checkpoint.LogTail;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.interpret.Proposable;
+import io.kvorum.fsm.interpret.ReservationBypass;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -93,6 +96,7 @@ public final class KvStateMachine extends BaseStateMachine {
   private final ReplicaListener listener;
   private final LogRange log;
   private final LeaderClock clock;
+  private final ReservationBypass bypass = new ReservationBypass();
   private final CheckpointStorage checkpoints = new CheckpointStorage();
   private final ApplyLoop loop;
   private final Backlog backlog;
@@ -170,6 +174,11 @@ public final class KvStateMachine extends BaseStateMachine {
       listener.proposed(command);
       long kept = request.getMessage() instanceof ProposalGate gate ? gate.clockHint() : 0;
       long hint = kept == 0 ? clock.hintFor(command) : kept;
+      List<Request> raised = bypass.rewrite(command, hint);
+      if (raised != null) {
+        command = new Command(hint, raised);
+        bytes = Commands.of(raised);
+      }
       return transaction
           .setLogData(Commands.stamp(bytes, hint, command.level()))
           .setStateMachineContext(command.withClockHint(hint))

@@ -130,8 +130,7 @@ final class Reservations {
           && before.stream().noneMatch(one -> one.keys().contains(conflict.key()))) {
         wanted.add(ReservedRange.around(conflict.key(), before)); // its keys differ from run to run
       }
-      long runMillis = LogTime.millisOf(now - transaction.startTs());
-      millis = Math.min(Math.max(millis, 2 * runMillis), InterpreterLimits.MAX_RESERVATION_MILLIS);
+      millis = millisAfterConflict(millis, transaction, now);
     }
     return new Reservation(
         earlier.since(),
@@ -139,6 +138,11 @@ final class Reservations {
         millis,
         ReservedRange.covering(
             wanted.stream().distinct().toList(), InterpreterLimits.RESERVED_RANGES));
+  }
+
+  static long millisAfterConflict(long millis, TransactionRequest run, long now) {
+    long runMillis = LogTime.millisOf(now - run.startTs());
+    return Math.min(Math.max(millis, 2 * runMillis), InterpreterLimits.MAX_RESERVATION_MILLIS);
   }
 
   /* Level 3. If there are too many keys, those for which the transaction was refused come first. */
@@ -161,7 +165,7 @@ final class Reservations {
     return new Reservation(since, hint, InterpreterLimits.RESERVATION_MILLIS, wanted);
   }
 
-  private static List<ReservedRange> wantedBy(TransactionRequest transaction) {
+  static List<ReservedRange> wantedBy(TransactionRequest transaction) {
     return Stream.of(
             writtenKeys(transaction).map(key -> ReservedRange.of(KeyRange.only(key), true)),
             transaction.readRanges().stream().map(range -> ReservedRange.of(range, false)),
@@ -211,7 +215,7 @@ final class Reservations {
 
   // ---- keys ----------------------------------------------------------------------------------
 
-  private static Stream<byte[]> writtenKeys(TransactionRequest transaction) {
+  static Stream<byte[]> writtenKeys(TransactionRequest transaction) {
     return Stream.concat(
             transaction.mutations().stream(), Updates.asWrites(transaction.updates()).stream())
         .map(Mutation::key);
@@ -223,7 +227,7 @@ final class Reservations {
     return sorted;
   }
 
-  private static byte @Nullable [] firstKeyIn(KeyRange range, NavigableSet<byte[]> keys) {
+  static byte @Nullable [] firstKeyIn(KeyRange range, NavigableSet<byte[]> keys) {
     byte[] first = keys.ceiling(ReservedRange.startOf(range));
     return first != null && range.contains(first) ? first : null;
   }

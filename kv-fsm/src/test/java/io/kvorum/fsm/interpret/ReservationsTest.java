@@ -10,6 +10,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.internal.LeaseStep;
 import io.kvorum.api.internal.LockKeys.SeatKey;
 import io.kvorum.fsm.StoreKind;
+import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.MalformedCommandException;
 import io.kvorum.fsm.wire.Outcome;
@@ -35,6 +36,7 @@ final class ReservationsTest {
   private static final Priority OLDER = new Priority(5, false);
 
   private final LeaseLogPlay log = new LeaseLogPlay(StoreKind.MEMORY.open(Path.of("unused")));
+  private final ReservationBypass bypass = new ReservationBypass();
   private long ids;
 
   @BeforeEach
@@ -235,6 +237,81 @@ final class ReservationsTest {
             .isInstanceOf(level == 3 ? Outcome.Invalid.class : Outcome.Committed.class);
       }
     }
+  }
+
+  @Test
+  void theLeaderLetsTransactionsPassBetweenTheKeysOfAJoinedRange() {
+    String[] keys = reserveScattered();
+    assertReserved(commit(writing("k1505")), OLD.since()); // as a leader of 0.5 proposes it
+    for (String key : keys) {
+      assertReserved(viaLeader(writing(key)), OLD.since());
+      assertThat(viaLeader(writing(key + "x").with(YOUNG))).isInstanceOf(Outcome.Committed.class);
+    }
+    assertReserved(viaLeader(writing("k1505", "k1510")), OLD.since());
+    assertReserved(prepareViaLeader(reading("k1500")), OLD.since());
+    assertReserved(prepareViaLeader(scanning("k1501", "k1511")), OLD.since());
+    assertThat(prepareViaLeader(scanning("k1501", "k1510"))).isInstanceOf(Outcome.Prepared.class);
+  }
+
+  @Test
+  void theLeaderTellsLongKeysWithOnePrefixApart() {
+    String prefix = "x".repeat(InterpreterLimits.RESERVED_KEY_BYTES);
+    loseViaLeader(writing(prefix + 1).with(OLD), prefix + 1);
+    assertReserved(viaLeader(writing(prefix + 1)), OLD.since());
+    assertThat(viaLeader(writing(prefix + 2))).isInstanceOf(Outcome.Committed.class);
+  }
+
+  @Test
+  void aBystanderOfOneReservationStillWaitsForAnother() {
+    reserveScattered();
+    Priority other = new Priority(15, true);
+    loseViaLeader(writing("job/1").with(other), "job/1");
+    assertReserved(viaLeader(writing("job/1").with(YOUNG)), other.since());
+    loseViaLeader(writing("job/2").with(other), "job/2");
+    assertReserved(viaLeader(writing("job/3")), other.since());
+    assertThat(viaLeader(writing("k1505"))).isInstanceOf(Outcome.Committed.class);
+  }
+
+  @Test
+  void theLeaderChangesNoCommandAfterTheReservationHasEnded() {
+    Request bystander = new Request.OnePhase(writing("k1505"));
+    reserveScattered();
+    assertThat(proposed(bystander)).isNotEqualTo(bystander);
+    log.play(proposed(new Request.Abort(Priority.reservationOf(OLD.since()))));
+    assertThat(proposed(bystander)).isSameAs(bystander);
+    reserveScattered();
+    log.pass(InterpreterLimits.RESERVATION_MILLIS);
+    assertThat(proposed(bystander)).isSameAs(bystander);
+  }
+
+  private String[] reserveScattered() {
+    log.play(new Request.RaiseLevel(Request.FULL_RESERVATION_LEVEL));
+    String[] keys = IntStream.range(100, 200).mapToObj(i -> "k" + 10 * i).toArray(String[]::new);
+    loseViaLeader(writing(keys).with(OLD), keys[0]);
+    return keys;
+  }
+
+  private void loseViaLeader(TransactionRequest run, String key) {
+    put(key);
+    assertThat(viaLeader(run)).isInstanceOf(Outcome.Conflict.class);
+  }
+
+  private Outcome viaLeader(TransactionRequest transaction) {
+    return log.play(proposed(new Request.OnePhase(transaction)));
+  }
+
+  private Outcome prepareViaLeader(TransactionRequest part) {
+    return log.play(proposed(new Request.Prepare(new TransactionId(1, ++ids), part, 0)));
+  }
+
+  private Request proposed(Request request) {
+    List<Request> raised =
+        bypass.rewrite(
+            new Command(0, List.of(new Request.Once(1, 1, 0, request))),
+            LogTime.ofMillis(log.millis));
+    return raised == null
+        ? request
+        : ((Request.Once) Commands.decode(Commands.of(raised)).requests().get(0)).request();
   }
 
   private void lose(TransactionRequest run, String key) {
