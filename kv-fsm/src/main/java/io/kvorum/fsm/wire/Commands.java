@@ -203,6 +203,20 @@ public final class Commands {
     }
   }
 
+  /**
+   * Whether the bytes of {@link #request} finish an upload or a staged write. Reads only their
+   * head.
+   */
+  public static boolean endsUpload(ByteString request) {
+    try {
+      int field = WireFormat.getTagFieldNumber(request.newCodedInput().readTag());
+      return field == RequestProto.FINISH_UPLOAD_FIELD_NUMBER
+          || field == RequestProto.STAGED_FIELD_NUMBER;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /* The parsed fields point into the bytes, if those lie in one array. */
   private static CommandProto parse(ByteString bytes) {
     CodedInputStream in = bytes.newCodedInput();

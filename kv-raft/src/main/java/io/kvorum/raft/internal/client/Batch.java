@@ -25,6 +25,11 @@ public final class Batch {
         mutation.key().length + (mutation instanceof Mutation.Put put ? put.value().length : 0);
   }
 
+  /** The length of all keys and values. */
+  public long bytes() {
+    return bytes;
+  }
+
   public boolean isEmpty() {
     return mutations.isEmpty();
   }

@@ -66,6 +66,7 @@ final class BlobWrite {
     try {
       byte[] first = read();
       if (ended) {
+        target.onBuffered(first);
         return new LargeWrite(writes, timeout, target, new ByteArrayInputStream(first)).run();
       }
       refer(); // to none: the value begins in the log before its first blob is stored

@@ -22,6 +22,7 @@ import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import io.kvorum.raft.internal.group.blob.BlobReplicator;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.write.KeyWaitQueue;
+import io.kvorum.raft.internal.group.write.MoveThrottle;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.group.write.Submitter;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -34,6 +35,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -119,17 +121,19 @@ public final class GroupWrites {
    *
    * @param put the key and its expiry
    * @param unchangedSince as in {@link KvClient#putStreamIfUnchanged}; null: no condition
+   * @param buffered gets the value if it is shorter than a blob
    */
   public Commit stream(
       Mutation.Put put,
       InputStream value,
       @Nullable LongSupplier unchangedSince,
+      Consumer<byte[]> buffered,
       Duration timeout) {
     ArgumentChecks.writeKey(put.key());
     ArgumentChecks.notNull(value, "value");
     ArgumentChecks.timestamp(put.expireAt(), "expireAt");
     Expiry.check(put.expireAt(), now.getAsLong());
-    return stream(new StreamedPut(put, 0, unchangedSince), value, timeout);
+    return stream(new StreamedPut(put, 0, unchangedSince, buffered), value, timeout);
   }
 
   /**
@@ -139,7 +143,7 @@ public final class GroupWrites {
    * @param move as in {@link Request.Received}
    */
   public Commit receive(Mutation.Put put, InputStream value, long move, Duration timeout) {
-    return stream(new StreamedPut(put, move, null), value, timeout);
+    return stream(new StreamedPut(put, move, null, whole -> {}), value, timeout);
   }
 
   /** Replaces the chunks of an upload with references to blobs, in the calling thread. */
@@ -307,6 +311,11 @@ public final class GroupWrites {
               }
               throw new KvException("a lease was refused: " + reply.outcomes().get(0));
             });
+  }
+
+  /** See {@link Submitter#throttle}. */
+  public MoveThrottle throttle() {
+    return submitter.throttle();
   }
 
   /** The turns of this node's transactions in the group. */

@@ -45,6 +45,7 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.store.ArgumentChecks;
+import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,6 +60,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -452,15 +454,30 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
                     target.checkOwns(put.key(), deadline);
                     return target;
                   });
-          try {
-            return owner.stream((Mutation.Put) put, value, unchangedSince, timeout);
-          } catch (UnavailableException e) {
-            throw WrongShardException.isReasonOf(e) && router.routes() != router.oneRange()
-                ? new UnavailableException(
-                    "the key has moved to another group while the value was sent; send it again", e)
-                : e;
-          }
+          return streamTo(owner, (Mutation.Put) put, value, unchangedSince);
         });
+  }
+
+  /* A stream cannot be read again, so only a value that is still in memory follows its key. */
+  private Commit streamTo(
+      Target owner, Mutation.Put put, InputStream value, @Nullable LongSupplier unchangedSince) {
+    AtomicReference<byte @Nullable []> buffered = new AtomicReference<>();
+    try {
+      return owner.stream(put, value, unchangedSince, buffered::set, timeout);
+    } catch (UnavailableException e) {
+      byte[] whole = buffered.get();
+      if (!WrongShardException.isReasonOf(e) || router.routes() == router.oneRange()) {
+        throw e;
+      } else if (whole == null || unchangedSince != null) {
+        throw new UnavailableException(
+            "the key has moved to another group while the value was sent; send it again", e);
+      }
+      return router.call(
+          deadline(),
+          routing ->
+              routing.targetOf(put.key()).stream(
+                  put, new ByteArrayInputStream(whole), null, same -> {}, timeout));
+    }
   }
 
   @Override

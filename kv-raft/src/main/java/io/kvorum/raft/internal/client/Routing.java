@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
@@ -48,8 +49,9 @@ public interface Routing {
         Mutation.Put put,
         InputStream value,
         @Nullable LongSupplier unchangedSince,
+        Consumer<byte[]> buffered,
         Duration timeout) {
-      return writes().stream(put, value, unchangedSince, timeout);
+      return writes().stream(put, value, unchangedSince, buffered, timeout);
     }
   }
 

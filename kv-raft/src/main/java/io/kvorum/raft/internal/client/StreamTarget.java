@@ -6,6 +6,9 @@ import io.kvorum.fsm.wire.Request;
 /** The destination of a value that comes as a stream. */
 interface StreamTarget {
 
+  /** Called before a value is sent that has been read into memory completely. */
+  default void onBuffered(byte[] value) {}
+
   /** Takes a short value in one piece. */
   Request whole(byte[] value);
 

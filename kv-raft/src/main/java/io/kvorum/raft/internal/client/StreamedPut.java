@@ -5,6 +5,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -15,9 +16,16 @@ import org.jspecify.annotations.Nullable;
  * @param move as in {@link Request.Received}; 0: a user writes the value
  * @param unchangedSince asked when the stream has ended; see {@link KvClient#putStreamIfUnchanged}.
  *     Null: the key may have any version
+ * @param buffered see {@link GroupWrites#stream}
  */
-record StreamedPut(Mutation.Put put, long move, @Nullable LongSupplier unchangedSince)
+record StreamedPut(
+    Mutation.Put put, long move, @Nullable LongSupplier unchangedSince, Consumer<byte[]> buffered)
     implements StreamTarget {
+
+  @Override
+  public void onBuffered(byte[] value) {
+    buffered.accept(value);
+  }
 
   @Override
   public Request whole(byte[] value) {

@@ -23,6 +23,7 @@ import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.raft.internal.client.Batch;
 import io.kvorum.raft.internal.client.WriteResults;
 import io.kvorum.raft.internal.group.watch.CommitReader;
+import io.kvorum.raft.internal.group.write.MoveThrottle;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.UncheckedIOException;
@@ -67,13 +68,15 @@ final class RangeMigration {
   private static final int MAX_LARGE_CHANGES = 256;
   private static final byte[] NO_BYTES = {};
 
-  private record Sent(Request request, CompletableFuture<Long> end) {}
+  private record Sent(Request request, long bytes, CompletableFuture<Long> end) {}
 
   private record LargeChange(long commitTs, long expireAt) {}
 
   private final Shard from;
   private final Shard to;
   private final KeyRange range;
+  private final KeyRange remaining; // the range, and the later pieces of its move
+  private final MoveThrottle throttle;
   private final long number;
   private final List<Sent> underWay = new ArrayList<>();
   private final Batch waiting = new Batch();
@@ -88,6 +91,14 @@ final class RangeMigration {
     this.from = shards.get(table.nameOf(piece.from()));
     this.to = shards.get(table.nameOf(piece.to()));
     this.range = piece.keys();
+    this.remaining =
+        table.wanted().stream()
+            .map(RouteTable.Wanted::keys)
+            .filter(wanted -> wanted.intersection(range).equals(range))
+            .findFirst()
+            .map(wanted -> KeyRange.of(range.start(), wanted.end()))
+            .orElse(range);
+    this.throttle = from.writes().throttle();
     this.number = piece.number();
   }
 
@@ -100,10 +111,19 @@ final class RangeMigration {
    */
   long run(long after) {
     Runnable release = from.access().retain(from.lastCommitTs()); // the copy may take longer
+    throttle.start(remaining);
+    boolean hasNextPiece = false;
     try {
-      return bringOver(after);
+      long takenAt = bringOver(after);
+      hasNextPiece = !remaining.equals(range);
+      return takenAt;
     } finally {
       release.run();
+      if (hasNextPiece) {
+        throttle.awaitNextPiece(KeyRange.of(range.end(), remaining.end()));
+      } else {
+        throttle.stop();
+      }
     }
   }
 
@@ -337,11 +357,12 @@ final class RangeMigration {
   /* Sends the gathered changes; fewer entries than this are under way afterwards. */
   private void send(int entries) {
     if (!waiting.isEmpty()) {
+      long bytes = waiting.bytes();
       Request request = new Request.Received(number, waiting.take());
       Deadline deadline = deadline();
       CompletableFuture<Long> end =
           Waiting.forRoom(deadline, to.scheduler(), () -> carryOut(to, request, deadline));
-      underWay.add(new Sent(request, end));
+      underWay.add(new Sent(request, bytes, end));
     }
     while (underWay.size() >= entries) {
       Sent oldest = underWay.remove(0);
@@ -350,6 +371,7 @@ final class RangeMigration {
       } catch (OverloadedException atTheLeader) {
         long unused = commit(to, oldest.request(), deadline());
       }
+      throttle.copied(oldest.bytes());
     }
   }
 
@@ -363,6 +385,7 @@ final class RangeMigration {
                     value,
                     number,
                     Duration.ofMillis(Math.max(1, deadline().remainingMillis())));
+        throttle.copied(value.length());
       }
     } catch (UncheckedIOException e) {
       throw new UnavailableException("a large value could not be read to be moved", e);

@@ -22,6 +22,7 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -71,9 +72,10 @@ record Shard(
       Mutation.Put put,
       InputStream value,
       @Nullable LongSupplier unchangedSince,
+      Consumer<byte[]> buffered,
       Duration timeout) {
     try {
-      return writes().stream(put, value, unchangedSince, timeout);
+      return writes().stream(put, value, unchangedSince, buffered, timeout);
     } catch (OutcomeUnknownException e) {
       throw GroupIds.ofAll(e, this);
     }

@@ -158,7 +158,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     if (obstacle.isEmpty()) {
       Attempt here = Attempt.here(this, command, begun);
       if (becomes(here)) {
-        submitter.groups().add(here);
+        submitter.throttle().admit(command, deadline, () -> submitter.groups().add(here));
       }
     } else if (kind.isForwarded()) {
       refuse(new UnavailableException(obstacle.get(), null)); // its sender tries again
@@ -187,10 +187,12 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     return deadline.remainingMillis() * 9 / 10;
   }
 
-  /* A lease has a stream of its own. An urgent command passes a pause that holds the others up. */
+  /* A lease has a stream of its own. An urgent command passes a pause that holds the others up.
+   * The end of an upload may wait in the MoveThrottle. */
   private boolean mayTravelWithOthers() {
     return kind == Kind.NUMBERED
-        || !(kind.isUrgent() || Commands.isLease(content) || Urgency.is(content, request -> true));
+        ? !Commands.endsUpload(content)
+        : !(kind.isUrgent() || Commands.isLease(content) || Urgency.is(content, request -> true));
   }
 
   private boolean becomes(Attempt attempt) {

@@ -52,6 +52,7 @@ public final class Submitter {
   private final WriteSessions sessions;
   private final KeyWaitQueue turns;
   private final HotKeys hotKeys;
+  private final MoveThrottle throttle;
   private final int maxCommandBytes;
   private final OpenCalls<Submission> open;
 
@@ -82,6 +83,7 @@ public final class Submitter {
     this.inFlight = new InFlight(budget.inFlight);
     this.delayed = new InFlight(budget.delayed);
     this.hotKeys = new HotKeys(scheduler);
+    this.throttle = new MoveThrottle(scheduler);
     this.groups =
         new ProposalBatcher(this::propose, scheduler, ProposalBatcher.BATCH_BYTES, observer);
     this.sessions = new WriteSessions(this::beside, scheduler, sessionTimeToLive, scheduler::nanos);
@@ -283,6 +285,7 @@ public final class Submitter {
     stopped = reason;
     open.all().forEach(submission -> submission.stop(reason.get()));
     turns.stop();
+    throttle.stop();
   }
 
   /** The requests and bytes in flight, and their limits. */
@@ -308,6 +311,11 @@ public final class Submitter {
   /** The contention that this replica has seen as the leader. */
   public HotKeys hotKeys() {
     return hotKeys;
+  }
+
+  /** Applies to the writes that this replica proposes as the leader. */
+  public MoveThrottle throttle() {
+    return throttle;
   }
 
   LeaderRoute route() {
