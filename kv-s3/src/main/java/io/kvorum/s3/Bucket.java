@@ -31,6 +31,7 @@ import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ServiceClientConfiguration;
 import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
@@ -158,7 +159,13 @@ final class Bucket implements AutoCloseable {
 
   /** Any one object whose key begins with the prefix. */
   Optional<S3Object> first(String prefix) {
-    return page(listing(prefix).maxKeys(1)).contents().stream().findFirst();
+    ListObjectsV2Request.Builder listing = listing(prefix).maxKeys(1);
+    ListObjectsV2Response page = page(listing);
+    while (page.contents().isEmpty() && continues(listing, page)) {
+      page =
+          page(listing.maxKeys(MOST_KEYS)); // the server may count the deleted keys that it skips
+    }
+    return page.contents().stream().findFirst();
   }
 
   /** Visits the keys that begin with a prefix, one page at a time. */
@@ -195,17 +202,36 @@ final class Bucket implements AutoCloseable {
       for (CommonPrefix common : page.commonPrefixes()) {
         visitor.visit(common.prefix());
       }
-      if (!Boolean.TRUE.equals(page.isTruncated())) {
+      if (!continues(listing, page)) {
         return;
       }
-      listing.continuationToken(Objects.requireNonNull(page.nextContinuationToken()));
     }
+  }
+
+  /* Points the listing at the next page, if there is one. */
+  private boolean continues(ListObjectsV2Request.Builder listing, ListObjectsV2Response page) {
+    if (!Boolean.TRUE.equals(page.isTruncated())) {
+      return false;
+    }
+    ListObjectsV2Request last = listing.build();
+    String token = page.nextContinuationToken();
+    if (token == null || token.isEmpty() || token.equals(last.continuationToken())) {
+      throw failed("listed", last.prefix(), "the server names no next page of its list", null);
+    }
+    listing.continuationToken(token);
+    return true;
   }
 
   private ListObjectsV2Response page(ListObjectsV2Request.Builder listing) {
     ListObjectsV2Request request = listing.build();
     return read("listed", request.prefix(), () -> whole(client.listObjectsV2(request)))
-        .orElseThrow(() -> failed("listed", request.prefix(), "the server has no such list", null));
+        .orElseThrow(
+            () ->
+                failed(
+                    "listed",
+                    request.prefix(),
+                    "the server has no such list (" + server() + ")",
+                    null));
   }
 
   /* The SDK takes an answer that was cut after its headers for an empty list. */
@@ -384,10 +410,10 @@ final class Bucket implements AutoCloseable {
                     delete ->
                         delete
                             .bucket(name)
-                            .delete(all -> all.objects(objects).quiet(true))
+                            .delete(all -> all.objects(objects))
                             .overrideConfiguration(
                                 time -> time.apiCallAttemptTimeout(TIMEOUT.multipliedBy(6)))))
-        .filter(result -> result.errors().isEmpty())
+        .filter(result -> result.deleted().size() == keys.size()) // a cut answer lists no errors
         .isPresent();
   }
 
@@ -413,10 +439,8 @@ final class Bucket implements AutoCloseable {
       hasAnswered = true;
       String code = e.awsErrorDetails() == null ? null : e.awsErrorDetails().errorCode();
       if ("NoSuchBucket".equals(code)) {
-        throw failed(done, key, "there is no such bucket", null);
-      } else if (e.statusCode() == 404
-          || e.statusCode() == 412
-          || "ConditionalRequestConflict".equals(code)) {
+        throw failed(done, key, "there is no such bucket (" + server() + ")", null);
+      } else if (e.statusCode() == 404 || e.statusCode() == 412) {
         return Optional.empty();
       }
       throw failed(
@@ -425,7 +449,7 @@ final class Bucket implements AutoCloseable {
           "the server answers "
               + e.statusCode()
               + (code != null && code.matches("(KMS\\.)?[A-Za-z]{1,64}") ? " " + code : "")
-              + (e.statusCode() == 403 ? "; check the keys, their rights and the region" : ""),
+              + advice(e, code),
           cause(key, e.statusCode(), String.valueOf(code)));
     } catch (SdkException e) {
       Throwable root = e;
@@ -437,8 +461,46 @@ final class Bucket implements AutoCloseable {
       }
       // A server that has never answered is more likely misnamed than away.
       boolean mayPass = hasAnswered && isOfNetwork(e);
-      throw failed(done, key, DiskError.reason(root), mayPass ? new Outages.Outage(root) : root);
+      throw failed(
+          done,
+          key,
+          DiskError.reason(root) + " (" + server() + ")",
+          mayPass ? new Outages.Outage(root) : root);
     }
+  }
+
+  private String advice(S3Exception refusal, @Nullable String code) {
+    if (refusal.statusCode() == 403) {
+      return "; check the keys, their rights and the region";
+    } else if (refusal.statusCode() != 301 && !"AuthorizationHeaderMalformed".equals(code)) {
+      return "";
+    }
+    return Optional.ofNullable(refusal.awsErrorDetails())
+            .map(details -> details.sdkHttpResponse())
+            .flatMap(response -> response.firstMatchingHeader("x-amz-bucket-region"))
+            .filter(region -> region.matches("[a-z]{2,4}(-[a-z]{1,16}){1,2}-[0-9]"))
+            .map(region -> "; set the region to " + region)
+            .orElse("; check the bucket's region")
+        + " ("
+        + server()
+        + ")";
+  }
+
+  /* Without the user information that an endpoint from the environment may have. */
+  private String server() {
+    S3ServiceClientConfiguration settings = client.serviceClientConfiguration();
+    return settings
+            .endpointOverride()
+            .map(
+                url ->
+                    "endpoint "
+                        + url.getScheme()
+                        + "://"
+                        + url.getHost()
+                        + (url.getPort() < 0 ? "" : ":" + url.getPort()))
+            .orElse("Amazon's endpoint")
+        + ", region "
+        + settings.region();
   }
 
   private static boolean isOfNetwork(@Nullable Throwable failure) {
@@ -454,7 +516,9 @@ final class Bucket implements AutoCloseable {
       return new AccessDeniedException(key);
     }
     boolean mayPass =
-        Set.of(408, 429, 500, 502, 503, 504).contains(status) || code.equals("RequestTimeout");
+        Set.of(408, 429, 500, 502, 503, 504).contains(status)
+            || code.equals("RequestTimeout")
+            || code.equals("ConditionalRequestConflict");
     return mayPass ? new Outages.Outage(null) : null;
   }
 

@@ -3,6 +3,8 @@ package io.kvorum.s3;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.backup.BackupListing;
+import io.kvorum.raft.internal.backup.BackupListing.Mark;
 import io.kvorum.raft.internal.backup.ObjectStorage;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
@@ -22,10 +24,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,24 +38,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class BucketFileSystem extends FileSystem implements ObjectStorage {
 
-  // The marks beside a backup; the package specifies them.
-  private static final String UNFINISHED = "unfinished-";
-  private static final String BEGUN = "begun-";
-  private static final String FINISHED = "finished-";
-
   private final Bucket bucket;
   private final Duration commitInterval;
   private final Scheduler scheduler;
   private final Set<BucketLease> leases = ConcurrentHashMap.newKeySet();
+  private final Map<String, String> formerHolders = new ConcurrentHashMap<>();
   private final BucketWrites writes;
+  private final BucketPath folder;
 
   private volatile boolean hasConditions;
 
-  BucketFileSystem(Bucket bucket, Duration commitInterval, Scheduler scheduler) {
+  BucketFileSystem(Bucket bucket, String prefix, Duration commitInterval, Scheduler scheduler) {
     this.bucket = bucket;
     this.commitInterval = commitInterval;
     this.scheduler = scheduler;
     this.writes = new BucketWrites(bucket, leases);
+    this.folder = BucketPath.parse(this, "/" + prefix);
+  }
+
+  /** The folder that the user has named. The keys may have no rights outside it. */
+  BucketPath folder() {
+    return folder;
   }
 
   @Override
@@ -76,16 +83,26 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
   }
 
   BasicFileAttributes attributes(Path path) throws IOException {
-    Optional<Bucket.Head> file = key(path).isEmpty() ? Optional.empty() : bucket.head(key(path));
-    if (file.filter(head -> head.bytes() > 0).isPresent()) {
-      return new Attributes(false, file.get().bytes(), file.get().modified());
+    Optional<Attributes> found;
+    if (folder.startsWith(path)) {
+      // The folder's own key lies outside it. That key matters only if it names a backup stream.
+      found = asDirectory(path).or(() -> unlessDenied(() -> asFile(path)));
+    } else {
+      // Some servers answer for a directory as for an empty object.
+      Optional<Attributes> file = asFile(path);
+      found = file.filter(object -> object.size() > 0).or(() -> asDirectory(path)).or(() -> file);
     }
-    // Some servers answer for a directory as for an empty object.
-    return bucket
-        .first(prefix(path))
-        .map(below -> new Attributes(true, 0, below.lastModified()))
-        .or(() -> file.map(head -> new Attributes(false, 0, head.modified())))
-        .orElseThrow(() -> new NoSuchFileException(path.toString()));
+    return found.orElseThrow(() -> new NoSuchFileException(path.toString()));
+  }
+
+  private Optional<Attributes> asDirectory(Path path) {
+    return bucket.first(prefix(path)).map(below -> new Attributes(true, 0, below.lastModified()));
+  }
+
+  private Optional<Attributes> asFile(Path path) {
+    return key(path).isEmpty()
+        ? Optional.empty()
+        : bucket.head(key(path)).map(head -> new Attributes(false, head.bytes(), head.modified()));
   }
 
   @Override
@@ -104,24 +121,15 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
 
   /** The files and directories in a directory, without unfinished backups. */
   List<Path> entries(Path directory) {
-    Set<Path> all = children(directory);
-    return all.stream().filter(entry -> !isUnfinished(entry, all)).toList();
-  }
-
-  private Set<Path> children(Path directory) {
     Set<Path> all = new LinkedHashSet<>();
-    bucket.children(prefix(directory), key -> all.add(path(key)));
+    for (String key : bucket.children(prefix(directory))) {
+      // With versioning, some servers still list a prefix whose objects are all deleted.
+      if (!key.endsWith("/") || bucket.first(key).isPresent()) {
+        all.add(path(key));
+      }
+    }
     all.remove(directory);
-    return all;
-  }
-
-  private static boolean isUnfinished(Path backup, Set<Path> beside) {
-    return beside.contains(mark(UNFINISHED, backup))
-        || (beside.contains(mark(BEGUN, backup)) && !beside.contains(mark(FINISHED, backup)));
-  }
-
-  private static Path mark(String kind, Path backup) {
-    return backup.resolveSibling(kind + backup.getFileName());
+    return all.stream().filter(entry -> !BackupListing.isUnfinished(entry, all)).toList();
   }
 
   private Path path(String key) {
@@ -150,7 +158,8 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
 
   @Override
   public Lock lock(Path directory) throws IOException {
-    BucketLease lease = new BucketLease(bucket, BucketPath.of(directory), scheduler, leases);
+    BucketLease lease =
+        new BucketLease(bucket, BucketPath.of(directory), scheduler, leases, formerHolders);
     try {
       return bucket
           .outages()
@@ -194,10 +203,13 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
 
   /* The server has compared the content with its MD5, and a later write drops the SHA-256. */
   private Optional<Bucket.Head> intact(Path file, long bytes, String sha256) {
+    return unlessDenied(() -> bucket.head(key(file)))
+        .filter(head -> head.bytes() == bytes && sha256.equals(head.sha256()));
+  }
+
+  private static <T> Optional<T> unlessDenied(Supplier<Optional<T>> request) {
     try {
-      return bucket
-          .head(key(file))
-          .filter(head -> head.bytes() == bytes && sha256.equals(head.sha256()));
+      return request.get();
     } catch (UnavailableException e) {
       if (!ObjectStorage.isDenied(e)) {
         throw e;
@@ -221,7 +233,8 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
   @Override
   public void delete(Path path) throws IOException {
     List<String> objects = new ArrayList<>();
-    for (String key : bucket.children(prefix(path))) {
+    List<String> children = bucket.children(prefix(path));
+    for (String key : children) {
       if (key.endsWith("/") && !path(key).equals(path)) {
         delete(path(key));
       } else {
@@ -229,7 +242,10 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
       }
     }
     writes.delete(objects);
-    writes.delete(key(path));
+    // With versioning, deleting a missing key adds a delete marker.
+    if (!children.isEmpty() || bucket.head(key(path)).isPresent()) {
+      writes.delete(key(path));
+    }
   }
 
   @Override
@@ -240,12 +256,12 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
   @Override
   public void retire(Path backup) throws IOException {
     tryDeleting(backup); // or the backup would be hidden, and stay
-    replace(mark(UNFINISHED, backup), new byte[0]);
+    replace(Mark.UNFINISHED.of(backup), new byte[0]);
   }
 
-  /* No object has this name. */
+  /* No object has this name. Below the backup, its delete marker could be listed as a backup. */
   private void tryDeleting(Path backup) throws IOException {
-    writes.delete(key(backup.resolve("NOTHING")));
+    writes.delete(key(backup.resolveSibling("NOTHING")));
   }
 
   @Override
@@ -263,44 +279,20 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
 
   @Override
   public void begin(Path backup, boolean mayDelete) throws IOException {
-    replace(mark(mayDelete ? UNFINISHED : BEGUN, backup), new byte[0]);
+    replace((mayDelete ? Mark.UNFINISHED : Mark.BEGUN).of(backup), new byte[0]);
   }
 
   @Override
   public void publish(Path backup) throws IOException {
-    Set<Path> beside = children(Objects.requireNonNull(backup.getParent()));
-    if (beside.contains(mark(BEGUN, backup))) {
-      replace(mark(FINISHED, backup), new byte[0]);
+    List<Path> beside =
+        bucket.children(prefix(Objects.requireNonNull(backup.getParent()))).stream()
+            .map(this::path)
+            .toList();
+    if (beside.contains(Mark.BEGUN.of(backup))) {
+      replace(Mark.FINISHED.of(backup), new byte[0]);
     }
-    if (beside.contains(mark(UNFINISHED, backup))) {
-      writes.delete(key(mark(UNFINISHED, backup)));
-    }
-  }
-
-  @Override
-  public List<Path> unfinished(Path folder) {
-    Set<Path> all = children(folder);
-    return all.stream()
-        .map(entry -> String.valueOf(entry.getFileName()))
-        .filter(name -> name.matches("(unfinished|begun)-checkpoint-\\d+_-?\\d+"))
-        .map(name -> folder.resolve(name.substring(name.indexOf('-') + 1)))
-        .distinct()
-        .filter(backup -> isUnfinished(backup, all))
-        .toList();
-  }
-
-  @Override
-  public void discard(Path backup) throws IOException {
-    delete(backup);
-    for (String kind : List.of(BEGUN, FINISHED, UNFINISHED)) {
-      writes.delete(key(mark(kind, backup)));
-    }
-  }
-
-  @Override
-  public void deleteUnfinished(Path folder) throws IOException {
-    for (Path backup : unfinished(folder)) {
-      discard(backup);
+    if (beside.contains(Mark.UNFINISHED.of(backup))) {
+      writes.delete(key(Mark.UNFINISHED.of(backup)));
     }
   }
 

@@ -11,6 +11,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -24,8 +25,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariants: (1) every write of the object is conditional on its ETag, so one holder follows
  * another. (2) A held lease is taken over only when the object is older than the term, by the
- * server's clock. (3) {@link #check} passes only within half a term of the begin of a successful
- * renewal, by the holder's monotonic clock. No clocks of two hosts are compared.
+ * server's clock, or when this process has closed it. (3) {@link #check} passes only within half a
+ * term of the begin of a successful renewal, by the holder's monotonic clock. No clocks of two
+ * hosts are compared.
  */
 final class BucketLease implements BackupStorage.Lock {
 
@@ -40,6 +42,7 @@ final class BucketLease implements BackupStorage.Lock {
 
   private final Scheduler scheduler;
   private final Set<BucketLease> held;
+  private final Map<String, String> formerHolders;
   private final String holder;
   private final Worker renewer;
 
@@ -54,8 +57,15 @@ final class BucketLease implements BackupStorage.Lock {
 
   /**
    * @param held has this lease from {@link #take} until {@link #close}
+   * @param formerHolders the last closed lease of each key, which an outage may have left
+   *     unreleased
    */
-  BucketLease(Bucket bucket, BucketPath directory, Scheduler scheduler, Set<BucketLease> held) {
+  BucketLease(
+      Bucket bucket,
+      BucketPath directory,
+      Scheduler scheduler,
+      Set<BucketLease> held,
+      Map<String, String> formerHolders) {
 
     this.bucket = bucket;
     this.directory = directory;
@@ -63,6 +73,7 @@ final class BucketLease implements BackupStorage.Lock {
 
     this.scheduler = scheduler;
     this.held = held;
+    this.formerHolders = formerHolders;
     this.holder = "held " + scheduler.uuid() + " ";
     this.renewer = scheduler.worker("kvorum-s3-lease", this::keepRenewing);
   }
@@ -75,6 +86,7 @@ final class BucketLease implements BackupStorage.Lock {
   synchronized void take() throws IOException {
     Optional<Bucket.Note> old = bucket.note(key);
     if (old.filter(lock -> isHeldBy("held ", lock) && !isHeldBy(holder, lock))
+        .filter(lock -> !isHeldBy(formerHolders.getOrDefault(key, holder), lock))
         .filter(lock -> lock.age().get().compareTo(TERM) <= 0)
         .isPresent()) {
       throw inUse();
@@ -178,8 +190,11 @@ final class BucketLease implements BackupStorage.Lock {
   @Override
   public void close() {
     renewer.stop();
-    if (held.remove(this) && !isLost && isRecent(answeredNanos)) {
-      release();
+    if (held.remove(this) && !isLost) {
+      formerHolders.put(key, holder);
+      if (isRecent(answeredNanos)) {
+        release();
+      }
     }
   }
 

@@ -211,8 +211,8 @@ public final class S3Folder implements AutoCloseable {
       Scheduler scheduler = Scheduler.SYSTEM;
       Bucket requests =
           new Bucket(client(), bucket, encryptionKey, new Outages(patience, scheduler));
-      BucketFileSystem files = new BucketFileSystem(requests, commitInterval, scheduler);
-      return new S3Folder(BucketPath.parse(files, "/" + prefix));
+      return new S3Folder(
+          new BucketFileSystem(requests, prefix, commitInterval, scheduler).folder());
     }
 
     /* Many servers know neither the SDK's newer checksums nor its chunks. */

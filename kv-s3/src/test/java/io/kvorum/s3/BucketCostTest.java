@@ -301,7 +301,7 @@ class BucketCostTest {
       assertThat(server.calls)
           .filteredOn(
               call -> call.is("PUT", ".sst") && call.body().length > MB / 2 && !isLarge.test(call))
-          .hasSizeBetween(1, 2); // the prune may have deleted the first attempt
+          .hasSize(1);
       assertThat(server.items.keySet()).noneMatch(key -> key.contains("unfinished-"));
       assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("meanwhile");
     }

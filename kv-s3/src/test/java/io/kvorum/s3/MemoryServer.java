@@ -33,6 +33,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -74,9 +75,15 @@ final class MemoryServer implements AutoCloseable {
     CUT(0),
     /** Carried out, but the connection ends after the headers. */
     CUT_EARLY(0),
+    /** Not carried out, and the connection ends after the headers of a success. */
+    CUT_UNDONE(200),
     /** Carried out twice; the client gets the second answer. */
     REPEATED(0),
+    /** A page without keys, which names the next page. */
+    EMPTY_PAGE(0),
+    WRONG_REGION(301),
     DENIED(403),
+    CONFLICT(409),
     NO_MATCH(412),
     TOO_LARGE(413),
     THROTTLED(429),
@@ -152,10 +159,22 @@ final class MemoryServer implements AutoCloseable {
     if (fault == Fault.REPEATED) {
       Answer unused = answer(call, new Headers());
     }
-    Answer answer = fault.status == 0 ? answer(call, out) : refusal(fault.status);
+    Answer answer =
+        switch (fault) {
+          case EMPTY_PAGE ->
+              new Answer(
+                  200,
+                  xml(
+                      "ListBucketResult",
+                      xml("IsTruncated", true) + xml("NextContinuationToken", call.key)));
+          case CONFLICT -> new Answer(409, xml("Error", xml("Code", "ConditionalRequestConflict")));
+          default -> fault.status == 0 ? answer(call, out) : refusal(fault.status);
+        };
+    out.set("x-amz-bucket-region", "eu-west-1");
     byte[] body = call.kind.equals("HEAD") ? new byte[0] : answer.body;
-    boolean isCut = fault == Fault.CUT || fault == Fault.CUT_EARLY;
-    int length = fault == Fault.CUT_EARLY ? 0 : isCut ? body.length / 2 : body.length;
+    boolean isCutEarly = fault == Fault.CUT_EARLY || fault == Fault.CUT_UNDONE;
+    boolean isCut = fault == Fault.CUT || isCutEarly;
+    int length = isCutEarly ? 0 : isCut ? body.length / 2 : body.length;
     if (body.length > 0) {
       downloaded.addAndGet(length);
       exchange.sendResponseHeaders(answer.status, body.length);
@@ -224,10 +243,12 @@ final class MemoryServer implements AutoCloseable {
       case "ABORT" -> uploads.remove(upload);
       case "DELETE" -> items.remove(call.key);
       default -> {
-        KEY.matcher(new String(call.body, UTF_8))
-            .results()
-            .forEach(key -> items.remove(key.group(1)));
-        return new Answer(200, xml("DeleteResult", ""));
+        StringBuilder deleted = new StringBuilder();
+        for (MatchResult key : KEY.matcher(new String(call.body, UTF_8)).results().toList()) {
+          items.remove(key.group(1));
+          deleted.append(xml("Deleted", key.group()));
+        }
+        return new Answer(200, xml("DeleteResult", deleted));
       }
     }
     return new Answer(204, "");

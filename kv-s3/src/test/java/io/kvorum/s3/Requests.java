@@ -19,6 +19,7 @@ import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadRequest;
 import software.amazon.awssdk.services.s3.model.CopyObjectRequest;
+import software.amazon.awssdk.services.s3.model.DeleteObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -32,7 +33,13 @@ final class Requests implements ExecutionInterceptor {
   /** The keys whose parts were joined. */
   final List<String> joined = new CopyOnWriteArrayList<>();
 
+  /** The keys that were deleted one by one. */
+  final List<String> deleted = new CopyOnWriteArrayList<>();
+
   volatile boolean isCut;
+
+  /** The keys that cannot be written. */
+  volatile Predicate<String> isRefused = key -> false;
 
   /** The keys whose content the server seems to have archived. */
   volatile Predicate<String> isArchived = key -> false;
@@ -81,7 +88,12 @@ final class Requests implements ExecutionInterceptor {
     }
     if (context.request() instanceof CompleteMultipartUploadRequest join) {
       joined.add(join.key());
+    } else if (context.request() instanceof DeleteObjectRequest delete) {
+      deleted.add(delete.key());
     } else if (context.request() instanceof PutObjectRequest put) {
+      if (isRefused.test(put.key())) {
+        throw S3Exception.builder().statusCode(400).build();
+      }
       sent.add(put.key());
       Delay delay = next.get();
       if (delay != null && delay.key().test(put.key()) && next.compareAndSet(delay, null)) {

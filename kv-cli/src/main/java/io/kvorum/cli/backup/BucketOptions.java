@@ -4,6 +4,7 @@ package io.kvorum.cli.backup;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.InputText;
+import io.kvorum.raft.internal.backup.Stage;
 import io.kvorum.s3.S3Folder;
 import java.io.IOException;
 import java.io.InputStream;
@@ -56,8 +57,15 @@ public final class BucketOptions {
       description = "the KMS key with which the server encrypts new objects, or AES256")
   private @Nullable String encryptionKey;
 
-  /** Gives a command the folder that the user has typed, and returns its exit code. */
+  /**
+   * Gives a command the folder that the user has typed, shows its progress there, and returns its
+   * exit code.
+   */
   public int in(String folder, ToIntFunction<Path> command) {
+    return Stage.observe(StageProgress::new, () -> run(folder, command));
+  }
+
+  private int run(String folder, ToIntFunction<Path> command) {
     if (!folder.regionMatches(true, 0, "s3:", 0, 3)) {
       if (Stream.of(endpoint, region, accessKey, secretKeyFile, ca, encryptionKey)
           .anyMatch(Objects::nonNull)) {

@@ -7,6 +7,7 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.cli.backup.BucketOptions;
+import io.kvorum.cli.text.Progress;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
@@ -85,12 +86,14 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private static Map<Path, StoreCheck.Report> stores(Path dir) {
-    if (!ReplicaCheck.isReplica(dir)) {
-      return Map.of(dir, StoreCheck.check(dir));
+    try (Progress progress = new Progress("checking", "records", -1)) {
+      if (!ReplicaCheck.isReplica(dir)) {
+        return Map.of(dir, StoreCheck.check(dir));
+      }
+      Map<Path, StoreCheck.Report> results = new LinkedHashMap<>();
+      ReplicaCheck.check(dir).forEach(part -> results.put(part.path(), part.report()));
+      return results;
     }
-    Map<Path, StoreCheck.Report> results = new LinkedHashMap<>();
-    ReplicaCheck.check(dir).forEach(part -> results.put(part.path(), part.report()));
-    return results;
   }
 
   private static int backups(PrintWriter out, Path dir) {

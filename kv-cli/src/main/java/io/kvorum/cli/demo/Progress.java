@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.demo;
 
+import io.kvorum.cli.text.Terminal;
 import java.io.PrintStream;
 import me.tongfei.progressbar.ConsoleProgressBarConsumer;
 import me.tongfei.progressbar.ProgressBar;
@@ -13,9 +14,6 @@ import org.jspecify.annotations.Nullable;
  * methods may be called from any thread.
  */
 final class Progress implements AutoCloseable {
-
-  /** Set to {@code true} by the kv script when stderr is a terminal. */
-  static final String TERMINAL_PROPERTY = "kv.terminal";
 
   private static final int WIDTH = 78;
 
@@ -35,7 +33,7 @@ final class Progress implements AutoCloseable {
   static Progress open(long total) {
     PrintStream out = System.err;
     ProgressBar bar =
-        Boolean.getBoolean(TERMINAL_PROPERTY)
+        Terminal.isStderrTerminal()
             ? new ProgressBarBuilder()
                 .setTaskName("loading")
                 .setInitialMax(total)

@@ -12,6 +12,8 @@ import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
+import org.jline.terminal.impl.exec.ExecTerminalProvider;
+import org.jline.terminal.spi.SystemStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -47,6 +49,17 @@ public record Terminal(PrintWriter out, PrintWriter err) {
     String name = System.getProperty(property, System.getProperty("native.encoding", "UTF-8"));
     Charset charset = Charset.isSupported(name) ? Charset.forName(name) : UTF_8;
     return charset.equals(US_ASCII) ? UTF_8 : charset;
+  }
+
+  /** Whether a progress bar can be drawn. The kv script says so in the property kv.terminal. */
+  @SuppressWarnings("SystemConsoleNull") // it only saves starting a process
+  public static boolean isStderrTerminal() {
+    String known = System.getProperty("kv.terminal");
+    if (known != null) {
+      return Boolean.parseBoolean(known);
+    }
+    return System.console() != null
+        && new ExecTerminalProvider().isSystemStream(SystemStream.Error);
   }
 
   /** Prints a line of the result. */

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /** Verifies the checkpoints of a replica that is not running. It changes nothing. */
 public final class CheckpointCheck {
@@ -46,6 +47,13 @@ public final class CheckpointCheck {
    * @throws IOException naming the first file that differs
    */
   public static Path verify(Path checkpoint) throws IOException {
-    return Checkpoint.verified(checkpoint).storeDir();
+    return verify(checkpoint, bytes -> {});
+  }
+
+  /** As {@link #verify(Path)}, and reports the size of each file that it has read. */
+  public static Path verify(Path checkpoint, LongConsumer progress) throws IOException {
+    Checkpoint listed = Checkpoint.listed(checkpoint);
+    listed.manifest().verify(checkpoint, progress);
+    return listed.storeDir();
   }
 }

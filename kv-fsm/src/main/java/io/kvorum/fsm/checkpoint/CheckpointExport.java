@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
 
 /**
  * Copies a checkpoint out of a running replica, and gives a new replica its first checkpoint. A
@@ -69,6 +71,9 @@ public final class CheckpointExport {
       return Optional.empty();
     }
 
+    /** Explains a failed read: throws if the checkpoint was deleted to free space on its disk. */
+    default void checkHeld() throws IOException {}
+
     /** Releases the checkpoint, which may then be deleted. */
     @Override
     void close();
@@ -88,7 +93,24 @@ public final class CheckpointExport {
         if (manifest.files().stream().noneMatch(file -> file.path().equals(path))) {
           throw new InvalidArgumentException("the checkpoint has no file " + path);
         }
-        return Files.newInputStream(held.dir().resolve(path));
+        try {
+          return Files.newInputStream(held.dir().resolve(path));
+        } catch (NoSuchFileException e) {
+          checkHeld();
+          throw e;
+        }
+      }
+
+      @Override
+      public void checkHeld() throws IOException {
+        if (!held.isHeld()
+            && manifest.files().stream()
+                .anyMatch(file -> Files.notExists(held.dir().resolve(file.path())))) {
+          throw new IOException(
+              "the node's disk is low on space, so the node deleted "
+                  + held.dir()
+                  + " while it was being copied; free space on that disk, or try again");
+        }
       }
 
       @Override
@@ -110,11 +132,17 @@ public final class CheckpointExport {
    * checkpoint was added. The caller keeps other writers out of the folder.
    *
    * @param noteName name of the additional file
+   * @param progress takes the size of each file that is done
    * @return the copy
    * @throws CancelledException when {@code cancel} says so
    */
   public static Path copy(
-      Source source, Path folder, String noteName, Note note, Cancellation cancel)
+      Source source,
+      Path folder,
+      String noteName,
+      Note note,
+      Cancellation cancel,
+      LongConsumer progress)
       throws IOException {
     CheckpointManifest manifest = decode(source.manifest());
     String name = Checkpoint.name(manifest.position());
@@ -137,6 +165,7 @@ public final class CheckpointExport {
           copy(source, target, file, cancel);
         }
         files.add(file);
+        progress.accept(file.size());
       }
       Path noteFile = unfinished.resolve(noteName);
       DurableFiles.write(noteFile, note.about(Checkpoint.storeDir(unfinished)));
@@ -175,7 +204,15 @@ public final class CheckpointExport {
 
   /** The files of a checkpoint or of a copy, without the manifest. */
   public static List<Listed> listed(Path checkpoint) throws IOException {
-    return CheckpointManifest.read(checkpoint).files().stream()
+    return listed(CheckpointManifest.read(checkpoint));
+  }
+
+  public static List<Listed> listed(Source checkpoint) throws IOException {
+    return listed(decode(checkpoint.manifest()));
+  }
+
+  private static List<Listed> listed(CheckpointManifest manifest) {
+    return manifest.files().stream()
         .map(file -> new Listed(file.path(), file.size(), file.sha256()))
         .toList();
   }
@@ -228,13 +265,6 @@ public final class CheckpointExport {
     CheckpointStorage checkpoints = new CheckpointStorage();
     checkpoints.init(stateMachineDir, tmpDir);
     Checkpoint unused = checkpoints.write(store);
-  }
-
-  /** All copies in a folder, including those that have lost their manifest. */
-  public static List<Path> copies(Path folder) throws IOException {
-    return DurableFiles.list(folder).stream()
-        .filter(dir -> Checkpoint.positionOf(dir).isPresent())
-        .toList();
   }
 
   /** The position that a copy holds, by its name; empty if that is no name of a copy. */

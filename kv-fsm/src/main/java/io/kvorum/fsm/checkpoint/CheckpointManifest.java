@@ -19,6 +19,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -146,10 +147,14 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
 
   /** Reads every file again; throws an {@link IOException} that names the first that differs. */
   void verify(Path dir) throws IOException {
+    verify(dir, bytes -> {});
+  }
+
+  void verify(Path dir, LongConsumer progress) throws IOException {
     checkSizes(dir);
     for (Entry expected : files) {
       MessageDigest sha256 = digest("SHA-256");
-      long unused = feed(dir.resolve(expected.path()), sha256);
+      progress.accept(feed(dir.resolve(expected.path()), sha256));
       expected.check(dir, sha256);
     }
   }

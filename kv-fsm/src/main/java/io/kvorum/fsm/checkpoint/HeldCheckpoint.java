@@ -57,6 +57,11 @@ public final class HeldCheckpoint implements AutoCloseable {
     all.remove(this);
   }
 
+  /** False once it is closed, or was released because the disk is low. */
+  boolean isHeld() {
+    return all.contains(this);
+  }
+
   Path dir() {
     return checkpoint.dir();
   }

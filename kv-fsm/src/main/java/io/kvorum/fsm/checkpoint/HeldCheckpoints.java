@@ -45,6 +45,10 @@ final class HeldCheckpoints {
     held.remove(one);
   }
 
+  synchronized boolean contains(HeldCheckpoint one) {
+    return held.contains(one);
+  }
+
   /** Whether a checkpoint is being copied. */
   synchronized boolean isBeingCopied(Path checkpoint) {
     return held.stream().anyMatch(each -> each.isBeingCopied() && each.dir().equals(checkpoint));

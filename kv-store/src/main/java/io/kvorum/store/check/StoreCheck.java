@@ -8,6 +8,7 @@ import io.kvorum.store.codec.StoreRecords;
 import io.kvorum.store.rocks.StoredRecords;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /**
  * Verifies a store that is not open.
@@ -53,7 +54,7 @@ public final class StoreCheck {
   public static Report check(Path directory) {
     ArgumentChecks.notNull(directory, "directory");
     try (StoredRecords records = StoredRecords.open(directory)) {
-      return check(records);
+      return check(records, count -> {});
     }
   }
 
@@ -65,19 +66,34 @@ public final class StoreCheck {
    *     checksum differs
    */
   public static Report checkDatabase(Path directory) {
+    return checkDatabase(directory, count -> {});
+  }
+
+  /**
+   * As {@link #checkDatabase(Path)}, with progress.
+   *
+   * @param progress takes the number of records that were checked since its last call
+   * @since 0.6
+   */
+  public static Report checkDatabase(Path directory, LongConsumer progress) {
+    ArgumentChecks.notNull(progress, "progress");
     try (StoredRecords records = StoredRecords.openDatabase(directory)) {
-      return check(records);
+      return check(records, progress);
     }
   }
 
-  private static Report check(StoredRecords records) {
+  private static Report check(StoredRecords records, LongConsumer progress) {
     records.verifyTables(Cancellation.NEVER);
     byte[] format = records.get(StoreKeys.format());
     if (format == null || !StoreRecords.isKnownFormat(format)) {
       return new Report(0, 0, List.of("the format version is missing, or unknown"));
     }
     RecordChecker checker = new RecordChecker(records);
-    records.forEach(checker::check);
+    records.forEach(
+        (key, value) -> {
+          checker.check(key, value);
+          progress.accept(1);
+        });
     return checker.report();
   }
 }

@@ -77,8 +77,12 @@ final class ArchiveWriter implements AutoCloseable {
                 .filter(old -> !old.begin().equals(tip.run().begin()))
                 .filter(
                     old ->
-                        backups.stream()
-                            .anyMatch(backup -> Positions.leadsTo(backup, old.end().position())))
+                        listing.stream()
+                            .filter(
+                                backup ->
+                                    Positions.leadsTo(
+                                        RestorePlan.position(backup), old.end().position()))
+                            .anyMatch(backup -> !BackupListing.isEmptyPrefix(backup)))
                 .toList();
     if (isInBucket) {
       fileBegins.addAll(backups);

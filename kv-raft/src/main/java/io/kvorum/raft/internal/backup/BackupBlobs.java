@@ -6,7 +6,6 @@ import io.kvorum.api.CancelledException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.LogReplay;
-import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.Commands;
@@ -97,26 +96,29 @@ public final class BackupBlobs {
     }
     BackupStorage storage = BackupStorage.of(directory);
     storage.create(directory);
-    for (Blob blob : wanted) {
-      if (cancel.isCancelled()) {
-        throw new CancelledException("a backup was broken off");
-      }
-      Path file = directory.resolve(blob.sha256());
-      List<Path> earlier = folder.directories(blob);
-      if (!storage.holds(file, blob.length(), blob.sha256()) && !isShared(blob, earlier, file)) {
-        long begin = ticker.nanos();
-        Optional<byte[]> content = fetch(blob, source);
-        if (content.isEmpty()) {
-          content = find(blob, earlier);
+    try (Stage stage = Stage.ofBlobs("copying", wanted)) {
+      for (Blob blob : wanted) {
+        if (cancel.isCancelled()) {
+          throw new CancelledException("a backup was broken off");
         }
-        if (content.isEmpty()) {
-          lost.add(blob);
-        } else {
-          storage.replace(file, content.get());
+        Path file = directory.resolve(blob.sha256());
+        List<Path> earlier = folder.directories(blob);
+        if (!storage.holds(file, blob.length(), blob.sha256()) && !isShared(blob, earlier, file)) {
+          long begin = ticker.nanos();
+          Optional<byte[]> content = fetch(blob, source);
+          if (content.isEmpty()) {
+            content = find(blob, earlier);
+          }
+          if (content.isEmpty()) {
+            lost.add(blob);
+          } else {
+            storage.replace(file, content.get());
+          }
+          if (!BackupStorage.isBucket(directory)) {
+            ticker.park(PAUSES * (ticker.nanos() - begin));
+          }
         }
-        if (!BackupStorage.isBucket(directory)) {
-          ticker.park(PAUSES * (ticker.nanos() - begin));
-        }
+        stage.advance(blob.length());
       }
     }
     storage.sync(directory);
@@ -157,7 +159,7 @@ public final class BackupBlobs {
     for (Path group : RestorePoint.areIn(folder) ? Moments.folders(folder) : List.<Path>of()) {
       found.addAll(in(group));
     }
-    for (Path backup : CheckpointExport.copies(folder)) {
+    for (Path backup : BackupListing.backups(folder)) {
       found.add(0, directory(backup)); // the newest first
     }
     for (LogFile log : new LogListing(folder)) {

@@ -146,18 +146,21 @@ public record BackupManifest(
     } catch (IOException e) {
       throw damaged(backup, e);
     }
-    for (CheckpointExport.Listed listed : files) {
-      Path file = backup.resolve(listed.path());
-      if (backup.resolve(STORE).equals(file.getParent())) {
-        MessageDigest sha256 = sha256();
-        try (InputStream in = new DigestInputStream(open(backup, file), sha256)) {
-          Files.copy(in, database.resolve(String.valueOf(file.getFileName())));
+    try (Stage stage = Stage.ofFiles("downloading", files)) {
+      for (CheckpointExport.Listed listed : files) {
+        Path file = backup.resolve(listed.path());
+        if (backup.resolve(STORE).equals(file.getParent())) {
+          MessageDigest sha256 = sha256();
+          try (InputStream in = new DigestInputStream(open(backup, file), sha256)) {
+            Files.copy(in, database.resolve(String.valueOf(file.getFileName())));
+          }
+          if (!HexFormat.of().formatHex(sha256.digest()).equals(listed.sha256())) {
+            throw damaged(
+                backup,
+                new IOException(file + " is damaged: its SHA-256 is not that of the manifest"));
+          }
         }
-        if (!HexFormat.of().formatHex(sha256.digest()).equals(listed.sha256())) {
-          throw damaged(
-              backup,
-              new IOException(file + " is damaged: its SHA-256 is not that of the manifest"));
-        }
+        stage.advance(listed.bytes());
       }
     }
     verifyTables(backup, database);
@@ -221,8 +224,12 @@ public record BackupManifest(
         download(path(), database);
       } else {
         verifyStore();
-        for (Path file : DurableFiles.list(path().resolve(STORE))) {
-          Files.copy(file, database.resolve(String.valueOf(file.getFileName())));
+        List<Path> files = DurableFiles.list(path().resolve(STORE));
+        try (Stage stage = Stage.begin("copying", "files", files.size())) {
+          for (Path file : files) {
+            Files.copy(file, database.resolve(String.valueOf(file.getFileName())));
+            stage.advance(1);
+          }
         }
       }
     } catch (IOException e) {
@@ -236,8 +243,8 @@ public record BackupManifest(
    * damaged already.
    */
   private void verifyStore() {
-    try {
-      Path database = CheckpointCheck.verify(path());
+    try (Stage stage = Stage.ofFiles("verifying", CheckpointExport.listed(path()))) {
+      Path database = CheckpointCheck.verify(path(), stage::advance);
       if (!BackupStorage.isBucket(path())) {
         verifyTables(path(), database);
       }
@@ -270,13 +277,23 @@ public record BackupManifest(
       verifyStore(); // a download verifies
     }
     verifyBlobs();
-    return withDatabase(path(), StoreCheck::checkDatabase);
+    return withDatabase(
+        path(),
+        database -> {
+          try (Stage stage = Stage.begin("reading", "records", Stage.UNKNOWN)) {
+            return StoreCheck.checkDatabase(database, stage::advance);
+          }
+        });
   }
 
   private void verifyBlobs() {
     try {
-      for (Blob blob : blobFiles()) {
-        byte[] unused = BackupBlobs.read(blob, List.of(BackupBlobs.directory(path())));
+      List<Blob> all = blobFiles();
+      try (Stage stage = Stage.ofBlobs("verifying", all)) {
+        for (Blob blob : all) {
+          byte[] unused = BackupBlobs.read(blob, List.of(BackupBlobs.directory(path())));
+          stage.advance(blob.length());
+        }
       }
     } catch (IOException e) {
       throw damaged(path(), e);

@@ -252,6 +252,11 @@ public final class BackupSource implements LogSource {
         }
 
         @Override
+        public void checkHeld() throws IOException {
+          files.checkHeld();
+        }
+
+        @Override
         public void close() {
           reader.close();
           files.close();

@@ -102,5 +102,17 @@ public interface BackupStorage {
   void retire(Path backup) throws IOException;
 
   /** Deletes retired backups, and backups whose writers were stopped. */
-  void deleteUnfinished(Path folder) throws IOException;
+  default void deleteUnfinished(Path folder) throws IOException {
+    for (Path backup : BackupListing.unfinished(folder)) {
+      discard(backup);
+    }
+  }
+
+  /** Deletes a backup that a mark hides, and then its marks. */
+  default void discard(Path backup) throws IOException {
+    delete(backup);
+    for (BackupListing.Mark mark : BackupListing.Mark.values()) {
+      deleteFiles(List.of(mark.of(backup)));
+    }
+  }
 }

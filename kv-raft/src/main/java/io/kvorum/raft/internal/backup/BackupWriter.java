@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.Commit;
+import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
@@ -53,13 +54,22 @@ final class BackupWriter implements CheckpointExport.Note {
     try (BackupStorage.Lock lock = storage.lock(folder)) {
       BackupManifest note =
           BackupManifest.read(
-              storage instanceof ObjectStorage bucket
-                  ? upload(bucket)
-                  : CheckpointExport.copy(checkpoint, folder, BackupManifest.FILE, this, cancel));
+              storage instanceof ObjectStorage bucket ? upload(bucket) : copy(folder, this));
       if (!note.lostKeys().isEmpty()) {
         LOG.warn("the backup {} {}", note.path(), BackupBlobs.lacking(note.lostKeys()));
       }
       return note.backup();
+    } catch (IOException | KvException e) {
+      checkpoint.checkHeld();
+      throw e;
+    }
+  }
+
+  private Path copy(Path to, CheckpointExport.Note note) throws IOException {
+    BackupStorage.of(to).deleteUnfinished(to);
+    try (Stage stage = Stage.ofFiles("copying", CheckpointExport.listed(checkpoint))) {
+      return CheckpointExport.copy(
+          checkpoint, to, BackupManifest.FILE, note, cancel, stage::advance);
     }
   }
 
@@ -71,10 +81,7 @@ final class BackupWriter implements CheckpointExport.Note {
     }
     Path scratch = BackupManifest.scratch();
     try {
-      return upload(
-          bucket,
-          CheckpointExport.copy(
-              checkpoint, scratch, BackupManifest.FILE, any -> new byte[0], cancel));
+      return upload(bucket, copy(scratch, any -> new byte[0]));
     } finally {
       DurableFiles.deleteTree(scratch);
     }
@@ -85,7 +92,8 @@ final class BackupWriter implements CheckpointExport.Note {
     Path backup = folder.resolve(String.valueOf(local.getFileName()));
     try (StoredRecords records = StoredRecords.openDatabase(local.resolve(BackupManifest.STORE))) {
       HistoryName history = inspect(records);
-      boolean exists = CheckpointExport.copies(folder).contains(backup);
+      boolean exists =
+          BackupListing.names(folder).contains(backup) && !BackupListing.isEmptyPrefix(backup);
       if (exists && sound(backup).isPresent()) {
         return backup;
       }

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.backup;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,7 +63,9 @@ final class BlobIndex {
   private List<Path> files() throws IOException {
     if (BackupStorage.of(folder) instanceof ObjectStorage bucket) {
       Optional<Path> listed =
-          isWhole ? Optional.of(folder) : RestorePlan.listing(folder).stream().findFirst();
+          isWhole
+              ? Optional.of(folder)
+              : RestorePlan.listing(folder).stream().filter(Files::isDirectory).findFirst();
       // One listing, not one for each log file.
       return listed.isEmpty() ? List.of() : bucket.files(listed.get(), BackupBlobs.DIRECTORY + "/");
     }

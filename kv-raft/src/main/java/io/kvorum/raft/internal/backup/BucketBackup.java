@@ -3,8 +3,10 @@ package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CancelledException;
+import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -44,6 +46,33 @@ final class BucketBackup {
     this.mayDelete = bucket.mayDelete(backup);
   }
 
+  private static List<Path> attempts(Path folder) throws IOException {
+    return BackupListing.unfinished(folder).stream()
+        .sorted(Comparator.comparing(RestorePlan::position, Positions.ORDER.reversed()))
+        .toList();
+  }
+
+  /** Deletes the unfinished backups, except the attempts that the next backup would resume. */
+  static void discardObsolete(ObjectStorage bucket, Path folder, List<Path> retired)
+      throws IOException {
+    LogPosition newest =
+        RestorePlan.listing(folder).stream()
+            .filter(Files::isDirectory)
+            .findFirst()
+            .map(RestorePlan::position)
+            .orElse(LogPosition.NONE);
+    int kept = 0;
+    for (Path attempt : attempts(folder)) {
+      if (kept < KEPT_ATTEMPTS
+          && !retired.contains(attempt)
+          && Positions.ORDER.compare(RestorePlan.position(attempt), newest) > 0) {
+        kept++;
+      } else {
+        bucket.discard(attempt);
+      }
+    }
+  }
+
   /**
    * Hides the backup, and gives it the files that the bucket has already.
    *
@@ -55,22 +84,25 @@ final class BucketBackup {
       bucket.retire(backup);
       bucket.discard(backup);
     }
-    attempts.addAll(bucket.unfinished(folder));
+    attempts.addAll(attempts(folder));
     attempts.remove(backup);
-    attempts.sort(Comparator.comparing(RestorePlan::position, Positions.ORDER.reversed()));
     discardAllBut(KEPT_ATTEMPTS);
     bucket.begin(backup, mayDelete);
     Map<String, Path> tables = CheckpointExport.newestTables(folder);
     Set<Path> present = new HashSet<>(bucket.files(backup.resolve(BackupManifest.STORE), ""));
-    for (CheckpointExport.Listed file : CheckpointExport.listed(local)) {
-      checkCancelled();
-      Path target = backup.resolve(file.path());
-      boolean isThere =
-          present.remove(target)
-              ? !isRepair && bucket.holds(target, file.bytes(), file.sha256())
-              : file.path().equals(BackupManifest.FILE) || isShared(file, tables);
-      if (!isThere) {
-        missing.add(file);
+    List<CheckpointExport.Listed> files = CheckpointExport.listed(local);
+    try (Stage stage = Stage.ofFiles("comparing", files)) {
+      for (CheckpointExport.Listed file : files) {
+        checkCancelled();
+        Path target = backup.resolve(file.path());
+        boolean isThere =
+            present.remove(target)
+                ? !isRepair && bucket.holds(target, file.bytes(), file.sha256())
+                : file.path().equals(BackupManifest.FILE) || isShared(file, tables);
+        if (!isThere) {
+          missing.add(file);
+        }
+        stage.advance(file.bytes());
       }
     }
     if (mayDelete) {
@@ -95,9 +127,13 @@ final class BucketBackup {
   void upload() throws IOException {
     discardAllBut(0);
     missing.sort(Comparator.comparingLong(CheckpointExport.Listed::bytes)); // the riskiest last
-    for (CheckpointExport.Listed file : missing) {
-      checkCancelled();
-      bucket.upload(local.resolve(file.path()), backup.resolve(file.path()), file.sha256(), cancel);
+    try (Stage stage = Stage.ofFiles("uploading", missing)) {
+      for (CheckpointExport.Listed file : missing) {
+        checkCancelled();
+        bucket.upload(
+            local.resolve(file.path()), backup.resolve(file.path()), file.sha256(), cancel);
+        stage.advance(file.bytes());
+      }
     }
   }
 

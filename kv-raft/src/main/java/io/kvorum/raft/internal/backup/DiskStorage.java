@@ -115,6 +115,7 @@ final class DiskStorage implements BackupStorage {
 
   @Override
   public void deleteUnfinished(Path folder) throws IOException {
+    BackupStorage.super.deleteUnfinished(folder);
     CheckpointExport.deleteUnfinished(folder);
   }
 

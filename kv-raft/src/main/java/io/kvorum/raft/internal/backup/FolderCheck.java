@@ -63,8 +63,15 @@ final class FolderCheck {
 
   private List<Span> group(Path folder) throws IOException {
     RestorePlan plan = new RestorePlan(folder);
-    List<BackupManifest> backups =
-        plan.backups().stream().filter(backup -> plan.passes(backup, this::check)).toList();
+    List<BackupManifest> backups = new ArrayList<>();
+    try (Stage stage = Stage.begin("checking", "backups", plan.backups().size())) {
+      for (BackupManifest backup : plan.backups()) {
+        if (plan.passes(backup, this::check)) {
+          backups.add(backup);
+        }
+        stage.advance(1);
+      }
+    }
     plan.damaged().forEach(this::problem);
     if (backups.isEmpty() && plan.damaged().isEmpty()) {
       problem(folder, "the backups of this group are missing");

@@ -7,7 +7,6 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreLockedException;
-import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupReport;
@@ -45,7 +44,7 @@ public final class Folders {
       return Files.isDirectory(dir)
           && (BackupManifest.isBackup(dir)
               || RestorePoint.areIn(dir)
-              || !CheckpointExport.copies(dir).isEmpty()
+              || !BackupListing.backups(dir).isEmpty()
               || (Files.isDirectory(LogFile.directory(dir)) && !new LogListing(dir).isEmpty()));
     } catch (IOException e) {
       throw unreadable(dir, e);
@@ -76,7 +75,7 @@ public final class Folders {
   private static Set<Path> listing(Path folder) throws IOException {
     Set<Path> backups = new HashSet<>();
     for (Path group : groups(folder)) {
-      backups.addAll(CheckpointExport.copies(group));
+      backups.addAll(BackupListing.backups(group));
     }
     return backups;
   }

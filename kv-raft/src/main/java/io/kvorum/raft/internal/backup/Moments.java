@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
-import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -193,7 +192,7 @@ final class Moments {
 
   /** Whether a folder of all groups has backups from the time before its store had routes. */
   static boolean hasEarlierBackups(Path folder) throws IOException {
-    return !CheckpointExport.copies(folder).isEmpty();
+    return !BackupListing.backups(folder).isEmpty();
   }
 
   /** The sound ones, the oldest first. */

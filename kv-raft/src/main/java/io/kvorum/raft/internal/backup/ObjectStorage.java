@@ -49,12 +49,6 @@ public interface ObjectStorage extends BackupStorage {
   /** Shows a backup that was {@link #begin begun}. */
   void publish(Path backup) throws IOException;
 
-  /** The backups that are begun or retired. */
-  List<Path> unfinished(Path folder) throws IOException;
-
-  /** Deletes one of the {@link #unfinished} backups. */
-  void discard(Path backup) throws IOException;
-
   /** The files below a directory, at any depth, whose paths contain a text. */
   List<Path> files(Path directory, String infix) throws IOException;
 }

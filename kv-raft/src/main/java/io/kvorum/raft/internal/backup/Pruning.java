@@ -42,7 +42,7 @@ final class Pruning {
         return true;
       }
     }
-    return !plan.listing().isEmpty() && endsBy(plan, since);
+    return Moments.hasEarlierBackups(folder) && endsBy(plan, since);
   }
 
   private static boolean holdsAll(Path folder) throws IOException {
@@ -80,7 +80,7 @@ final class Pruning {
           && !kept.isEmpty()
           && last < kept.get(0).timestamp()) {
         for (Path group : Moments.folders(folder)) {
-          backups.addAll(CheckpointExport.copies(group));
+          backups.addAll(BackupListing.backups(group));
         }
         Moments.deleteSetAside(folder);
       }
@@ -146,7 +146,7 @@ final class Pruning {
       BackupStorage storage = BackupStorage.of(folder);
       storage.delete(LogRun.file(folder).path());
       storage.delete(LogFile.directory(folder));
-      List<Path> backups = CheckpointExport.copies(folder);
+      List<Path> backups = BackupListing.backups(folder);
       for (Path backup : backups) {
         storage.retire(backup);
       }
@@ -158,7 +158,7 @@ final class Pruning {
   private static List<Path> ofGroup(Path folder, int keep, long since, Ticker ticker)
       throws IOException {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
-      BackupStorage.of(folder).deleteUnfinished(folder);
+      deleteUnfinished(folder, List.of());
       RestorePlan plan = new RestorePlan(folder);
       List<BackupManifest> backups = plan.current();
       int first = firstKept(plan, keep, since);
@@ -169,6 +169,15 @@ final class Pruning {
         first--;
       }
       return first < 0 ? List.of() : deleteBefore(plan, backups.subList(first, backups.size()));
+    }
+  }
+
+  private static void deleteUnfinished(Path folder, List<Path> retired) throws IOException {
+    BackupStorage storage = BackupStorage.of(folder);
+    if (storage instanceof ObjectStorage bucket) {
+      BucketBackup.discardObsolete(bucket, folder, retired);
+    } else {
+      storage.deleteUnfinished(folder);
     }
   }
 
@@ -236,7 +245,7 @@ final class Pruning {
         && histories.isSetAside(files.get(files.size() - 1).begin())) {
       deleteLogs(plan.folder(), histories::isSetAside);
     }
-    for (Path backup : CheckpointExport.copies(plan.folder())) {
+    for (Path backup : BackupListing.backups(plan.folder())) {
       LogPosition position = CheckpointExport.position(backup).orElseThrow();
       if (Positions.ORDER.compare(position, oldest) < 0
           || (endsAside && histories.isSetAside(position))) {
@@ -244,7 +253,7 @@ final class Pruning {
         deleted.add(backup);
       }
     }
-    storage.deleteUnfinished(plan.folder());
+    deleteUnfinished(plan.folder(), deleted);
     deleteLogs(plan.folder(), isObsolete(plan, kept));
     return deleted;
   }

@@ -212,7 +212,7 @@ public final class Restore {
     Set<Blob> wanted = new LinkedHashSet<>();
     long unused = BlobReads.visit(store, wanted::add);
     Set<Blob> lost = new HashSet<>();
-    try {
+    try (Stage stage = Stage.ofBlobs("restoring", wanted)) {
       BlobIndex index = new BlobIndex(source);
       for (Blob blob : wanted) {
         List<Path> directories = index.directories(blob);
@@ -224,6 +224,7 @@ public final class Restore {
         } else {
           throw BackupBlobs.missing(blob, directories.isEmpty() ? List.of(source) : directories);
         }
+        stage.advance(blob.length());
       }
     } catch (IOException e) {
       throw Folders.unreadable(source, e);
@@ -234,7 +235,9 @@ public final class Restore {
   }
 
   private static void stream(CheckpointableStore store, LocalBlobs blobs, Path file) {
-    try (InputStream in = new BufferedInputStream(Files.newInputStream(file), 1 << 16)) {
+    try (Stage stage = Stage.begin("restoring", "bytes", Files.size(file));
+        InputStream in =
+            new BufferedInputStream(stage.counting(Files.newInputStream(file)), 1 << 16)) {
       BackupStream.read(in, store, blobs);
     } catch (SnapshotFormatException e) {
       throw new StoreCorruptException(

@@ -84,7 +84,9 @@ final class RestorePlan {
           break;
         }
       } catch (StoreCorruptException e) {
-        damaged.put(path, String.valueOf(e.getMessage()));
+        if (!BackupListing.isEmptyPrefix(path)) {
+          damaged.put(path, String.valueOf(e.getMessage()));
+        }
       } catch (UnavailableException e) {
         if (!ObjectStorage.isDenied(e)) {
           throw e;
@@ -100,9 +102,9 @@ final class RestorePlan {
     denied.forEach(this::passOver);
   }
 
-  /** The directories of the backups in a folder, sound or not, the highest position first. */
+  /** The {@link BackupListing#names} of a folder, the highest position first. */
   static List<Path> listing(Path folder) throws IOException {
-    return CheckpointExport.copies(folder).stream()
+    return BackupListing.names(folder).stream()
         .sorted(Comparator.comparing(RestorePlan::position, Positions.ORDER.reversed()))
         .toList();
   }
@@ -311,9 +313,18 @@ final class RestorePlan {
 
   /** Visits the archived entries after a backup, until they end or the visitor refuses one. */
   Walk walk(BackupManifest base, LogFile.Visitor visitor) throws IOException {
-    Walk walk = new Walk(base, files(), visitor);
-    walk.run();
-    return walk;
+    try (Stage stage = Stage.begin("reading the log", "entries", Stage.UNKNOWN)) {
+      Walk walk =
+          new Walk(
+              base,
+              files(),
+              (file, entry) -> {
+                stage.advance(1);
+                return visitor.visit(file, entry);
+              });
+      walk.run();
+      return walk;
+    }
   }
 
   /** The way from a backup through the log files. */

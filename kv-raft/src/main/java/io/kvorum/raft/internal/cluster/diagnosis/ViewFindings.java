@@ -31,7 +31,8 @@ final class ViewFindings {
         found.add(
             Topic.BEHIND.finding(
                 "Only %s of %s voters of %s have caught up (placement: %s). Stop no node, and add"
-                    + " one if there are too few.",
+                    + " one if there are too few. If a new node is missing, read its log: it may"
+                    + " have another cluster name.",
                 group.healthy(), view.wanted(group), named(group.name()), view.activity()));
       }
     }

@@ -84,7 +84,9 @@ public record StoreRepair(
     DurableFiles.create(scratch);
     Path copy;
     try (CheckpointExport.Source source = copies.apply(other)) {
-      copy = CheckpointExport.copy(source, scratch, "REPAIR", database -> new byte[0], cancel);
+      copy =
+          CheckpointExport.copy(
+              source, scratch, "REPAIR", database -> new byte[0], cancel, bytes -> {});
     }
     try (RocksMvccStore second = stores.apply(scratch.resolve("store"))) {
       second.installCheckpoint(copy.resolve("store"));

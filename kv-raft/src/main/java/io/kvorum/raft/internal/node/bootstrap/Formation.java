@@ -65,9 +65,9 @@ final class Formation {
   private volatile String view = ""; // empty: the last round has given none
 
   private volatile String objection = ""; // of Founding
+  private volatile String obstacle = "";
 
   // confined to the starting thread
-  private String obstacle = "";
   private int emptySeeds;
 
   Formation(GroupSettings settings, MemberNames.Names names) {
@@ -87,7 +87,7 @@ final class Formation {
   Map<String, String> members() {
     Deadline deadline = settings.node().scheduler().deadline(settings.node().startup().timeout());
     Deadline fresh = MemberNames.untilDnsIsFresh(settings);
-    WaitingPort port = new WaitingPort(settings, this::called, this::nodeStatus);
+    WaitingPort port = new WaitingPort(settings, this::called, this::nodeStatus, () -> obstacle);
     try (PeerLinks links =
         PeerLinks.ofClient(
             Map::of,

@@ -73,7 +73,8 @@ public final class LoneStart {
 
   private List<String> listen() {
     long millis = WaitingPort.listeningMillis(settings);
-    WaitingPort port = new WaitingPort(settings, this::called, WaitingPort::starting);
+    WaitingPort port =
+        new WaitingPort(settings, this::called, () -> WaitingPort.starting(""), () -> "");
     try {
       List<String> found = await(millis);
       if (found.isEmpty() && caller != null) {

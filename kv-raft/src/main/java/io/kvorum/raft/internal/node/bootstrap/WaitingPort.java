@@ -25,6 +25,7 @@ final class WaitingPort {
   private final GroupSettings settings;
   private final BiConsumer<String, List<String>> onCall;
   private final Supplier<PeerAnswer> nodeStatus;
+  private final Supplier<String> obstacle;
   private final Environment.Listening server;
 
   /**
@@ -33,14 +34,17 @@ final class WaitingPort {
    * @param onCall called with the name of a caller, and addresses of its group; none if the caller
    *     has named none
    * @param nodeStatus answers {@link PeerRequest.AskNodeStatus}
+   * @param obstacle why the node waits, for all other requests; empty if that is not known yet
    */
   WaitingPort(
       GroupSettings settings,
       BiConsumer<String, List<String>> onCall,
-      Supplier<PeerAnswer> nodeStatus) {
+      Supplier<PeerAnswer> nodeStatus,
+      Supplier<String> obstacle) {
     this.settings = settings;
     this.onCall = onCall;
     this.nodeStatus = nodeStatus;
+    this.obstacle = obstacle;
     this.server = open();
   }
 
@@ -51,9 +55,12 @@ final class WaitingPort {
         MAX_WAIT_MILLIS);
   }
 
-  /** The answer to all other requests. */
-  static PeerAnswer starting() {
-    return new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting");
+  /** The refusal of a node that has no group yet. */
+  static PeerAnswer starting(String obstacle) {
+    return new PeerAnswer.Refused(
+        Refusal.NOT_LEADER,
+        "this replica is starting"
+            + (obstacle.isEmpty() ? "" : ", and waits for its cluster: " + obstacle));
   }
 
   private Environment.Listening open() {
@@ -79,7 +86,7 @@ final class WaitingPort {
       called(probe.asker(), List.of(), sender);
     }
     return CompletableFuture.completedFuture(
-        request instanceof PeerRequest.AskNodeStatus ? nodeStatus.get() : starting());
+        request instanceof PeerRequest.AskNodeStatus ? nodeStatus.get() : starting(obstacle.get()));
   }
 
   /* A member need not have the right to join. Without that right, its call prevents a founding and

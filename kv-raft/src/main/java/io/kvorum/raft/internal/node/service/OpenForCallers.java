@@ -128,7 +128,7 @@ final class OpenForCallers implements AutoCloseable {
       }
       return use.with(type.cast(item.resource));
     } catch (IOException e) {
-      throw new KvException("what a caller has open cannot be read: " + DiskError.reason(e), e);
+      throw new KvException("the node cannot read the requested data: " + DiskError.reason(e), e);
     } finally {
       item.usedNanos = ticker.nanos();
       item.lock.unlock();
