@@ -11,6 +11,7 @@ import io.kvorum.cli.chaos.ChaosCommand;
 import io.kvorum.cli.check.CheckCommand;
 import io.kvorum.cli.data.DeleteCommand;
 import io.kvorum.cli.data.GetCommand;
+import io.kvorum.cli.data.KeySpaceOptions;
 import io.kvorum.cli.data.PutCommand;
 import io.kvorum.cli.data.ScanCommand;
 import io.kvorum.cli.data.SizesCommand;
@@ -33,6 +34,7 @@ import io.kvorum.cli.recover.RecoverCommand;
 import io.kvorum.cli.replica.ForwardingHandler;
 import io.kvorum.cli.replica.ReplicaCommand;
 import io.kvorum.cli.shell.ShellCommand;
+import io.kvorum.cli.tables.TablesCommand;
 import io.kvorum.cli.text.OutputFailedException;
 import io.kvorum.cli.text.StandardOutput;
 import io.kvorum.cli.text.Terminal;
@@ -78,6 +80,7 @@ import picocli.CommandLine.TypeConversionException;
       ScanCommand.class,
       PutCommand.class,
       DeleteCommand.class,
+      TablesCommand.class,
       ExportCommand.class,
       ImportCommand.class,
       BackupCommand.class,
@@ -149,6 +152,17 @@ public final class Kv implements Runnable {
   /* A key or value like -h must not turn a write into a help text with exit code 0. */
   private static int execute(ParseResult parsed) {
     ParseResult command = parsed.subcommand();
+    if (command != null && command.hasSubcommand()) {
+      // Options of the parent would be ignored, and a write could go to another group.
+      if (command.commandSpec().mixins().values().stream()
+              .anyMatch(mixin -> mixin.userObject() instanceof KeySpaceOptions)
+          && !command.matchedOptions().isEmpty()) {
+        throw new ParameterException(
+            command.subcommand().commandSpec().commandLine(),
+            "put the options after " + command.subcommand().commandSpec().name());
+      }
+      command = command.subcommand();
+    }
     if (command != null
         && takesData(command.commandSpec())
         && !command.matchedPositionals().isEmpty()
@@ -161,7 +175,10 @@ public final class Kv implements Runnable {
 
   private static boolean takesData(CommandSpec command) {
     Object own = command.userObject();
-    return own instanceof PutCommand || own instanceof DeleteCommand || own instanceof GetCommand;
+    return own instanceof PutCommand
+        || own instanceof DeleteCommand
+        || own instanceof GetCommand
+        || TablesCommand.takesData(own);
   }
 
   private static int badOption(ParameterException e, String[] arguments) {

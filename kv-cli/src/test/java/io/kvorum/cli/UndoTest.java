@@ -266,7 +266,7 @@ final class UndoTest {
     Run part = Run.of("undo", at, "--prefix=whole/row/", before, "--yes");
     assertThat(part.code()).isEqualTo(2);
     assertThat(part.err()).contains("part of table whole", "--prefix whole/");
-    assertThat(undo("whole", before, "--yes").out()).contains("Done: 3 keys");
+    assertThat(undo("whole", before, "--yes").out()).contains("Done: 1 rows");
     assertThat(users.getBy("email", "ann")).isEqualTo(new User(1, "ann"));
     assertThatThrownBy(() -> users.insert(new User(2, "ann")))
         .isInstanceOf(DuplicateKeyException.class);
@@ -367,19 +367,6 @@ final class UndoTest {
     undo("handed/", before, "--yes");
     assertThat(users.entriesBy("email").stream().map(row -> row.getValue().id()))
         .containsExactly(3L, 1L, 2L);
-  }
-
-  @Test
-  void rowsDoNotJoinATableWhoseIndexBuildHasGoneOn() {
-    Table<Long, User> users = table("building");
-    users.insert(new User(1, "ann"));
-    String before = "--timestamp=" + kv.readTimestamp();
-    users.remove(1L);
-    kv.put(bytes("building/build/1"), bytes("building/row/2"));
-
-    assertThat(Run.of("undo", at, "--prefix=building/", before, "--yes").err())
-        .contains("an index is being built");
-    assertThat(users.get(1L)).isNull();
   }
 
   @Test

@@ -4,6 +4,7 @@ package io.kvorum.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.records.internal.Json;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -66,6 +67,14 @@ record Index(
 
   byte[] prefix() {
     return prefix(table, id);
+  }
+
+  static KeyRange allEntries(String table) {
+    return KeyRange.prefix((table + "/index/").getBytes(UTF_8));
+  }
+
+  static KeyRange allProgressKeys(String table) {
+    return KeyRange.prefix((table + "/build/").getBytes(UTF_8));
   }
 
   /** The key that holds the progress of the build. */

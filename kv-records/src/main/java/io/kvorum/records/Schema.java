@@ -17,8 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -182,7 +184,7 @@ final class Schema {
         .or(
             () ->
                 newer.indexes.values().stream()
-                    .filter(this::hasLost)
+                    .filter(index -> id.equals(newer.id) && hasLost(index))
                     .map(index -> "index \"" + index.name() + "\"")
                     .findFirst());
   }
@@ -200,11 +202,69 @@ final class Schema {
   /** A new copy of the schema of the same table. */
   Schema reread(byte @Nullable [] bytes) {
     Schema current = bytes == null ? null : parse(name, bytes).checkOpen();
-    if (current == null || !current.id.equals(id)) {
+    if (current == null || !current.continues(this)) {
       throw new SchemaException(
           name, "the schema does not exist; if the table was deleted, open it again");
     }
     return current;
+  }
+
+  /** Whether this is the same table, or a new one into which an undo has merged the other. */
+  boolean continues(Schema other) {
+    return id.equals(other.id) || formerIds().contains(other.id);
+  }
+
+  private List<String> formerIds() {
+    return Json.strings(json.getOrDefault("formerIds", List.of()));
+  }
+
+  /** Why the data of an older schema cannot join that of this one; empty if it can. */
+  Optional<String> mismatchWith(Schema old) {
+    for (String property : List.of("kind", "key", "order")) {
+      if (!Objects.equals(json.get(property), old.json.get(property))) {
+        return Optional.of("its " + property + " has changed");
+      }
+    }
+    for (Index index : old.indexes.values()) {
+      Index own = indexes.getOrDefault(index.name(), index);
+      if (!continues(old)
+          && (own.isUnique() != index.isUnique() || !own.paths().equals(index.paths()))) {
+        return Optional.of("its index " + index.name() + " has changed");
+      }
+    }
+    return row.mismatchWith(old.row, "").map(field -> "its field " + field + " has changed");
+  }
+
+  /** Adds the identity and the fields of an older schema, see {@link Shape#absorb}. */
+  boolean absorb(Schema old) {
+    if (!continues(old)) {
+      json.put(
+          "formerIds",
+          Stream.of(formerIds(), old.formerIds(), List.of(old.id))
+              .flatMap(List::stream)
+              .distinct()
+              .toList());
+    }
+    return row.absorb(old.row);
+  }
+
+  boolean isClosedBy(String owner) {
+    return owner.equals(json.get("undoOwner"));
+  }
+
+  /* Release 0.5 would open a "merge" without repairing the indexes, so that word is not used. */
+  byte[] closedBytes(boolean overwrites, String owner) {
+    Map<String, Object> closed = new LinkedHashMap<>();
+    closed.put("undo", overwrites ? "reset" : "revert");
+    closed.put("undoOwner", owner);
+    toJson().forEach(closed::putIfAbsent);
+    return Json.bytes(closed);
+  }
+
+  byte[] openBytes() {
+    Map<String, Object> open = toJson();
+    open.keySet().removeAll(Set.of("undo", "undoOwner"));
+    return Json.bytes(open);
   }
 
   boolean wasReadFrom(byte @Nullable [] bytes) {
@@ -270,15 +330,20 @@ final class Schema {
 
   /** Returns the bytes of the schema. */
   byte[] writeIfChanged(Transaction tx) {
-    Map<String, Object> all = new LinkedHashMap<>();
-    indexes.forEach((index, definition) -> all.put(index, definition.toJson()));
-    json.put("row", row.toJson());
-    json.put("indexes", all);
-    json.put("dropped", dropped);
-    byte[] bytes = Json.bytes(json);
+    byte[] bytes = Json.bytes(toJson());
     if (!wasReadFrom(bytes)) {
       tx.put(key(name), bytes);
     }
     return bytes;
+  }
+
+  private Map<String, Object> toJson() {
+    Map<String, Object> all = new LinkedHashMap<>();
+    indexes.forEach((index, definition) -> all.put(index, definition.toJson()));
+    Map<String, Object> tree = new LinkedHashMap<>(json);
+    tree.put("row", row.toJson());
+    tree.put("indexes", all);
+    tree.put("dropped", dropped);
+    return tree;
   }
 }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stored description of a row, a field or the elements of a collection: the union of what all
- * versions of the application have declared. Only {@link Binder} changes a shape, before it is
- * shared between threads.
+ * versions of the application have declared. A shape changes only before it is shared between
+ * threads.
  */
 final class Shape {
 
@@ -202,6 +202,60 @@ final class Shape {
       }
     }
     return Optional.empty();
+  }
+
+  /** The path of a field that makes two shapes incompatible, by the rules of {@link Binder}. */
+  Optional<String> mismatchWith(Shape other, String path) {
+    if (hasDefault && other.hasDefault && !Objects.equals(defaultValue, other.defaultValue)) {
+      return Optional.of(path);
+    } else if (type == null || other.type == null) {
+      return Optional.empty();
+    } else if (!type.equals(other.type)) {
+      return Optional.of(path);
+    } else if (element != null) {
+      return element.mismatchWith(requireNonNull(other.element), path);
+    }
+    String prefix = path.isEmpty() ? "" : path + ".";
+    return Stream.concat(unmatchedFields(other), other.unmatchedFields(this))
+        .map(prefix::concat)
+        .findFirst()
+        .or(
+            () ->
+                fields.keySet().stream()
+                    .filter(other.fields::containsKey)
+                    .flatMap(
+                        name -> field(name).mismatchWith(other.field(name), prefix + name).stream())
+                    .findFirst());
+  }
+
+  /** The fields that the other record stores under another name, or lacks without a default. */
+  private Stream<String> unmatchedFields(Shape other) {
+    return fields.keySet().stream()
+        .filter(name -> !other.storedName(name).map(name::equals).orElse(field(name).hasDefault));
+  }
+
+  /**
+   * Adds the declarations of a compatible shape.
+   *
+   * @return whether a field has gained a default, which running instances do not know
+   */
+  boolean absorb(Shape other) {
+    boolean hasGained = other.hasDefault && !hasDefault && type != null;
+    type = type == null ? other.type : type;
+    if (other.hasDefault) {
+      hasDefault = true;
+      defaultValue = other.defaultValue;
+    }
+    aliases.addAll(other.aliases);
+    constants.addAll(other.constants);
+    if (other.element != null) {
+      element = element == null ? new Shape() : element;
+      hasGained |= element.absorb(other.element);
+    }
+    for (String name : other.fields.keySet()) {
+      hasGained |= fields.computeIfAbsent(name, any -> new Shape()).absorb(other.field(name));
+    }
+    return hasGained;
   }
 
   /** The value of a field in a stored record of this shape, or the field's default. */

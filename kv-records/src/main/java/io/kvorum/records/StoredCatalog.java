@@ -11,8 +11,10 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.CallCursor;
 import io.kvorum.records.internal.Catalog;
+import io.kvorum.records.internal.Defect;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Jobs;
+import io.kvorum.records.internal.Reversal;
 import io.kvorum.records.internal.Rows;
 import java.time.Duration;
 import java.time.Instant;
@@ -125,11 +127,37 @@ record StoredCatalog(ReplicatedKv kv, ReadOptions options) implements Catalog {
 
   @Override
   public Rows rows(String table) {
-    return new StoredRows(
-        kv,
-        options,
-        schema(table, false)
-            .orElseThrow(() -> new InvalidArgumentException("there is no table " + table)));
+    return new StoredRows(kv, options, table(table));
+  }
+
+  @Override
+  public long check(String table, Defect.Listener listener) {
+    Schema schema = table(table).checkOpen();
+    return new IndexCheck(kv, schema, schema::reread, false, listener).run();
+  }
+
+  @Override
+  public long repair(String table, boolean reopens, Defect.Listener listener) {
+    Schema schema = table(table);
+    if (!reopens || !schema.describe().isClosed()) {
+      return new IndexCheck(kv, schema.checkOpen(), schema::reread, true, listener).run();
+    }
+    Closure closure =
+        new Closure(kv, table, schema.describe().closure() == Description.Closure.RESET);
+    closure.take(schema::wasReadFrom, schema);
+    long rows = closure.repair(schema, listener);
+    closure.release(Schema::openBytes);
+    return rows;
+  }
+
+  @Override
+  public Reversal reversal(String name, Reversal.History schemas, boolean overwrites) {
+    return new SchemaReversal(kv, name, schemas, overwrites);
+  }
+
+  private Schema table(String name) {
+    return schema(name, false)
+        .orElseThrow(() -> new InvalidArgumentException("there is no table " + name));
   }
 
   @Override

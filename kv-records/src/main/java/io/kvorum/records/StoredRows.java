@@ -43,7 +43,7 @@ final class StoredRows implements Rows {
   private final String keyField;
   private final String keyName;
   private final StoredKey keys;
-  private final RowStore store;
+  final RowStore store;
 
   StoredRows(ReplicatedKv kv, ReadOptions options, Schema schema) {
     this.options = options;
@@ -101,6 +101,11 @@ final class StoredRows implements Rows {
   @Override
   public KvListing<Row> list() {
     return store.kv.entries(range()).with(options).map(this::row);
+  }
+
+  @Override
+  public byte[] bound(Object value) {
+    return store.rowKey(key(value));
   }
 
   @Override

@@ -11,7 +11,7 @@
  * <pre>{@code
  * schema             {"format": 1, "id": UUID, "kind": "table" | "queue", "row": shape,
  *                     "key": field, "indexes": {NAME: index}, "lastIndex": ID, "dropped": [ID],
- *                     "order": "by key" | "none"}
+ *                     "formerIds": [UUID], "order": "by key" | "none"}
  *   shape := {"type": NAME, "of": shape, "fields": {NAME: shape}, "aliases": [NAME],
  *             "constants": [NAME], "default": JSON}
  *   index := {"id": ID, "fields": [[NAME]], "unique": BOOLEAN, "ready": BOOLEAN}
@@ -52,7 +52,9 @@
  * Release 0.5 ignores details and recurring jobs, and may leave details outdated or without a job.
  *
  * <p>While {@code kv undo} writes the keys, the schema has a first field {@code "undo"}, with the
- * value {@code "merge"} or {@code "reset"}. Every call that reads it is then refused.
+ * value {@code "reset"} or {@code "revert"} ({@code "merge"} in release 0.5), and {@code
+ * "undoOwner"} identifies the run. Every call that reads the schema is then refused. {@code
+ * "formerIds"} are those of deleted tables that an undo has merged into this one.
  *
  * <p>In JSON, times are ISO 8601 strings, enum constants their names, byte arrays Base64, and
  * infinities and NaN strings. An empty {@code Optional} is null. A type's name in a shape is only

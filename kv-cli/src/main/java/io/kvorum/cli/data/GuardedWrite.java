@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -35,12 +36,19 @@ public record GuardedWrite(Mutation mutation, Predicate<@Nullable KeyValue> expe
 
   /** Makes those writes in one commit whose keys are as expected, and drops the others. */
   public static Result commit(ReplicatedKv kv, List<GuardedWrite> writes) {
+    return commit(kv, writes, tx -> {});
+  }
+
+  /** Likewise, unless the guard throws. It runs first in the transaction. */
+  public static Result commit(
+      ReplicatedKv kv, List<GuardedWrite> writes, Consumer<Transaction> guard) {
     List<GuardedWrite> pending = new ArrayList<>(writes);
     long[] commitTs = {0};
     // A run that has read a dropped key writes nothing: a busy key would make each run conflict.
     while (!pending.isEmpty() && commitTs[0] == 0) {
       kv.transact(
           tx -> {
+            guard.accept(tx);
             if (!dropChanged(tx, pending)) {
               pending.forEach(write -> write.applyTo(tx));
               tx.onCommit(commit -> commitTs[0] = commit.timestamp());
@@ -49,6 +57,20 @@ public record GuardedWrite(Mutation mutation, Predicate<@Nullable KeyValue> expe
           });
     }
     return new Result(pending.size(), commitTs[0]);
+  }
+
+  /** Makes all writes in one commit, whatever their keys hold, unless the guard throws. */
+  public static Result force(
+      ReplicatedKv kv, List<GuardedWrite> writes, Consumer<Transaction> guard) {
+    long[] commitTs = {0};
+    kv.transact(
+        tx -> {
+          guard.accept(tx);
+          writes.forEach(write -> write.applyTo(tx));
+          tx.onCommit(commit -> commitTs[0] = commit.timestamp());
+          return true;
+        });
+    return new Result(writes.size(), commitTs[0]);
   }
 
   /* The lengths of the values are not known, so a read has more keys only while they are short. */

@@ -4,6 +4,9 @@ package io.kvorum.cli.data;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Terminal;
+import io.kvorum.raft.internal.cluster.admin.AdminClient;
+import io.kvorum.raft.internal.cluster.admin.PrefixSize;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -76,6 +79,23 @@ public final class KeySpaceOptions {
     }
     Path unused = stopped(); // checks the other options
     return running();
+  }
+
+  /**
+   * Has the running cluster estimate the keys and bytes below each prefix, as {@code kv sizes}
+   * does.
+   */
+  public List<PrefixSize> sizes(List<byte[]> prefixes) {
+    try (AdminClient cluster =
+        new AdminClient(
+            addresses, SizesCommand.TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
+      return prefixes.stream()
+          .map(
+              prefix ->
+                  cluster.sizes(prefix, sharded).stream()
+                      .reduce(new PrefixSize(prefix, false, 0, 0, false), PrefixSize::plus))
+          .toList();
+    }
   }
 
   private RunningMember running() {

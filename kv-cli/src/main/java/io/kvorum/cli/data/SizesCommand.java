@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
     })
 public final class SizesCommand implements Callable<Integer> {
 
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   @Option(
       names = "--at",

@@ -152,6 +152,10 @@ public final class ShellCommand implements Callable<Integer> {
       return Stream.concat(words.stream().skip(1), Stream.of("--help")).toList();
     }
     CommandLine command = commands.getSubcommands().get(words.get(0));
+    int names = 1;
+    if (command != null && words.size() > 1 && command.getSubcommands().containsKey(words.get(1))) {
+      command = command.getSubcommands().get(words.get(names++));
+    }
     List<String> all = new ArrayList<>(words);
     if (command != null
         && words.stream()
@@ -159,7 +163,7 @@ public final class ShellCommand implements Callable<Integer> {
             .noneMatch(word -> word.startsWith("--at") || word.startsWith("--dir"))) {
       for (KeySpaceOptions.Argument given : keySpace.arguments()) {
         if (command.getCommandSpec().findOption(given.name()) != null) {
-          all.add(1, given.name() + '=' + given.value());
+          all.add(names, given.name() + '=' + given.value());
         }
       }
     }

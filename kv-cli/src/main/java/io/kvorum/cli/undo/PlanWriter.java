@@ -6,6 +6,7 @@ import io.kvorum.api.ConflictKind;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.Transaction;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.cli.data.Expiries;
 import io.kvorum.cli.data.GuardedWrite;
@@ -16,8 +17,8 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /** Makes changes in a running cluster, many in a commit. One thread. */
 final class PlanWriter {
@@ -30,6 +31,9 @@ final class PlanWriter {
   private final LongSupplier millis;
   private final Progress progress;
   private final List<GuardedWrite> batch = new ArrayList<>();
+  private Consumer<Transaction> guard = tx -> {};
+  private boolean writesRows;
+  private long writtenRows;
   private long batchBytes;
   private long written;
   private long raced;
@@ -46,22 +50,16 @@ final class PlanWriter {
     this.progress = progress;
   }
 
-  /** Makes all changes of a plan; they are durable on return. */
-  void write(PlanFile plan) throws IOException {
+  /**
+   * Makes all changes of a plan; they are durable on return.
+   *
+   * @param guard runs in the transaction of each batch, and throws to stop the undo
+   */
+  void write(PlanFile plan, Consumer<Transaction> guard, boolean areRows) throws IOException {
+    this.guard = guard;
+    writesRows = areRows;
     plan.forEach(this::add);
     flush();
-  }
-
-  /** Sets one key, if it has the expected version. Null stands for no value. */
-  boolean swap(byte[] key, @Nullable Version expected, @Nullable Version wanted) {
-    Mutation mutation =
-        wanted == null
-            ? Mutation.delete(key)
-            : Mutation.put(key, wanted.entry().value(), wanted.expireAt());
-    GuardedWrite.Result result =
-        GuardedWrite.commit(kv, List.of(guarded(mutation, Expected.of(expected))));
-    lastCommitTs = Math.max(lastCommitTs, result.commitTs());
-    return result.written() == 1;
   }
 
   private GuardedWrite guarded(Mutation mutation, Expected expected) {
@@ -102,11 +100,7 @@ final class PlanWriter {
       return;
     }
     GuardedWrite.Result result =
-        overwrites
-            ? new GuardedWrite.Result(
-                batch.size(),
-                kv.write(batch.stream().map(GuardedWrite::mutation).toList()).timestamp())
-            : GuardedWrite.commit(kv, batch);
+        overwrites ? GuardedWrite.force(kv, batch, guard) : GuardedWrite.commit(kv, batch, guard);
     count(batch.size(), result);
     batch.clear();
     batchBytes = 0;
@@ -142,14 +136,24 @@ final class PlanWriter {
 
   private void count(int keys, GuardedWrite.Result result) {
     written += result.written();
+    writtenRows += writesRows ? result.written() : 0;
     raced += keys - result.written();
-    lastCommitTs = Math.max(lastCommitTs, result.commitTs());
+    committed(result.commitTs());
     progress.reached(written + raced);
   }
 
-  /** Counts a change that the caller has made with {@link #swap}. */
-  void countSwap() {
-    count(1, new GuardedWrite.Result(1, 0));
+  /** Notes a commit of the undo. */
+  void committed(long commitTs) {
+    lastCommitTs = Math.max(lastCommitTs, commitTs);
+  }
+
+  /** How much was written, as a sentence without its full stop. */
+  String summary() {
+    String keys = (written - writtenRows) + " keys";
+    return (writtenRows == 0
+            ? keys
+            : writtenRows + " rows" + (written == writtenRows ? "" : " and " + keys))
+        + " were changed";
   }
 
   long written() {

@@ -1,19 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.undo;
 
+import io.kvorum.api.CodecException;
+import io.kvorum.api.KeyValue;
 import io.kvorum.cli.data.Forms;
 import io.kvorum.cli.text.JsonObject;
+import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
+import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.Rows;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Counts the findings of a comparison, and prints the first keys of each verdict. One thread. */
 final class Preview {
+
+  private static final int SHOWN_CHARS = 160;
 
   private final Terminal terminal;
   private final Forms forms;
@@ -33,7 +42,8 @@ final class Preview {
     this.shownKeys = shownKeys;
   }
 
-  void add(Comparison.Finding finding) {
+  /** Counts a key, or a row of the given table. */
+  void add(Comparison.Finding finding, @Nullable Rows table) {
     Verdict verdict = finding.verdict();
     Version wanted = finding.wanted();
     keys++;
@@ -41,13 +51,56 @@ final class Preview {
     if (counts.merge(verdict, 1L, Long::sum) <= shownKeys && verdict != Verdict.UNCHANGED) {
       String line =
           String.format(
-              Locale.ROOT, "%-10s  %s", verdict.label(), Forms.shown(forms.keys(), finding.key()));
+              Locale.ROOT,
+              "%-10s  %s",
+              verdict.label(),
+              table == null
+                  ? Forms.shown(forms.keys(), finding.key())
+                  : Shown.sentence(describe(finding, table)));
       if (shownKeys == Long.MAX_VALUE) {
         terminal.print(line);
       } else {
         lines.add(line);
       }
     }
+  }
+
+  private static String describe(Comparison.Finding finding, Rows table) {
+    List<Rows.Row> rows =
+        Stream.of(finding.present(), finding.wanted())
+            .filter(Objects::nonNull)
+            .map(version -> table.row(version.entry()))
+            .toList();
+    Rows.Row row =
+        rows.isEmpty() ? table.row(new KeyValue(finding.key(), new byte[0])) : rows.get(0);
+    String name = table.description().name() + " row " + row.keyText();
+    if (!finding.verdict().writes()) {
+      return name;
+    }
+    try {
+      String text =
+          rows.size() == 1
+              ? Json.text(row.fields())
+              : difference(row.fields(), rows.get(1).fields());
+      return name
+          + ": "
+          + (text.codePoints().count() > SHOWN_CHARS
+              ? text.substring(0, text.offsetByCodePoints(0, SHOWN_CHARS)) + "..."
+              : text);
+    } catch (CodecException e) {
+      return name + ", which is or was unreadable";
+    }
+  }
+
+  private static String difference(Map<String, Object> from, Map<String, Object> to) {
+    String changed =
+        from.keySet().stream()
+            .filter(field -> !Objects.equals(from.get(field), to.get(field)))
+            .map(
+                field ->
+                    field + " " + Json.text(from.get(field)) + " -> " + Json.text(to.get(field)))
+            .collect(Collectors.joining(", "));
+    return changed.isEmpty() ? "only its expiry or stored form differs" : changed;
   }
 
   long count(Verdict verdict) {

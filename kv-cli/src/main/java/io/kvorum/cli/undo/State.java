@@ -24,7 +24,11 @@ interface State {
   Walk walk(KeyRange range) throws IOException;
 
   default @Nullable Version get(byte[] key) throws IOException {
-    try (Walk walk = walk(KeyRange.only(key))) {
+    return first(KeyRange.only(key));
+  }
+
+  default @Nullable Version first(KeyRange range) throws IOException {
+    try (Walk walk = walk(range)) {
       return walk.next();
     }
   }

@@ -2,17 +2,20 @@
 package io.kvorum.cli.undo;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.KvException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.records.internal.Catalog;
+import io.kvorum.records.internal.Description;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashSet;
+import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** One undo of a prefix: first {@link #plan}, then perhaps {@link #write}. One thread. */
 final class Undo implements AutoCloseable {
@@ -21,9 +24,12 @@ final class Undo implements AutoCloseable {
   private final Comparison comparison;
   private final Path scratch;
   private final PlanFile plain;
-  private final List<Table> changed = new ArrayList<>();
+  private final Catalog catalog;
+  private final List<TableUndo> changed = new ArrayList<>();
+  private long unreverted;
 
-  Undo(byte[] prefix, Comparison comparison, Path scratch) throws IOException {
+  Undo(Catalog catalog, byte[] prefix, Comparison comparison, Path scratch) throws IOException {
+    this.catalog = catalog;
     this.prefix = prefix.clone();
     this.comparison = comparison;
     this.scratch = scratch;
@@ -37,137 +43,94 @@ final class Undo implements AutoCloseable {
    * @throws InvalidInputException if a table would not be consistent afterwards
    */
   void plan(Preview preview, boolean keepsChanges) throws IOException {
-    List<Table> tables = Table.under(prefix, comparison.before(), comparison.now());
+    Collection<Description> tables = findTables();
     try (Progress progress = new Progress("comparing", "keys", -1)) {
-      Comparison.Visitor shown =
-          finding -> {
-            preview.add(finding);
-            progress.reached(preview.keys());
-          };
       Comparison.Visitor kept =
           finding -> {
-            shown.visit(finding);
+            preview.add(finding, null);
+            progress.reached(preview.keys());
             if (keepsChanges && finding.verdict().writes()) {
               plain.add(finding);
             }
           };
       KeyRange rest = KeyRange.prefix(prefix);
-      for (Table table : tables) {
-        comparison.walk(KeyRange.of(rest.start(), table.range().start()), kept);
-        if (!comparison.hasSpared(table.range()) && compare(table, shown)) {
-          changed.add(table);
+      for (Description table : tables) {
+        comparison.walk(KeyRange.of(rest.start(), table.keys().start()), kept);
+        if (!comparison.hasSpared(table.keys())) {
+          TableUndo undo = new TableUndo(catalog, table, comparison);
+          if (undo.plan(preview, progress)) {
+            changed.add(undo);
+          } else {
+            unreverted += undo.unreverted();
+          }
         }
-        rest = KeyRange.of(table.range().end(), rest.end());
+        rest = KeyRange.of(table.keys().end(), rest.end());
       }
       comparison.walk(rest, kept);
     }
   }
 
-  /* Returns whether the table needs changes. */
-  private boolean compare(Table table, Comparison.Visitor visitor) throws IOException {
-    boolean[] changes = {false};
-    Set<String> conflicts = new LinkedHashSet<>();
-    comparison
-        .twoWay()
-        .walk(
-            table.range(),
-            found -> {
-              Comparison.Finding finding = found;
-              if (Arrays.equals(found.key(), table.schemaKey())) {
-                table.checkClosures(found, comparison.overwrites());
-                finding = judgeSchema(found);
-              }
-              changes[0] |= finding.verdict().writes();
-              Optional.ofNullable(table.conflict(finding, comparison.now()))
-                  .ifPresent(conflicts::add);
-              visitor.visit(finding);
-            });
-    if (changes[0] && !conflicts.isEmpty()) {
-      throw new InvalidInputException(table.refusal(String.join(", and ", conflicts)));
+  /** The tables and queues of the old and the present state, in the order of their keys. */
+  private Collection<Description> findTables() throws IOException {
+    KeyRange range = KeyRange.prefix(prefix);
+    KeyRange schemas =
+        catalog.nameOf(prefix).map(catalog::schemaKey).map(KeyRange::only).orElse(range);
+    Map<byte[], Description> found = new TreeMap<>(Arrays::compareUnsigned);
+    try (Progress progress = new Progress("searching", "keys", -1)) {
+      long keys = 0;
+      for (State state : List.of(comparison.before(), comparison.now())) {
+        try (State.Walk walk = state.walk(schemas)) {
+          for (Version version; (version = walk.next()) != null; progress.reached(++keys)) {
+            catalog
+                .describe(version.entry())
+                .ifPresent(table -> found.put(table.keys().start(), table));
+          }
+        }
+      }
     }
-    return changes[0];
-  }
-
-  /* Schemas are compared without their closures. A closed table needs the change that opens it. */
-  private Comparison.Finding judgeSchema(Comparison.Finding found) throws IOException {
-    Version wanted = Closure.OPEN.set(found.wanted());
-    Comparison.Finding opened =
-        comparison.twoWay().judge(found.key(), wanted, null, Closure.OPEN.set(found.present()));
-    return opened.verdict() == Verdict.UNCHANGED && Closure.of(found.present()) != Closure.OPEN
-        ? new Comparison.Finding(found.key(), Verdict.BRING_BACK, wanted, found.present())
-        : opened;
+    for (Description table : found.values()) {
+      if (!range.intersection(table.keys()).equals(table.keys())) {
+        throw new InvalidInputException(
+            "the prefix is a part of "
+                + table
+                + ", whose keys belong together; use --prefix "
+                + table.name()
+                + "/");
+      }
+    }
+    return found.values();
   }
 
   /** The tables and queues that the plan changes. */
-  List<Table> tables() {
+  List<TableUndo> tables() {
     return List.copyOf(changed);
+  }
+
+  /** The sum of {@link TableUndo#unreverted}, after {@link #write}. */
+  long unreverted() {
+    return unreverted;
   }
 
   /**
    * Makes the changes. Tables come first: they need the old state again, which may be leaving the
    * history.
    */
-  void write(PlanWriter writer) throws IOException {
-    for (Table table : changed) {
-      write(table, writer);
-    }
-    writer.write(plain);
-  }
-
-  /* A run that ends early leaves the table closed, and the next run opens it. */
-  private void write(Table table, PlanWriter writer) throws IOException {
-    byte[] key = table.schemaKey();
-    Version wanted = Closure.OPEN.set(comparison.before().get(key));
-    Version present = comparison.now().get(key);
-    Comparison.Finding schema = new Comparison.Finding(key, Verdict.UNCHANGED, wanted, present);
-    table.checkClosures(schema, comparison.overwrites());
-    Verdict verdict = judgeSchema(schema).verdict();
-    Version closed =
-        (comparison.overwrites() ? Closure.RESET : Closure.MERGE)
-            .set(present == null ? wanted : present);
-    if (verdict == Verdict.KEEP_NEWER || !writer.swap(key, present, closed)) {
-      throw new KvException("the schema of " + table + " has changed meanwhile");
-    }
-    try (PlanFile plan = new PlanFile(scratch.resolve("table"))) {
-      try {
-        boolean unused =
-            compare(
-                table,
-                finding -> {
-                  if (finding.verdict().writes() && !Arrays.equals(finding.key(), key)) {
-                    plan.add(finding);
-                  }
-                });
-      } catch (IOException | RuntimeException e) {
-        boolean unused = writer.swap(key, closed, present); // no other key has changed yet
-        throw e;
+  void write(PlanWriter writer, Terminal terminal) throws IOException {
+    for (TableUndo planned : changed) {
+      Description table = planned.table();
+      TableUndo undo = new TableUndo(catalog, table, comparison);
+      AtomicLong defects = new AtomicLong();
+      undo.write(
+          writer,
+          scratch.resolve("table"),
+          defect -> defects.addAndGet(defect.kind().isRepairable() ? 0 : 1));
+      unreverted += undo.unreverted();
+      if (defects.get() > 0) {
+        terminal.say(
+            table + " has " + defects + " duplicate or damaged rows; kv tables repair lists them");
       }
-      writer.write(plan);
     }
-    if (table.isQueue()) {
-      checkUnused(table);
-    }
-    if (!writer.swap(key, closed, wanted)) {
-      throw new KvException("the schema of " + table + " has changed meanwhile");
-    } else if (verdict.writes()) {
-      writer.countSwap();
-    }
-  }
-
-  /* Producers and workers do not read the schema, so the closure has not kept them out. */
-  private void checkUnused(Table queue) throws IOException {
-    comparison
-        .twoWay()
-        .walk(
-            queue.range(),
-            finding -> {
-              if ((finding.verdict().writes() || finding.verdict() == Verdict.KEEP_NEWER)
-                  && !Arrays.equals(finding.key(), queue.schemaKey())) {
-                throw new KvException(
-                    queue
-                        + " was used during the undo; stop its producers and workers, and use --overwrite");
-              }
-            });
+    writer.write(plain, tx -> {}, false);
   }
 
   @Override

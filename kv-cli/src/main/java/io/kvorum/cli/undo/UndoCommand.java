@@ -26,6 +26,8 @@ import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.records.Catalogs;
+import io.kvorum.records.internal.Description;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -144,6 +146,7 @@ public final class UndoCommand implements Callable<Integer> {
                   cluster, kv, KeyRange.prefix(keys), folder, scratch.path(), Terminal.of(spec));
           Undo undo =
               new Undo(
+                  Catalogs.of(kv),
                   keys,
                   new Comparison(
                       moments.before(before, until != null),
@@ -179,7 +182,7 @@ public final class UndoCommand implements Callable<Integer> {
       preview.print();
     }
     remarks(undo, preview, cluster).forEach(terminal::say);
-    if (dryRun || preview.changes() == 0) {
+    if (dryRun || (preview.changes() == 0 && undo.tables().isEmpty())) {
       terminal.print(json ? preview.json().put("written", 0).toString() : "Nothing was changed.");
       return 0;
     }
@@ -198,7 +201,7 @@ public final class UndoCommand implements Callable<Integer> {
     try (AuditedRun audit = new AuditedRun(cluster, event, cluster.timestamp(range));
         Progress progress = new Progress("writing", "keys", preview.changes())) {
       writer = new PlanWriter(kv, overwrite, cluster::millis, progress);
-      write(undo, writer);
+      write(undo, writer, terminal);
       audit.done(writer.written(), writer.lastCommitTs());
     }
     terminal.print(
@@ -208,9 +211,14 @@ public final class UndoCommand implements Callable<Integer> {
                 .put("written", writer.written())
                 .put("changed_meanwhile", writer.raced())
                 .toString()
-            : "Done: "
-                + writer.written()
-                + " keys were changed."
+            : (undo.unreverted() == 0 ? "Done: " : "Partly done: ")
+                + writer.summary()
+                + "."
+                + (undo.unreverted() == 0
+                    ? ""
+                    : " "
+                        + undo.unreverted()
+                        + " rows were written again after --until, and are not reverted; --overwrite resets them.")
                 + (writer.raced() == 0
                     ? ""
                     : " "
@@ -219,9 +227,9 @@ public final class UndoCommand implements Callable<Integer> {
     return 0;
   }
 
-  private static void write(Undo undo, PlanWriter writer) {
+  private static void write(Undo undo, PlanWriter writer, Terminal terminal) {
     try {
-      undo.write(writer);
+      undo.write(writer, terminal);
     } catch (IOException
         | UncheckedIOException
         | KvException
@@ -230,8 +238,8 @@ public final class UndoCommand implements Callable<Integer> {
       throw new KvException(
           DiskError.reason(e)
               + " ("
-              + writer.written()
-              + " keys were changed; run the command again to go on"
+              + writer.summary()
+              + "; run the command again to go on"
               + (e instanceof ReadTimestampCompactedException ? ", with --backups FOLDER)" : ")"),
           e);
     }
@@ -248,14 +256,10 @@ public final class UndoCommand implements Callable<Integer> {
     if (preview.count(Verdict.LEFT_OUT) > 0) {
       remarks.add("locks, announced keys and HTTP sessions are left out");
     }
-    for (Table table : undo.tables()) {
-      remarks.add(
-          table
-              + (table.isQueue()
-                  ? " must not be used during the undo. Stop its producers and workers; jobs that they have finished since will run again"
-                  : " refuses writes and index lookups until the undo has ended")
-              + (until == null ? "" : "; its writes after --until count as part of the mistake"));
-      if (Sharding.groupsOf(cluster.records(), table.range()).size() > 1) {
+    for (TableUndo each : undo.tables()) {
+      Description table = each.table();
+      each.remarks(until != null).forEach(remark -> remarks.add(table + " " + remark));
+      if (Sharding.groupsOf(cluster.records(), table.keys()).size() > 1) {
         remarks.add(
             table
                 + " lies in several groups: a transaction that was committing at that very moment may come back in part");

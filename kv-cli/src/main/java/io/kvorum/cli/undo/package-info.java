@@ -11,7 +11,7 @@
  * <p>The command keeps no state between runs. A key that was brought back compares as unchanged, so
  * a second run does the rest.
  *
- * <p>Tables and queues of kv-records have rules of their own, see {@code Table}.
+ * <p>Tables and queues of kv-records have rules of their own, see {@code TableUndo}.
  */
 @NullMarked
 package io.kvorum.cli.undo;

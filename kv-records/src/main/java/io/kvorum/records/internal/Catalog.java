@@ -65,4 +65,22 @@ public interface Catalog {
    * @throws io.kvorum.api.InvalidArgumentException if there is no such queue
    */
   Jobs queue(String name);
+
+  /**
+   * Compares the ready indexes of a table with its rows, while the application may write. Memory
+   * does not grow with the table.
+   *
+   * @return the number of rows
+   */
+  long check(String table, Defect.Listener listener);
+
+  /**
+   * As {@link #check}, but corrects the index entries, and completes unfinished builds.
+   *
+   * @param reopens whether to take a closed table over from its undo, and open it as it is
+   */
+  long repair(String table, boolean reopens, Defect.Listener listener);
+
+  /** Plans the undo of a table or queue. Reads nothing. */
+  Reversal reversal(String name, Reversal.History schemas, boolean overwrites);
 }

@@ -66,6 +66,9 @@ public interface Rows {
   /** The rows in the order of their primary keys. */
   KvListing<Row> list();
 
+  /** A value of the key field as {@code from} and {@code to} of {@link #list} take it. */
+  byte[] bound(Object value);
+
   /**
    * The rows in the order of an index. Its values go to {@code under}, {@code from} and {@code to}.
    */

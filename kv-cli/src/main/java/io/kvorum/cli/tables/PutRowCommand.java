@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.tables;
+
+import io.kvorum.api.Commit;
+import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.data.Written;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.JsonObject;
+import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.Rows;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code kv tables put}. */
+@Command(
+    name = "put",
+    mixinStandardHelpOptions = true,
+    description = "Adds or changes a row, and maintains its indexes.",
+    footer = {
+      "",
+      "An existing row keeps its expiry, and the fields that are left out. In a new row, those fields get their defaults, or null."
+    })
+final class PutRowCommand implements Callable<Integer> {
+
+  @Mixin private TableOptions options = new TableOptions();
+
+  @Parameters(
+      index = "1",
+      paramLabel = "ROW",
+      description = "a JSON object with the primary key and other fields")
+  private String row = "";
+
+  @Override
+  public Integer call() {
+    if (row.indexOf('\uFFFD') >= 0) { // the JVM's replacement for bytes that it cannot decode
+      throw new InvalidInputException(
+          "the row has characters that this terminal's locale cannot decode; set LC_ALL=C.UTF-8, or write them as JSON escapes");
+    }
+    Map<String, Object> fields;
+    try {
+      fields = Json.object(Json.parse(row));
+    } catch (IllegalArgumentException e) {
+      throw new InvalidInputException(
+          "the row must be a JSON object, such as '{\"id\": 7, \"city\": \"Oslo\"}': "
+              + e.getMessage());
+    }
+    return options.run((cluster, table) -> put(cluster, table, fields));
+  }
+
+  private int put(RunningMember cluster, Rows table, Map<String, Object> fields) {
+    Rows.Row draft = table.draft(fields, table.getAll(List.of(table.keyOf(fields))).get(0));
+    Optional<Commit> commit =
+        Written.audited(
+            cluster,
+            TableOptions.event("put-row", table).with("row", draft.keyText()),
+            tx -> table.putAll(tx, List.of(fields)));
+    options
+        .terminal()
+        .print(
+            commit
+                .map(done -> Written.line(done, options.json))
+                .orElse(
+                    options.json
+                        ? new JsonObject().put("unchanged", true).toString()
+                        : "the row already has these values"));
+    return 0;
+  }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.tables;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.CodecException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.cli.data.KeySpaceOptions;
+import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.records.Catalogs;
+import io.kvorum.records.internal.Catalog;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.FieldException;
+import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.Rows;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The arguments that all commands for one table share. */
+final class TableOptions {
+
+  @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
+
+  @Parameters(index = "0", paramLabel = "TABLE", description = "the name of the table")
+  String name = "";
+
+  @Option(names = "--json", description = "print lines of JSON")
+  boolean json;
+
+  @Spec(Spec.Target.MIXEE)
+  private @Nullable CommandSpec command;
+
+  /** The work of a command; returns the exit code. */
+  interface Action {
+    int run(RunningMember cluster, Rows table);
+  }
+
+  int run(Action action) {
+    return run(OptionalLong.empty(), action);
+  }
+
+  /** Connects, and runs an action on the table as it is now, or as it was at a moment. */
+  int run(OptionalLong moment, Action action) {
+    try (RunningMember cluster = keySpace.toRunning("kv tables")) {
+      Catalog catalog = Catalogs.of(cluster.kv());
+      if (moment.isPresent()) {
+        catalog =
+            catalog.with(
+                ReadOptions.at(
+                    cluster.timestampOf(
+                        KeyRange.prefix(name.getBytes(UTF_8)), moment.getAsLong())));
+      }
+      Description found =
+          catalog
+              .describe(name)
+              .orElseThrow(
+                  () ->
+                      new InvalidInputException(
+                          "there is no table " + Shown.text(name) + "; kv tables lists them"));
+      if (found.isQueue()) {
+        throw new InvalidInputException(name + " is a queue; use kv queues");
+      }
+      return action.run(cluster, catalog.rows(name));
+    } catch (FieldException e) {
+      throw new InvalidInputException(Shown.sentence(String.valueOf(e.getMessage())));
+    } catch (CodecException e) {
+      throw new KvException(
+          Shown.sentence(e.getMessage() + "; kv tables delete removes a damaged row"), e);
+    }
+  }
+
+  Terminal terminal() {
+    return Terminal.of(command);
+  }
+
+  /** Says that a row does not exist, and returns the exit code. */
+  int absent(String key) {
+    terminal().say("table " + name + " has no row " + Shown.text(key));
+    return 1;
+  }
+
+  /** An audit line with the prefix that {@code kv undo} needs. */
+  static AuditEvent event(String action, Rows table) {
+    return AuditEvent.of(action, Origin.here())
+        .with("prefix", requireNonNull(table.description().keys().start()));
+  }
+
+  /** A field's value for a terminal: a string without quotes, and anything else as JSON. */
+  static String shown(@Nullable Object value) {
+    return value instanceof String text ? Shown.text(text) : Shown.json(Json.text(value));
+  }
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.tables;
+
+import io.kvorum.cli.data.KeySpaceOptions;
+import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.raft.internal.cluster.admin.PrefixSize;
+import io.kvorum.raft.internal.cluster.diagnosis.Amounts;
+import io.kvorum.records.Catalogs;
+import io.kvorum.records.internal.Catalog;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Json;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code kv tables}: lists the tables, and is the parent of the commands for one table. */
+@Command(
+    name = "tables",
+    mixinStandardHelpOptions = true,
+    description = "Lists tables with their fields, indexes and sizes, or works on one table.",
+    subcommands = {
+      GetRowCommand.class,
+      ListRowsCommand.class,
+      PutRowCommand.class,
+      DeleteRowCommand.class,
+      CheckTableCommand.class,
+      RepairTableCommand.class
+    },
+    footer = {"", "A size includes the indexes. A ~ marks an estimate from samples."})
+public final class TablesCommand implements Callable<Integer> {
+
+  @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
+
+  @Option(names = "--json", description = "print a line of JSON for each table")
+  private boolean json;
+
+  @Spec private @Nullable CommandSpec spec;
+
+  @Override
+  public Integer call() {
+    Terminal terminal = Terminal.of(spec);
+    List<Description> tables;
+    List<byte[]> prefixes = new ArrayList<>();
+    try (RunningMember cluster = keySpace.toRunning("kv tables")) {
+      Catalog catalog = Catalogs.of(cluster.kv());
+      tables = catalog.list().stream().filter(found -> !found.isQueue()).toList();
+      for (Description table : tables) {
+        prefixes.add(catalog.rows(table.name()).range().start());
+        prefixes.add(table.keys().start());
+      }
+    }
+    List<PrefixSize> sizes = keySpace.sizes(prefixes);
+    for (int i = 0; i < tables.size(); i++) {
+      Listed table = new Listed(tables.get(i), sizes.get(2 * i), sizes.get(2 * i + 1));
+      (json ? List.of(Json.text(table.json())) : table.lines())
+          .forEach(line -> terminal.print(Shown.sentence(line)));
+    }
+    if (tables.isEmpty()) {
+      terminal.say("there are no tables");
+    }
+    return 0;
+  }
+
+  /** Whether the arguments of a command are keys or rows, which may look like options. */
+  public static boolean takesData(Object command) {
+    return command instanceof GetRowCommand || command instanceof DeleteRowCommand;
+  }
+
+  private record Listed(Description table, PrefixSize rows, PrefixSize all) {
+
+    List<String> lines() {
+      List<String> lines = new ArrayList<>();
+      lines.add(
+          table.name()
+              + ": "
+              + (rows.isEstimate() ? "~" : "")
+              + Amounts.count(rows.keys())
+              + " rows, "
+              + (all.isEstimate() ? "~" : "")
+              + Amounts.bytes(all.bytes())
+              + (table.isClosed() ? ", closed by kv undo" : ""));
+      addFields("", table.fields(), lines);
+      for (Description.Index index : table.indexes()) {
+        lines.add(
+            "  index "
+                + index.name()
+                + " ("
+                + String.join(", ", index.fields())
+                + ")"
+                + (index.isUnique() ? ", unique" : "")
+                + (index.isReady() ? "" : ", not yet built"));
+      }
+      return lines;
+    }
+
+    private void addFields(String prefix, List<Description.Field> fields, List<String> lines) {
+      for (Description.Field field : fields) {
+        String path = prefix + field.name();
+        lines.add(
+            "  field "
+                + path
+                + ": "
+                + field.type()
+                + (field.constants().isEmpty() ? "" : " " + field.constants())
+                + (path.equals(table.keyField()) ? ", primary key" : "")
+                + (field.defaultJson() == null ? "" : ", default " + field.defaultJson())
+                + (field.formerNames().isEmpty()
+                    ? ""
+                    : ", formerly " + String.join(", ", field.formerNames())));
+        addFields(path + ".", field.fields(), lines);
+      }
+    }
+
+    Map<String, Object> json() {
+      Map<String, Object> json = new LinkedHashMap<>();
+      json.put("table", table.name());
+      json.put("rows", rows.keys());
+      json.put("bytes", all.bytes());
+      json.put("estimate", rows.isEstimate() || all.isEstimate());
+      json.put("closed", table.isClosed());
+      json.put("key", table.keyField());
+      json.put("fields", table.fields().stream().map(Listed::fieldJson).toList());
+      json.put("indexes", table.indexes().stream().map(Listed::indexJson).toList());
+      return json;
+    }
+
+    private static Map<String, Object> fieldJson(Description.Field field) {
+      Map<String, Object> json = new LinkedHashMap<>();
+      json.put("name", field.name());
+      json.put("type", field.type());
+      json.put("former_names", field.formerNames());
+      json.put("constants", field.constants());
+      json.put("fields", field.fields().stream().map(Listed::fieldJson).toList());
+      json.values().removeIf(List.of()::equals);
+      if (field.defaultJson() != null) {
+        json.put("default", Json.parse(field.defaultJson()));
+      }
+      return json;
+    }
+
+    private static Map<String, Object> indexJson(Description.Index index) {
+      return new TreeMap<>(
+          Map.of(
+              "name",
+              index.name(),
+              "fields",
+              index.fields(),
+              "unique",
+              index.isUnique(),
+              "ready",
+              index.isReady()));
+    }
+  }
+}

@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
+/** {@code kv tables}: the rows and indexes of tables, through the catalog of kv-records. */
+@NullMarked
+package io.kvorum.cli.tables;
+
+import org.jspecify.annotations.NullMarked;

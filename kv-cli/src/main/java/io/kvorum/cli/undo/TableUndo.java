@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.undo;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.Progress;
+import io.kvorum.records.internal.Catalog;
+import io.kvorum.records.internal.Defect;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Description.Closure;
+import io.kvorum.records.internal.Reversal;
+import io.kvorum.records.internal.Rows;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The undo of one table or queue, from the schemas that it has when this object is created.
+ *
+ * <p>Rows are judged like the keys of a map, and the indexes follow them. The keys of a queue refer
+ * to each other, so they come back only as a whole. The table is closed meanwhile: a writer could
+ * otherwise take a unique value between two batches. One thread.
+ */
+final class TableUndo {
+
+  private final Catalog catalog;
+  private final Description table;
+  private final Optional<Description> old;
+  private final Closure closure;
+  private final Reversal reversal;
+  private final Optional<Rows> rows;
+  private final Comparison comparison;
+  private boolean repairsIndexes;
+
+  // The result of the last comparison.
+  private long changes;
+  private long kept;
+
+  /**
+   * @throws InvalidInputException if another undo has left one of the states half done
+   */
+  TableUndo(Catalog catalog, Description table, Comparison states) throws IOException {
+    this.catalog = catalog;
+    this.table = table;
+    byte[] key = catalog.schemaKey(table.name());
+    Version before = states.before().get(key);
+    Version after = states.after() == null ? null : states.after().get(key);
+    Version now = states.now().get(key);
+    old = Optional.ofNullable(before).map(Version::entry).flatMap(catalog::describe);
+    closure =
+        Optional.ofNullable(now)
+            .map(Version::entry)
+            .flatMap(catalog::describe)
+            .map(Description::closure)
+            .orElse(Closure.OPEN);
+    if (old.filter(then -> then.closure() == Closure.RESET || (then.isClosed() && then.isQueue()))
+        .isPresent()) {
+      throw new InvalidInputException(
+          table + " was being undone at that moment; choose an earlier one");
+    } else if (closure == Closure.RESET && !states.overwrites()) {
+      throw needsOverwrite(table, "an undo with --overwrite was interrupted");
+    }
+    // Keys from before the table are not rows, so only a reset can bring them back.
+    boolean hasEnd =
+        states.after() != null && (old.isPresent() || states.before().first(table.keys()) == null);
+    reversal =
+        catalog.reversal(
+            table.name(),
+            new Reversal.History(value(before), hasEnd, value(after), value(now)),
+            states.overwrites());
+    rows = reversal.rows();
+    comparison = rows.isPresent() && reversal.mismatch().isEmpty() ? states : states.twoWay();
+  }
+
+  private static byte @Nullable [] value(@Nullable Version version) {
+    return version == null ? null : version.entry().value();
+  }
+
+  Description table() {
+    return table;
+  }
+
+  /** Compares the states, and returns whether anything must be written. */
+  boolean plan(Preview preview, Progress progress) throws IOException {
+    compare(
+        finding -> {
+          preview.add(
+              finding, rows.filter(all -> all.range().contains(finding.key())).orElse(null));
+          progress.reached(preview.keys());
+        });
+    if (reversal.mismatch().isPresent()) {
+      return comparison.overwrites();
+    } else if (changes > 0 || reversal.changesSchema()) {
+      return true;
+    } else if (rows.isPresent() && catalog.describe(table.name()).isPresent()) {
+      catalog.check(table.name(), defect -> repairsIndexes |= defect.kind().isRepairable());
+    }
+    return repairsIndexes;
+  }
+
+  /** What the user should know before the undo, each to follow the name of the table. */
+  List<String> remarks(boolean hasUntil) {
+    List<String> remarks = new ArrayList<>();
+    remarks.add(
+        (table.isQueue()
+                ? "must not be used during the undo. Stop its producers and workers; jobs that they have finished since will run again"
+                : "refuses writes and index lookups until the undo has ended")
+            + (hasUntil && comparison.after() == null
+                ? "; its writes after --until count as part of the mistake"
+                : ""));
+    if (closure != Closure.OPEN) {
+      remarks.add("was closed by another undo; if that is still running, this one stops it");
+    }
+    if (repairsIndexes) {
+      remarks.add("has indexes that differ from its rows; they will be repaired");
+    }
+    remarks.addAll(reversal.remarks());
+    return remarks;
+  }
+
+  /**
+   * How many rows the mistake has changed that are not reverted, because they have changed again.
+   */
+  long unreverted() {
+    return comparison.after() == null ? 0 : kept;
+  }
+
+  /** Compares again, and writes. A run that ends early leaves the table closed for the next run. */
+  void write(PlanWriter writer, Path file, Defect.Listener listener) throws IOException {
+    if (reversal.mismatch().isPresent() && !comparison.overwrites()) {
+      throw needsOverwrite(table, reversal.mismatch().orElseThrow());
+    }
+    try (PlanFile plan = new PlanFile(file)) {
+      reversal.close();
+      try {
+        compare(
+            finding -> {
+              if (finding.verdict().writes()) {
+                plan.add(finding);
+              }
+            });
+      } catch (IOException | RuntimeException e) {
+        reversal.abandon();
+        throw e;
+      }
+      writer.write(plan, reversal::checkOwner, rows.isPresent());
+    }
+    if (table.isQueue() && rows.isEmpty()) {
+      checkUnused();
+    }
+    writer.committed(reversal.open(listener));
+  }
+
+  private void compare(Comparison.Visitor visitor) throws IOException {
+    Set<String> oldIndexes =
+        old.filter(then -> !then.isClosed()).stream()
+            .flatMap(then -> then.indexes().stream())
+            .map(Description.Index::name)
+            .collect(Collectors.toSet());
+    UniqueValues unique =
+        rows.map(all -> new UniqueValues(all, oldIndexes, closure != Closure.OPEN)).orElse(null);
+    changes = 0;
+    kept = 0;
+    walk(
+        finding -> {
+          changes += finding.verdict().writes() ? 1 : 0;
+          kept += finding.verdict() == Verdict.KEEP_NEWER ? 1 : 0;
+          if (unique != null) {
+            unique.add(finding);
+          }
+          visitor.visit(finding);
+        });
+    Optional<String> mismatch = reversal.mismatch();
+    if (mismatch.isPresent() && !comparison.overwrites()) {
+      if (changes > 0) {
+        throw needsOverwrite(table, mismatch.get());
+      }
+    } else if (unique != null) {
+      Optional<String> clashes = unique.clashes(this::walk);
+      if (clashes.isPresent()) {
+        throw new InvalidInputException(
+            table
+                + " cannot be undone: another row has taken a unique value ("
+                + clashes.get()
+                + "). "
+                + (closure == Closure.OPEN
+                    ? "Change the newer row with kv tables put or delete. If the index is newer than both rows, call dropIndex first"
+                    : "Repeat the undo that was interrupted, or use kv tables repair --reopen"));
+      }
+    } else if (kept > 0 && (changes > 0 || reversal.changesSchema())) {
+      throw needsOverwrite(table, "it has been used since");
+    }
+  }
+
+  /* Producers and workers do not read the schema, so the closure has not kept them out. */
+  private void checkUnused() throws IOException {
+    walk(
+        finding -> {
+          if (finding.verdict().writes() || finding.verdict() == Verdict.KEEP_NEWER) {
+            throw new KvException(
+                table
+                    + " was used during the undo; stop its producers and workers, and use --overwrite");
+          }
+        });
+  }
+
+  private void walk(Comparison.Visitor visitor) throws IOException {
+    for (KeyRange range : reversal.content()) {
+      comparison.walk(range, visitor);
+    }
+  }
+
+  private static InvalidInputException needsOverwrite(Description table, String reason) {
+    return new InvalidInputException(
+        table
+            + " cannot be merged with its old state: "
+            + reason
+            + ". --overwrite resets all of it, and drops what was written since");
+  }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records;
+
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.records.internal.Defect;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The mark in a schema that keeps the application out during an undo. It names its owner, whose
+ * transactions all check it. A running owner cannot be told from a dead one, so the next command
+ * takes over, and thereby stops the previous one.
+ */
+final class Closure {
+
+  private final ReplicatedKv kv;
+  private final String name;
+  private final boolean overwrites;
+  private final String owner = UUID.randomUUID().toString();
+
+  Closure(ReplicatedKv kv, String name, boolean overwrites) {
+    this.kv = kv;
+    this.name = name;
+    this.overwrites = overwrites;
+  }
+
+  /** Stores a schema with this mark, if the stored value is the expected one. */
+  void take(Predicate<byte @Nullable []> expected, Schema schema) {
+    replace(
+        stored -> {
+          if (!expected.test(stored)) {
+            throw new SchemaException(name, "the schema has changed meanwhile");
+          }
+          return schema.closedBytes(overwrites, owner);
+        });
+  }
+
+  /** Parses the stored schema, which must still have this mark. */
+  Schema check(byte @Nullable [] stored) {
+    Schema schema = stored == null ? null : Schema.parse(name, stored);
+    if (schema == null || !schema.isClosedBy(owner)) {
+      throw new SchemaException(name, "another command has taken over, so this one has stopped");
+    }
+    return schema;
+  }
+
+  /** Gives the closed table this schema, and repairs its indexes. Returns the number of rows. */
+  long repair(Schema schema, Defect.Listener listener) {
+    replace(
+        stored -> {
+          check(stored);
+          return schema.closedBytes(overwrites, owner);
+        });
+    return new IndexCheck(kv, schema, this::check, true, listener).run();
+  }
+
+  /** Replaces the closed schema; null deletes it. Returns the timestamp of the commit. */
+  long release(Function<Schema, byte @Nullable []> successor) {
+    return replace(stored -> successor.apply(check(stored)));
+  }
+
+  private long replace(Function<byte @Nullable [], byte @Nullable []> change) {
+    byte[] key = Schema.key(name);
+    AtomicLong commitTs = new AtomicLong();
+    kv.transact(
+        tx -> {
+          byte[] value = change.apply(tx.get(key));
+          if (value == null) {
+            tx.delete(key);
+          } else {
+            tx.put(key, value);
+          }
+          tx.onCommit(commit -> commitTs.set(commit.timestamp()));
+          return null;
+        });
+    return commitTs.get();
+  }
+}
