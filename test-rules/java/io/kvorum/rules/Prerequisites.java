@@ -20,6 +20,13 @@ public final class Prerequisites
         InvocationInterceptor,
         AroundPropertyHook {
 
+  /** Skips a test for a reason other than a missing prerequisite, so it is skipped in CI too. */
+  public static final class KnownGap extends TestAbortedException {
+    public KnownGap(String reason) {
+      super(reason);
+    }
+  }
+
   @Override
   public void handleTestExecutionException(ExtensionContext context, Throwable thrown)
       throws Throwable {
@@ -71,6 +78,7 @@ public final class Prerequisites
 
   private static Throwable judged(Throwable thrown) {
     return thrown instanceof TestAbortedException
+            && !(thrown instanceof KnownGap)
             && System.getProperty("kvorum.prerequisites", "").equals("required")
         ? new AssertionError("a required prerequisite is missing: " + thrown.getMessage(), thrown)
         : thrown;

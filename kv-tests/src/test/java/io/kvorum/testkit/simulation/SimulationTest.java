@@ -3,6 +3,7 @@ package io.kvorum.testkit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.rules.Prerequisites;
 import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.simulation.kernel.Plants;
 import io.kvorum.testkit.simulation.kernel.SimulationJvm;
@@ -81,7 +82,7 @@ final class SimulationTest {
     int seeds = Plants.isMissed(plant) ? SEEDS_OF_A_MISSED_CONTROL : SEEDS_OF_A_CONTROL;
     Run run = SimulationJvm.of(Scenario.class).plant(plant).expecting(SEEDS).run(1, seeds);
     if (Plants.isMissed(plant) && run.hasPassed()) {
-      return; // no assumption: in CI, a failed one counts as a missing prerequisite
+      throw new Prerequisites.KnownGap("the seeds are known to miss " + plant);
     }
     assertThat(run.hasFailedSeed()).as(run.output()).isTrue();
 
