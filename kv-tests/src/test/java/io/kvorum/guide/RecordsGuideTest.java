@@ -12,8 +12,6 @@ import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.testkit.KvorumTest;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.util.List;
@@ -24,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The code of the guides to tables and queues, and that of the README. */
+/** The code of the guides to tables and queues. */
 @KvorumTest
 class RecordsGuideTest {
 
@@ -53,25 +51,24 @@ class RecordsGuideTest {
   }
 
   @Test
-  void readme() throws Exception {
-    // guide: readme
-    record User(long id, String email) {}
-    record Welcome(String to) {}
-    Table<Long, User> users =
-        Table.builder("users", User.class, "id", Long.class).uniqueIndex("email", "email").open(kv);
-    WorkQueue<Welcome> mails = WorkQueue.builder("mails", Welcome.class).open(kv);
-    Workers workers = mails.work(4, job -> send(job.payload())); // retried if it throws
+  void hotSum() {
+    record Shop(int id, int taxPercent) {}
+    record Line(int id, long cents) {}
+    Table<Integer, Shop> shops = Table.builder("shops", Shop.class, "id", Integer.class).open(kv);
+    Table<Integer, Line> lines = Table.builder("lines", Line.class, "id", Integer.class).open(kv);
+    shops.insert(new Shop(7, 20));
+    List<Line> sold = List.of(new Line(1, 60), new Line(2, 40));
+    long net = 100;
+    // guide: sum
     kv.transact(
         tx -> {
-          users.in(tx).insert(new User(1, "ann@example.com")); // throws if the address is taken
-          return mails.in(tx).enqueue(new Welcome("ann@example.com")); // in the same commit
+          long gross = net + net * shops.in(tx).get(7).taxPercent() / 100;
+          kv.counter("revenue/7").add(tx, gross); // instead of a field of the shop
+          lines.in(tx).insertAll(sold);
+          return gross;
         });
     // guide ends
-    try (workers) {
-      assertThat(nextSent()).isEqualTo(new Welcome(users.get(1L).email()));
-    }
-    assertThat(Files.readString(Path.of("../README.md")))
-        .contains(GuideSnippets.code("RecordsGuideTest readme"));
+    assertThat(kv.counter("revenue/7").get()).isEqualTo(120);
   }
 
   @Test

@@ -46,10 +46,25 @@ class ReadmeTest {
 
   @Test
   @Tag("slow")
-  void theProgramRunsTwiceAndLogsAScreenful() throws Exception {
-    String page = Files.readString(README);
-    int start = page.indexOf("```java\n") + "```java\n".length();
-    String program = page.substring(start, page.indexOf("```\n", start));
+  void theProgramRunsTwice() throws Exception {
+    String source = Files.writeString(folder.resolve("Hello.java"), code(1)).toString();
+
+    for (int id = 1; id <= 2; id++) {
+      assertThat(run(withSlf4jSimple(source)))
+          .filteredOn(line -> !line.contains("INFO io.kvorum."))
+          .containsExactly("mailed Order[id=" + id + ", customer=ann]");
+    }
+  }
+
+  private static String code(int block) throws Exception {
+    return Files.readString(README).split("```java\n", -1)[block].split("```", -1)[0];
+  }
+
+  @Test
+  @Tag("slow")
+  void theClusterStartsTwiceAndLogsAScreenful() throws Exception {
+    String program = Files.readString(Path.of("src/test/resources/readme/three-nodes.txt"));
+    assertThat(program).containsIgnoringWhitespaces(code(2));
     List<Integer> ports = FreePorts.choose(3);
     for (int i = 0; i < 3; i++) {
       assertThat(program).contains("127.0.0.1:" + (7101 + i));

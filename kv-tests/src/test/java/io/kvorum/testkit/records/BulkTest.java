@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.records;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.records.DuplicateKeyException;
+import io.kvorum.records.Table;
+import io.kvorum.rules.Prerequisites;
+import io.kvorum.testkit.simulation.Simulated;
+import io.kvorum.testkit.simulation.kernel.Kernel;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Calls for many rows, and the requests that a client sends for them. */
+@Simulated
+@Tag("slow")
+class BulkTest {
+  record User(int id, String email, String phone) {}
+
+  private static Table<Integer, User> open(ReplicatedKv kv) {
+    return Table.builder("t", User.class, "id", Integer.class)
+        .uniqueIndex("email", "email")
+        .uniqueIndex("phone", "phone")
+        .open(kv);
+  }
+
+  private static User user(int id, String mark) {
+    return new User(id, mark + id, mark + id);
+  }
+
+  private static List<User> users(int count, String mark) {
+    return IntStream.range(0, count).mapToObj(id -> user(id, mark)).toList();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Instances.Setup.class)
+  void bulkWritesActAsSingleWritesInOneTransaction(Instances.Setup setup) {
+    try (Instances instances = new Instances(setup)) {
+      ReplicatedKv kv = instances.kv(2);
+      Table<Integer, User> table = open(kv);
+      List<User> twins = List.of(user(900, "x"), new User(901, "x900", "y"), user(902, "x"));
+      assertThatThrownBy(() -> table.insertAll(twins)).isInstanceOf(DuplicateKeyException.class);
+      assertThatThrownBy(() -> table.putAll(Arrays.asList(user(1, "x"), null)))
+          .isInstanceOf(InvalidArgumentException.class);
+      assertThat(table.entries().first()).isNull();
+
+      table.insertAll(users(510, "a"));
+      ReadOptions before = ReadOptions.at(kv.readTimestamp(ReadOptions.linearizable()));
+      assertThatThrownBy(() -> table.insertAll(users(1, "b")))
+          .isInstanceOf(DuplicateKeyException.class);
+      table.putAll(users(510, "b"));
+
+      assertThat(table.entriesBy("phone").map(KvEntry::getValue).stream())
+          .hasSameElementsAs(users(510, "b"));
+      assertThat(instances.keys("t/index/")).hasSize(2 * 510);
+      assertThat(table.getAll(List.of(1, 700), before)).isEqualTo(Map.of(1, user(1, "a")));
+      assertThat(table.entriesBy("email").reverse().map(KvEntry::getKey).first()).isEqualTo(99);
+
+      Instances.atomically(
+          kv,
+          tx ->
+              assertThatThrownBy(() -> table.in(tx).insertAll(twins))
+                  .isInstanceOf(DuplicateKeyException.class));
+      assertThat(table.getAll(List.of(900, 901, 902))).containsOnlyKeys(900);
+    }
+  }
+
+  @Test
+  void aTransactionDoesNotDependOnTheRowsAfterTheFirst() {
+    try (Instances instances = new Instances(Instances.Setup.CLIENTS)) {
+      Table<Integer, User> table = open(instances.kv(0));
+      table.insertAll(users(2, "a"));
+      AtomicInteger runs = new AtomicInteger();
+
+      Instances.atomically(
+          instances.kv(0),
+          tx -> {
+            assertThat(table.in(tx).entries().map(KvEntry::getKey).first()).isZero();
+            table.in(tx).remove(0);
+            if (runs.incrementAndGet() == 1) {
+              CompletableFuture.runAsync(() -> table.remove(1), task -> new Thread(task).start())
+                  .join();
+            }
+          });
+
+      assertThat(runs).hasValue(1);
+    }
+  }
+
+  @Test
+  void theReadsOfAWriteTravelTogether() {
+    Kernel kernel;
+    try {
+      kernel = Kernel.current();
+    } catch (IllegalStateException onRealNodes) {
+      throw new Prerequisites.KnownGap("only the simulation counts requests");
+    }
+    try (Instances instances = new Instances(Instances.Setup.CLIENTS)) {
+      Table<Integer, User> table = open(instances.kv(0));
+      AtomicInteger requests = new AtomicInteger();
+      kernel.countCalls("request", "RemoteStore.entriesAt");
+      kernel.onCount("request", requests::incrementAndGet);
+      ToIntFunction<Consumer<Table<Integer, User>>> reads =
+          body -> {
+            requests.set(0);
+            Instances.atomically(instances.kv(0), tx -> body.accept(table.in(tx)));
+            return requests.get();
+          };
+
+      assertThat(reads.applyAsInt(in -> in.insert(user(99, "a")))).isEqualTo(1);
+      assertThat(reads.applyAsInt(in -> in.insertAll(users(50, "a")))).isEqualTo(1);
+      assertThat(reads.applyAsInt(in -> in.putAll(users(50, "b")))).isEqualTo(2);
+      assertThat(reads.applyAsInt(in -> in.update(1, old -> user(1, "c")))).isEqualTo(2);
+      assertThat(reads.applyAsInt(in -> in.remove(1))).isEqualTo(2);
+      assertThat(
+              reads.applyAsInt(
+                  in ->
+                      in.getAll(List.of(2, 3, 4))
+                          .keySet()
+                          .forEach(
+                              id -> {
+                                in.update(id, old -> old);
+                                assertThat(in.expiryOf(id)).isEmpty();
+                              })))
+          .isEqualTo(1);
+    }
+  }
+}
