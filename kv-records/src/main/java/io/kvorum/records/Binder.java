@@ -50,6 +50,15 @@ final class Binder {
     this.rowType = rowType;
   }
 
+  /** The same declarations, for another thread. */
+  Binder copy() {
+    Binder copy = new Binder(name, rowType);
+    copy.added.putAll(added);
+    copy.removed.putAll(removed);
+    formerNames.forEach((field, names) -> copy.formerNames.put(field, new ArrayList<>(names)));
+    return copy;
+  }
+
   void added(String field, @Nullable Object defaultValue) {
     added.put(Arguments.notNull(field, "field"), defaultValue);
   }

@@ -16,6 +16,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.Prefetching;
+import io.kvorum.api.internal.StaleSnapshotException;
 import io.kvorum.records.internal.Json;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
@@ -108,6 +109,16 @@ final class RowStore {
   /** This store for a table whose indexes have now been built. */
   RowStore reopened() {
     return new RowStore(kv, lastSeen, showKey);
+  }
+
+  /** Makes a transaction run again if its snapshot may lack the table or its new indexes. */
+  void requireCurrentSchema(Transaction tx) {
+    byte[] seen = tx.get(schemaKey);
+    if (!opened.wasReadFrom(seen)
+        && !Arrays.equals(seen, kv.get(schemaKey, ReadOptions.linearizable()))) {
+      throw StaleSnapshotException.failure(
+          "the transaction began before table \"" + name + "\" was open");
+    }
   }
 
   /** As {@link #schema}, but refuses a schema that was put back to before the table was opened. */

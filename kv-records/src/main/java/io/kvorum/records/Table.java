@@ -13,6 +13,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
+import io.kvorum.api.UnavailableException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -64,30 +65,20 @@ public final class Table<K, R extends Record> {
   /** Bulk writes fetch this many rows ahead, which a transaction can usually keep. */
   private static final int PREFETCHED_ROWS = 500;
 
-  private final RowStore store;
-  private final PrimaryKey<K> keys;
-  private final RowCodec<R> codec;
-  private final KvMap<K, R> rows;
-  private final Map<String, DeclaredIndex> indexes;
+  /** Everything that depends on the stored schema. */
+  private record Opened<K, R>(
+      RowStore store,
+      PrimaryKey<K> keys,
+      RowCodec<R> codec,
+      KvMap<K, R> rows,
+      Map<String, DeclaredIndex> indexes) {}
+
+  private final Opening<Opened<K, R>> opening;
   private final @Nullable Transaction transaction;
 
-  private Table(
-      RowStore store, PrimaryKey<K> keys, RowCodec<R> codec, Map<String, DeclaredIndex> indexes) {
-    this.store = store;
-    this.keys = keys;
-    this.codec = codec;
-    this.indexes = indexes;
-    rows = store.kv.map(store.rawRows.prefix(), keys.codec(), codec);
-    transaction = null;
-  }
-
-  private Table(Table<K, R> table, RowStore store, @Nullable Transaction transaction) {
-    this.store = store;
+  private Table(Opening<Opened<K, R>> opening, @Nullable Transaction transaction) {
+    this.opening = opening;
     this.transaction = transaction;
-    keys = table.keys;
-    codec = table.codec;
-    rows = table.rows;
-    indexes = table.indexes;
   }
 
   /**
@@ -110,25 +101,30 @@ public final class Table<K, R extends Record> {
    * @throws InvalidArgumentException if the transaction belongs to another store
    */
   public Table<K, R> in(Transaction transaction) {
-    TransactionMap<K, R> unused = rows.in(transaction);
-    return new Table<>(this, store, transaction);
+    TransactionMap<K, R> unused = opened().rows.in(transaction);
+    if (opening.isRecent()) {
+      opened().store.requireCurrentSchema(transaction);
+    }
+    return new Table<>(opening, transaction);
   }
 
   /** The row with this key; null if there is none. */
   public @Nullable R get(K key) {
     return transaction == null
-        ? rows.get(key)
+        ? opened().rows.get(key)
         : reading(transaction, Collections.singleton(key)).get(key);
   }
 
   /** The row that a read with these options sees. No transaction checks this read. */
   public @Nullable R get(K key, ReadOptions options) {
-    return rows.get(key, options);
+    return opened().rows.get(key, options);
   }
 
   /** The rows with these keys, from one snapshot. Absent keys are left out. */
   public Map<K, R> getAll(Collection<? extends K> keys) {
-    return transaction == null ? rows.getAll(keys) : reading(transaction, keys).getAll(keys);
+    return transaction == null
+        ? opened().rows.getAll(keys)
+        : reading(transaction, keys).getAll(keys);
   }
 
   /**
@@ -138,19 +134,19 @@ public final class Table<K, R extends Record> {
    * @since 0.6
    */
   public Map<K, R> getAll(Collection<? extends K> keys, ReadOptions options) {
-    return rows.getAll(keys, options);
+    return opened().rows.getAll(keys, options);
   }
 
   /** The row with its version, for {@link #replaceIfVersion}; null if there is none. */
   public @Nullable KvEntry<K, R> getEntry(K key) {
     return transaction == null
-        ? rows.getEntry(key)
+        ? opened().rows.getEntry(key)
         : reading(transaction, Collections.singleton(key)).getEntry(key);
   }
 
   /** The rows in the order of their primary keys. */
   public KvListing<KvEntry<K, R>> entries() {
-    return bound(rows.entries());
+    return bound(opened().rows.entries());
   }
 
   /**
@@ -165,7 +161,7 @@ public final class Table<K, R extends Record> {
    * @throws SchemaException if the index was dropped; a read of the listing may throw it, too
    */
   public KvListing<KvEntry<K, R>> entriesBy(String index) {
-    return bound(rows.entriesBy(store.lookup(declared(index), transaction)));
+    return bound(opened().rows.entriesBy(opened().store.lookup(declared(index), transaction)));
   }
 
   /**
@@ -243,18 +239,18 @@ public final class Table<K, R extends Record> {
    * @throws DuplicateKeyException if another row has the same values in a unique index
    */
   public @Nullable R update(K key, UnaryOperator<R> change) {
-    byte[] primaryKey = keys.encode(key);
+    byte[] primaryKey = opened().keys.encode(key);
     Arguments.notNull(change, "change");
     UnaryOperator<R> checked =
         old -> {
           R changed = change.apply(old);
-          if (!Arrays.equals(keys.ofRow(changed), primaryKey)) {
+          if (!Arrays.equals(opened().keys.ofRow(changed), primaryKey)) {
             throw new InvalidArgumentException(
-                "an update must not change the key " + keys.show(primaryKey));
+                "an update must not change the key " + opened().keys.show(primaryKey));
           }
           return changed;
         };
-    return transact(tx -> store.update(tx, primaryKey, codec, checked));
+    return transact(tx -> opened().store.update(tx, primaryKey, opened().codec, checked));
   }
 
   /**
@@ -284,12 +280,14 @@ public final class Table<K, R extends Record> {
 
   /** When a row expires; empty if there is none, or it never expires. */
   public Optional<Instant> expiryOf(K key) {
-    return transaction == null ? rows.expiryOf(key) : rows.in(transaction).expiryOf(key);
+    return transaction == null
+        ? opened().rows.expiryOf(key)
+        : opened().rows.in(transaction).expiryOf(key);
   }
 
   /** Starts a feed of the committed changes to the rows, see {@link KvMap#feed}. */
   public BackgroundTask feed(FeedHandler<K, R> handler) {
-    return rows.feed(handler);
+    return opened().rows.feed(handler);
   }
 
   /**
@@ -300,7 +298,24 @@ public final class Table<K, R extends Record> {
    * @return false if there is no such index
    */
   public boolean dropIndex(String index) {
-    return new IndexBuilder(store).drop(Arguments.name(index), any -> true);
+    return new IndexBuilder(opened().store).drop(Arguments.name(index), any -> true);
+  }
+
+  /**
+   * Waits until a table from {@link Builder#openInBackground} is open. With a wait of zero, this is
+   * a readiness check. Once a table is open, the call always returns at once.
+   *
+   * @param wait from zero to a day
+   * @throws UnavailableException with the reason: after the wait, or at once if the store has
+   *     refused the table's definition
+   * @since 0.6
+   */
+  public void awaitOpen(Duration wait) {
+    opening.await(wait);
+  }
+
+  private Opened<K, R> opened() {
+    return opening.get();
   }
 
   private void write(R row, RowStore.Expiry expiry, boolean mayReplace) {
@@ -310,21 +325,24 @@ public final class Table<K, R extends Record> {
   private void writeAll(Collection<? extends R> all, RowStore.Expiry expiry, boolean mayReplace) {
     List<RowStore.Encoded> encoded = new ArrayList<>();
     for (R row : Arguments.notNull(all, "rows")) {
-      encoded.add(new RowStore.Encoded(keys.ofRow(row), codec.tree(row)));
+      encoded.add(new RowStore.Encoded(opened().keys.ofRow(row), opened().codec.tree(row)));
     }
     transact(
         tx -> {
           for (int i = 0; i < encoded.size(); i++) {
             if (i % PREFETCHED_ROWS == 0) {
-              store.prefetchWrites(
-                  tx, encoded.subList(i, Math.min(i + PREFETCHED_ROWS, encoded.size())));
+              opened()
+                  .store
+                  .prefetchWrites(
+                      tx, encoded.subList(i, Math.min(i + PREFETCHED_ROWS, encoded.size())));
             }
             RowStore.Encoded row = encoded.get(i);
-            RowStore.Row stored = store.read(tx, row.primaryKey());
+            RowStore.Row stored = opened().store.read(tx, row.primaryKey());
             if (stored.exists() && !mayReplace) {
-              throw new DuplicateKeyException(store.name, keys.show(row.primaryKey()));
+              throw new DuplicateKeyException(
+                  opened().store.name, opened().keys.show(row.primaryKey()));
             }
-            stored.write(codec, row.tree(), expiry);
+            stored.write(opened().codec, row.tree(), expiry);
           }
           return null;
         });
@@ -332,14 +350,14 @@ public final class Table<K, R extends Record> {
 
   private TransactionMap<K, R> reading(Transaction tx, Collection<? extends K> wanted) {
     if (Arguments.notNull(wanted, "keys").size() <= PREFETCHED_ROWS) {
-      store.prefetchRows(tx, () -> wanted.stream().map(keys::encode));
+      opened().store.prefetchRows(tx, () -> wanted.stream().map(opened().keys::encode));
     }
-    return rows.in(tx);
+    return opened().rows.in(tx);
   }
 
   private boolean ifPresent(K key, Consumer<RowStore.Row> action) {
-    byte[] primaryKey = keys.encode(key);
-    return transact(tx -> store.ifPresent(tx, primaryKey, action));
+    byte[] primaryKey = opened().keys.encode(key);
+    return transact(tx -> opened().store.ifPresent(tx, primaryKey, action));
   }
 
   private boolean hasVersion(Transaction tx, K key, String version) {
@@ -349,7 +367,7 @@ public final class Table<K, R extends Record> {
   }
 
   private <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
-    return transaction == null ? store.kv.transact(body) : body.apply(transaction);
+    return transaction == null ? opened().store.kv.transact(body) : body.apply(transaction);
   }
 
   private <T> KvListing<T> bound(KvListing<T> listing) {
@@ -357,15 +375,15 @@ public final class Table<K, R extends Record> {
   }
 
   private DeclaredIndex declared(String index) {
-    DeclaredIndex declared = indexes.get(index);
+    DeclaredIndex declared = opened().indexes.get(index);
     if (declared == null) {
       throw new InvalidArgumentException(
           "table \""
-              + store.name
+              + opened().store.name
               + "\" declares no index \""
               + index
               + "\", only "
-              + indexes.keySet());
+              + opened().indexes.keySet());
     }
     return declared;
   }
@@ -392,6 +410,15 @@ public final class Table<K, R extends Record> {
       this.keyField = Arguments.notNull(keyField, "keyField");
       this.keyType = Arguments.notNull(keyType, "keyType");
       binder = new Binder(name, type);
+    }
+
+    private Builder(Builder<K, R> other) {
+      name = other.name;
+      type = other.type;
+      keyField = other.keyField;
+      keyType = other.keyType;
+      binder = other.binder.copy();
+      indexes.putAll(other.indexes);
     }
 
     /** Declares an index on one or more scalar fields. They must not be inside a collection. */
@@ -461,26 +488,58 @@ public final class Table<K, R extends Record> {
      * @throws InvalidArgumentException if a field has an unsupported type, or does not exist
      */
     public Table<K, R> open(ReplicatedKv kv, Duration wait) {
-      Table<K, R> table =
+      Opened<K, R> table =
           Arguments.notNull(kv, "kv").withTimeout(wait).transact(tx -> register(kv, tx));
       IndexBuilder builder = new IndexBuilder(table.store);
       table.indexes.values().forEach(builder::build);
       builder.deleteDropped();
-      return new Table<>(table, table.store.reopened(), null);
+      return new Table<>(
+          Opening.done(
+              new Opened<>(
+                  table.store.reopened(), table.keys, table.codec, table.rows, table.indexes)),
+          null);
     }
 
-    private Table<K, R> register(ReplicatedKv kv, Transaction tx) {
+    /**
+     * Returns the table at once, and {@linkplain #open(ReplicatedKv, Duration) opens} it in another
+     * thread, so that a service can start while its cluster is down.
+     *
+     * <p>Until then, each call of the table first does {@link Table#awaitOpen} with the timeout of
+     * {@code kv}. A failed open is retried until the store is closed, unless the rows have made an
+     * index build fail. Later changes to this builder have no effect on the table.
+     *
+     * @throws InvalidArgumentException if a field has an unsupported type, or does not exist
+     * @since 0.6
+     */
+    public Table<K, R> openInBackground(ReplicatedKv kv) {
+      Arguments.notNull(kv, "kv");
+      // The checks that need no stored schema.
+      Binding.OfRecord row = binder.bind(new Shape());
+      PrimaryKey.of(row.field(keyField), keyType);
+      declareIndexes(row);
+      Builder<K, R> copy = new Builder<>(this);
+      return new Table<>(Opening.start("table", name, kv, () -> copy.open(kv).opened()), null);
+    }
+
+    private Opened<K, R> register(ReplicatedKv kv, Transaction tx) {
       Schema schema = Schema.readOrCreate(tx, name, "table", () -> false);
       Binding.OfRecord row = binder.bind(schema.row);
       PrimaryKey<K> key = PrimaryKey.of(row.field(keyField), keyType);
       schema.fix("key", key.signature(), "copy the rows to a new table");
-      Map<String, DeclaredIndex> declared = new LinkedHashMap<>();
-      indexes.forEach((index, definition) -> declared.put(index, definition.apply(row)));
+      Map<String, DeclaredIndex> declared = declareIndexes(row);
       declared.values().forEach(index -> index.checkAgainst(schema));
       schema.checkDefaultsOfUnique(declared.values());
       Schema written = schema.reread(schema.writeIfChanged(tx));
-      return new Table<>(
-          new RowStore(kv, written, key::show), key, new RowCodec<>(name, type, row), declared);
+      RowStore store = new RowStore(kv, written, key::show);
+      RowCodec<R> codec = new RowCodec<>(name, type, row);
+      KvMap<K, R> rows = kv.map(store.rawRows.prefix(), key.codec(), codec);
+      return new Opened<>(store, key, codec, rows, declared);
+    }
+
+    private Map<String, DeclaredIndex> declareIndexes(Binding.OfRecord row) {
+      Map<String, DeclaredIndex> declared = new LinkedHashMap<>();
+      indexes.forEach((index, definition) -> declared.put(index, definition.apply(row)));
+      return declared;
     }
 
     private Builder<K, R> addIndex(String index, boolean isUnique, String... fields) {

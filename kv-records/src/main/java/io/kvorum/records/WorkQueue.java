@@ -59,7 +59,7 @@ public final class WorkQueue<J extends Record> {
   private final QueueStore store;
   private final QueueGauges gauges;
   private final Class<J> type;
-  private final Opened<J> opened;
+  private final Opening<Opened<J>> opening;
   private final Function<? super J, @Nullable String> orderingKey;
   private final Supplier<Map<String, String>> headers;
   private final @Nullable Transaction transaction;
@@ -67,11 +67,11 @@ public final class WorkQueue<J extends Record> {
   private WorkQueue(
       QueueStore store,
       Class<J> type,
-      Opened<J> opened,
+      Opening<Opened<J>> opening,
       Function<? super J, @Nullable String> orderingKey) {
     this.store = store;
     this.type = type;
-    this.opened = opened;
+    this.opening = opening;
     this.orderingKey = orderingKey;
     gauges = new QueueGauges(store);
     headers = Map::of;
@@ -85,7 +85,7 @@ public final class WorkQueue<J extends Record> {
     store = queue.store;
     gauges = queue.gauges;
     type = queue.type;
-    opened = queue.opened;
+    opening = queue.opening;
     orderingKey = queue.orderingKey;
     this.headers = headers;
     this.transaction = transaction;
@@ -271,6 +271,7 @@ public final class WorkQueue<J extends Record> {
    * @since 0.6
    */
   public Map<String, Instant> nextOccurrences() {
+    opened(); // the open stores the declared jobs
     Map<String, Instant> next = new TreeMap<>();
     new RecurringJobs(store)
         .list(JobReader.of(store, transaction))
@@ -324,8 +325,17 @@ public final class WorkQueue<J extends Record> {
     return new Statistics(gauges.read(JobReader.of(store, null)));
   }
 
+  /**
+   * As {@link Table#awaitOpen}, for a queue from {@link Builder#openInBackground}.
+   *
+   * @since 0.6
+   */
+  public void awaitOpen(Duration wait) {
+    opening.await(wait);
+  }
+
   private Opened<J> opened() {
-    return opened;
+    return opening.get();
   }
 
   private QueueStore.Content content(J payload, Map<String, String> jobHeaders) {
@@ -340,6 +350,7 @@ public final class WorkQueue<J extends Record> {
   }
 
   private <T> T transact(Function<Transaction, T> body) {
+    opened(); // until then, the keys may belong to someone else
     return transaction == null ? store.kv.transact(body) : body.apply(transaction);
   }
 
@@ -491,6 +502,16 @@ public final class WorkQueue<J extends Record> {
       binder = new Binder(name, type);
     }
 
+    /** Copies the stored part of a definition, without the settings of this process. */
+    private Builder(Builder<J> other) {
+      name = other.name;
+      type = other.type;
+      binder = other.binder.copy();
+      recurring.putAll(other.recurring);
+      orderingKey = other.orderingKey;
+      isOrdered = other.isOrdered;
+    }
+
     /**
      * Makes the jobs with the same key run one at a time, in the order of the commits that enqueued
      * them. A job that is delayed, waits for a retry or is a dead letter holds up the later jobs of
@@ -617,10 +638,37 @@ public final class WorkQueue<J extends Record> {
      * @throws InvalidArgumentException if a field has an unsupported type, or does not exist
      */
     public WorkQueue<J> open(ReplicatedKv kv, Duration wait) {
-      return Arguments.notNull(kv, "kv").withTimeout(wait).transact(tx -> register(kv, tx));
+      return openIn(storeOf(kv), wait);
     }
 
-    private WorkQueue<J> register(ReplicatedKv kv, Transaction tx) {
+    /**
+     * Returns the queue at once, and opens it as {@link Table.Builder#openInBackground} does.
+     * {@link WorkQueue#statistics} does not wait for that.
+     *
+     * @throws InvalidArgumentException if a field has an unsupported type, or does not exist
+     * @since 0.6
+     */
+    public WorkQueue<J> openInBackground(ReplicatedKv kv) {
+      binder.bind(new Shape()); // the checks that need no stored schema
+      QueueStore store = storeOf(kv);
+      Builder<J> copy = new Builder<>(this);
+      Opening<Opened<J>> opening =
+          Opening.start("queue", name, kv, () -> copy.openIn(store, Schema.OPEN_WAIT).opened());
+      return new WorkQueue<>(store, type, opening, orderingKey);
+    }
+
+    private QueueStore storeOf(ReplicatedKv kv) {
+      return new QueueStore(
+          Arguments.notNull(kv, "kv"),
+          name,
+          new QueueSettings(maxAttempts, firstBackoff, maxBackoff, lease, timeout, clock));
+    }
+
+    private WorkQueue<J> openIn(QueueStore store, Duration wait) {
+      return store.kv.withTimeout(wait).transact(tx -> register(store, tx));
+    }
+
+    private WorkQueue<J> register(QueueStore store, Transaction tx) {
       // An enqueue does not read the schema, so it goes on after all keys were deleted.
       Schema schema = Schema.readOrCreate(tx, name, "queue", () -> QueueStore.isInUse(tx, name));
       Binding.OfRecord binding = binder.bind(schema.row);
@@ -628,13 +676,10 @@ public final class WorkQueue<J extends Record> {
           "order",
           isOrdered ? "by key" : "none",
           "call orderedBy in all definitions of a queue or in none");
-      QueueSettings settings =
-          new QueueSettings(maxAttempts, firstBackoff, maxBackoff, lease, timeout, clock);
       Opened<J> opened =
           new Opened<>(
               new RowCodec<>(name, type, binding), schema.reread(schema.writeIfChanged(tx)));
-      WorkQueue<J> queue =
-          new WorkQueue<>(new QueueStore(kv, name, settings), type, opened, orderingKey);
+      WorkQueue<J> queue = new WorkQueue<>(store, type, Opening.done(opened), orderingKey);
       recurring.forEach(
           (job, each) -> queue.in(tx).putRecurring(job, each.schedule(), each.payload()));
       return queue;

@@ -7,6 +7,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.StaleSnapshotException;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import io.kvorum.raft.internal.client.txn.RunningTransaction;
@@ -18,6 +19,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.UserCode;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * run, because it may stem from a stale read.
  */
 final class TransactionCall<S, V extends RunningTransaction, T extends @Nullable Object> {
+
+  private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final TransactionBackend<S, V> backend;
   private final Function<RunningTransaction, T> body;
@@ -210,7 +214,9 @@ final class TransactionCall<S, V extends RunningTransaction, T extends @Nullable
   }
 
   private CompletableFuture<Run<S, V, T>> confirm(Run<S, V, T> run) {
-    if (run.thrown() != null && !run.transaction().hasRead()) {
+    if (StaleSnapshotException.isReasonOf(run.thrown()) && deadline.remainingNanos() > 0) {
+      return place.pause(CATCH_UP_NANOS).thenCompose(ended -> runAtNewest());
+    } else if (run.thrown() != null && !run.transaction().hasRead()) {
       return CompletableFuture.completedFuture(run); // such as a lock that is known to be lost
     }
     return CompletableFuture.completedFuture(run.start())
