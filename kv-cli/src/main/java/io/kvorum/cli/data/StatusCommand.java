@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.data;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
@@ -8,7 +9,12 @@ import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.cluster.admin.AdminClient;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.Diagnosis;
+import io.kvorum.records.Catalogs;
+import io.kvorum.records.internal.Catalog;
+import io.kvorum.records.internal.Findings;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +36,7 @@ public final class StatusCommand implements Callable<Integer> {
 
   private static final int FAILED = 1;
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
   @Option(
       names = "--at",
@@ -63,7 +70,7 @@ public final class StatusCommand implements Callable<Integer> {
           && "none".equals(status.get("failure"))) {
         status.putAll(cluster(member));
       }
-      status.putAll(diagnose(member, problems));
+      diagnose(member, status, problems);
     }
     if (json) {
       JsonObject object = new JsonObject();
@@ -77,19 +84,40 @@ public final class StatusCommand implements Callable<Integer> {
     return status.getOrDefault("failure", "none").equals("none") ? 0 : FAILED;
   }
 
-  /* Adds the lines of the problems, and returns the further facts. */
-  private static Map<String, String> diagnose(AdminClient member, Map<String, String> lines) {
+  /* Adds the lines of the problems, and further facts to the status. */
+  private void diagnose(AdminClient member, Map<String, String> status, Map<String, String> lines) {
     try {
       Diagnosis found = member.diagnose();
-      List<String> problems = found.problems();
+      status.putAll(found.facts());
+      List<String> problems = new ArrayList<>(found.problems());
+      status.put("tables_and_queues", examineRecords(status, problems));
       lines.put("problems", problems.isEmpty() ? "none" : String.valueOf(problems.size()));
       for (int i = 0; i < problems.size(); i++) {
         lines.put("problem." + (i + 1), problems.get(i));
       }
-      return found.facts();
+
     } catch (KvException e) {
       lines.put("problems", "unknown: " + e.getMessage());
-      return Map.of();
+    }
+  }
+
+  /* Adds the problems of tables and queues, which nodes do not know, and says what was examined. */
+  private String examineRecords(Map<String, String> status, List<String> problems) {
+    if ("none".equals(status.get("leader")) || !"none".equals(status.get("failure"))) {
+      return "not examined: this node cannot read";
+    }
+    try (RunningMember cluster =
+        RunningMember.reach(List.of(address), tls.dialling(), group.name())) {
+      Findings findings = new Findings(Catalogs.of(cluster.kv().withTimeout(READ_TIMEOUT)));
+      Catalog.Search search = findings.search();
+      findings
+          .find(search.found(), Instant.ofEpochMilli(cluster.millis()))
+          .forEach(finding -> problems.add(finding.text()));
+      return search.found().size()
+          + " examined"
+          + (search.isComplete() ? "" : "; the store has too many prefixes to search for more");
+    } catch (KvException | InvalidArgumentException e) {
+      return "not examined: " + e.getMessage();
     }
   }
 

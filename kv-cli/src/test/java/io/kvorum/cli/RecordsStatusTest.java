@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.raft.KvNode;
+import io.kvorum.records.Catalogs;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
+import io.kvorum.records.internal.Findings;
+import io.kvorum.testkit.FreePorts;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What {@code kv status} says about tables, queues, and a node that waits for a restore. */
+@Tag("slow")
+class RecordsStatusTest {
+
+  record Mail(String id) {}
+
+  @TempDir Path dir;
+
+  private final String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
+
+  private KvNode.Builder node(String folder) {
+    return KvNode.builder()
+        .dataDir(dir.resolve(folder))
+        .peer("n1", address)
+        .seeds(address)
+        .replicas(1);
+  }
+
+  private Run status() {
+    return Run.of("status", "--at", address);
+  }
+
+  private static WorkQueue.Builder<Mail> queue(String name) {
+    return WorkQueue.builder(name, Mail.class);
+  }
+
+  private static void editSchema(ReplicatedKv kv, String table, String old, String edited) {
+    byte[] key = (table + "/schema").getBytes(UTF_8);
+    kv.put(
+        key, new String(requireNonNull(kv.get(key)), UTF_8).replace(old, edited).getBytes(UTF_8));
+  }
+
+  @Test
+  void eachIncidentIsNamedAndOrdinaryWorkIsNone() {
+    try (KvNode node = node("data").start()) {
+      ReplicatedKv kv = node.kv();
+      Findings findings = new Findings(Catalogs.of(kv));
+      Table.builder("closed", Mail.class, "id", String.class).open(kv);
+      Table.builder("building", Mail.class, "id", String.class).index("by-id", "id").open(kv);
+      editSchema(kv, "building", "\"ready\":true", "\"ready\":false");
+      queue("later").open(kv).enqueue(new Mail("a"), Duration.ofDays(1));
+      WorkQueue<Mail> failing = queue("failing").maxAttempts(1).open(kv);
+      failing.enqueue(new Mail("a"));
+      assertThat(findings.find()).isEmpty();
+      assertThat(findings.find(findings.search().found(), Instant.now().plusSeconds(120)))
+          .singleElement()
+          .asString()
+          .contains("by-id", "kv tables repair building");
+
+      editSchema(kv, "closed", "{\"format\"", "{\"undo\":\"reset\",\"format\"");
+      InstantSource earlier = InstantSource.offset(InstantSource.system(), Duration.ofHours(-1));
+      for (String name : List.of("forgotten", "slow")) {
+        queue(name).clock(earlier).open(kv).enqueue(new Mail("a"));
+      }
+      WorkQueue<Mail> slow =
+          queue("slow").backoff(Duration.ofHours(1), Duration.ofHours(1)).open(kv);
+      try (Workers first = failing.work(1, job -> fail("down"));
+          Workers second = slow.work(1, job -> fail("down"))) {
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .pollInterval(Duration.ofSeconds(1))
+            .untilAsserted(
+                () ->
+                    assertThat(status().out())
+                        .containsSubsequence(
+                            "kv undo --prefix closed/ --overwrite",
+                            "queue forgotten has jobs that are due, but no workers",
+                            "queue slow has a job that was due 6",
+                            "queue failing has a dead letter",
+                            "tables_and_queues: 6 examined")
+                        .doesNotContain("queue later"));
+      }
+    }
+  }
+
+  @Test
+  void aNodeThatWaitsForARestoreSaysSo() throws InterruptedException {
+    Path backups = dir.resolve("backups");
+    try (KvNode node = node("lost").start()) {
+      node.backup(backups);
+    }
+    Thread starter =
+        new Thread(new FutureTask<>(node("new").checkBackupsBeforeFounding(backups)::start));
+    starter.start();
+    try {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(
+              () ->
+                  assertThat(status().err())
+                      .contains(backups + " holds the backups", "kv restore"));
+    } finally {
+      starter.interrupt();
+      starter.join();
+    }
+  }
+}
