@@ -15,7 +15,6 @@
   <description>Benchmarks and their reports.</description>
 
   <properties>
-    <kv.classpath.skip>true</kv.classpath.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
     <maven.deploy.skip>true</maven.deploy.skip>

@@ -15,7 +15,6 @@
   <description>The kv command.</description>
 
   <properties>
-    <kv.classpath.skip>true</kv.classpath.skip>
     <kvorum.testJvms>2</kvorum.testJvms> <!-- the tests of the starter run at the same time -->
   </properties>
 

@@ -15,7 +15,6 @@
   <description>Integration tests, the simulation and the architecture rules. Not published.</description>
 
   <properties>
-    <kv.classpath.skip>true</kv.classpath.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
     <maven.install.skip>true</maven.install.skip>
@@ -38,6 +37,7 @@
     <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><scope>test</scope></dependency>
     <!-- Runs single tests inside the simulation. -->
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-s3</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -68,6 +68,7 @@
               <sources>
                 <source>../kv-store/src/fixtures/java</source>
                 <source>../kv-fsm/src/fixtures/java</source>
+                <source>../kv-s3/src/fixtures/java</source>
               </sources>
             </configuration>
           </execution>
@@ -99,6 +100,9 @@
                 <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></artifactItem>
                 <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-streams</artifactId><version>${kafka.version}</version></artifactItem>
                 <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-streams-test-utils</artifactId><version>${kafka.version}</version></artifactItem>
+                <artifactItem><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${older.jackson.version}</version></artifactItem>
+                <artifactItem><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${oldest.jackson.version}</version></artifactItem>
+                <artifactItem><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${refused.jackson.version}</version></artifactItem>
                 <artifactItem><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${kafka.rocksdb.version}</version></artifactItem>
                 <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-common</artifactId><version>${older.ratis.version}</version></artifactItem>
                 <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${older.ratis.version}</version></artifactItem>
@@ -107,16 +111,6 @@
                 <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-server-api</artifactId><version>${older.ratis.version}</version></artifactItem>
               </artifactItems>
               <outputDirectory>${project.build.directory}/foreign</outputDirectory>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- For .ci/simulate, which runs the test classes without Maven. -->
-            <id>test-classpath</id>
-            <phase>process-test-classes</phase>
-            <goals><goal>build-classpath</goal></goals>
-            <configuration>
-              <skip>${kv.classpath.skip}</skip>
-              <outputFile>${project.build.directory}/test-dependencies</outputFile>
             </configuration>
           </execution>
         </executions>

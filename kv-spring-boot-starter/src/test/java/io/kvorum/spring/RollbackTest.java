@@ -36,7 +36,7 @@ class RollbackTest {
   @TempDir Path dir;
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.3.0", "0.4.0"})
+  @ValueSource(strings = {"0.3.0", "0.4.0", "0.5.0"})
   @SuppressWarnings("unchecked") // Service, of another class loader
   void theOlderReleaseStartsAndKeepsALogin(String version) throws Exception {
     String released = System.getProperty("kvorum.released", "");
