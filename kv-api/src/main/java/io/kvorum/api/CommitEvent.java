@@ -7,7 +7,7 @@ import java.util.List;
  * One commit, as far as it lies in the range of a {@link ReplicatedKv#watch(KeyRange, long) watch}.
  *
  * <pre>{@code
- * class Follower implements Flow.Subscriber<CommitEvent> {
+ * class Follower implements WatchSubscriber {
  *   Flow.Subscription subscription;
  *
  *   public void onSubscribe(Flow.Subscription given) {
@@ -20,6 +20,8 @@ import java.util.List;
  *     last.set(event.commitTs()); // kept wherever the effects of the events are kept
  *     subscription.request(1);
  *   }
+ *
+ *   public void onSkipped(long upToTs) {} // only from 0: earlier commits are compacted
  *
  *   public void onError(Throwable why) {} // watch again after last, here or elsewhere
  *

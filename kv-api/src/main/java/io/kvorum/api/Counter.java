@@ -87,6 +87,15 @@ public final class Counter {
   }
 
   /**
+   * The number that a read with these options sees. No transaction checks this read.
+   *
+   * @since 0.6
+   */
+  public long get(ReadOptions options) {
+    return decode(kv.get(key, options));
+  }
+
+  /**
    * The number that a transaction sees, with its own adds. Other adds then conflict with the
    * transaction.
    *

@@ -496,8 +496,9 @@ public interface ReplicatedKv {
    *
    * @param range only changes of these keys are published
    * @param afterTs 0 for all commits that are retained when the subscriber first requests some,
-   *     without an error for older ones; may lie above the newest commit, and the watch then begins
-   *     at that timestamp
+   *     without an error for older ones; a {@link WatchSubscriber} is notified of those. Pass 1 to
+   *     get either all commits or the error. The timestamp may lie above the newest commit, and the
+   *     watch then begins at that timestamp
    */
   Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs);
 

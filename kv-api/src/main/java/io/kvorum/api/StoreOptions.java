@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.KvorumJars;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +76,7 @@ public record StoreOptions(
    * the machine.
    */
   public static StoreOptions defaults() {
+    KvorumJars.check(); // the builder of an older kv-raft calls this
     return DEFAULTS;
   }
 

@@ -58,12 +58,17 @@ final class ClosedDirectoriesTest {
       var unused = store.checkpoint(open.get(4).resolve("checkpoint"));
     }
 
+    String shared = sharedWithGroup();
     for (Path parent : open) {
       assertThat(mode(parent)).isEqualTo("rwxr-xr-x");
       assertThat(DurableFiles.list(parent))
           .filteredOn(Files::isDirectory)
           .isNotEmpty()
-          .allSatisfy(dir -> assertThat(mode(dir)).as(dir.toString()).isEqualTo("rwx------"));
+          .allSatisfy(
+              dir ->
+                  assertThat(mode(dir))
+                      .as(dir.toString())
+                      .isEqualTo(parent.endsWith("backups") ? shared : "rwx------"));
       for (Path file : DurableFiles.list(parent)) {
         if (Files.isRegularFile(file)) {
           assertThat(new String(Files.readAllBytes(file), UTF_8))
@@ -78,13 +83,13 @@ final class ClosedDirectoriesTest {
   void aFolderThatIsSharedWithAGroupStaysSo() throws IOException {
     Path inner = withMode("shared", "rwxr-x---").resolve("a/b");
     DurableFiles.create(inner);
-    // Less the umask, which a plain directory shows.
-    assertThat(mode(inner))
-        .isEqualTo(
-            mode(Files.createDirectory(folder.resolve("plain"))).substring(0, 4)
-                + "-"
-                + mode(folder.resolve("plain")).charAt(5)
-                + "---");
+    assertThat(mode(inner)).isEqualTo(sharedWithGroup());
+  }
+
+  /* 750, less the umask, which a plain directory shows. */
+  private String sharedWithGroup() throws IOException {
+    String plain = mode(Files.createDirectory(folder.resolve("plain")));
+    return plain.substring(0, 4) + "-" + plain.charAt(5) + "---";
   }
 
   private Path withMode(String name, String mode) throws IOException {

@@ -122,6 +122,7 @@ public final class KvorumMetrics implements MeterBinder, AutoCloseable {
   /** Registers all meters. May be called for several registries. */
   @Override
   public void bindTo(MeterRegistry registry) {
+    JarVersions.check();
     Runnable removal = binding.apply(registry);
     synchronized (bound) {
       bound.push(removal);

@@ -30,6 +30,7 @@ public final class QueueMetrics implements MeterBinder {
   private final List<Reading> readings;
 
   public QueueMetrics(WorkQueue<?>... queues) {
+    JarVersions.check();
     readings = List.of(queues).stream().map(Reading::new).toList();
   }
 

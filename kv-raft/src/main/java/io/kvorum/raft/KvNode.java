@@ -88,6 +88,7 @@ public final class KvNode implements AutoCloseable {
 
   /** Starts describing a replica. */
   public static Builder builder() {
+    JarVersions.check();
     return new NodeBuilder();
   }
 

@@ -58,6 +58,7 @@ public final class KvorumClient implements AutoCloseable {
 
   /** Starts describing a client. */
   public static Builder builder() {
+    JarVersions.check();
     return new Builder();
   }
 

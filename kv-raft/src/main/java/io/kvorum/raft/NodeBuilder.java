@@ -23,6 +23,7 @@ import io.kvorum.raft.internal.node.bootstrap.Environment;
 import io.kvorum.raft.internal.node.bootstrap.Founding;
 import io.kvorum.raft.internal.node.bootstrap.GroupProfile;
 import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
+import io.kvorum.raft.internal.node.bootstrap.ManualRemovals;
 import io.kvorum.raft.internal.node.bootstrap.Member;
 import io.kvorum.raft.internal.node.bootstrap.MemberNames;
 import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
@@ -48,7 +49,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Collects and checks the description of a replica. */
-final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target {
+final class NodeBuilder
+    implements KvNode.Builder, MovableClock, ManualRemovals.Target, Wiretap.Target {
 
   static final String DEFAULT_ID = "n1";
   private static final String USUAL_WAY =
@@ -95,6 +97,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   private Environment environment = new RatisEnvironment();
   private @Nullable LongSupplier epochMillis;
   private SkippedTime skipped = new SkippedTime();
+  private @Nullable ManualRemovals manualRemovals;
   private UnaryOperator<LeaderRoute> route = UnaryOperator.identity();
   private boolean insecureTransport;
   private Transport transport = Transport.PLAIN;
@@ -383,6 +386,11 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   }
 
   @Override
+  public void share(ManualRemovals removals) {
+    manualRemovals = removals;
+  }
+
+  @Override
   public void tap(Wiretap wiretap) {
     transport = transport.through(wiretap);
   }
@@ -529,6 +537,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
             uploadTimeToLive,
             epochMillis != null ? epochMillis : scheduler::epochMillis,
             skipped,
+            manualRemovals,
             scheduler,
             environment,
             route,

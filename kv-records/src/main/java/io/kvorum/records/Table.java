@@ -92,6 +92,7 @@ public final class Table<K, R extends Record> {
    */
   public static <K, R extends Record> Builder<K, R> builder(
       String name, Class<R> type, String keyField, Class<K> keyType) {
+    JarVersions.check();
     return new Builder<>(name, type, keyField, keyType);
   }
 

@@ -98,6 +98,7 @@ public final class WorkQueue<J extends Record> {
    *     with this name and a slash
    */
   public static <J extends Record> Builder<J> builder(String name, Class<J> type) {
+    JarVersions.check();
     return new Builder<>(name, type);
   }
 

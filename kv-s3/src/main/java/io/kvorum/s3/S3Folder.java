@@ -56,6 +56,7 @@ public final class S3Folder implements AutoCloseable {
    * @throws InvalidArgumentException if the URL has another form
    */
   public static Builder builder(String url) {
+    JarVersions.check();
     Matcher parts = URL.matcher(String.valueOf(url));
     if (!parts.matches() || Arrays.asList(parts.group(2).split("/")).contains("..")) {
       // The URL is not repeated: a key may have been put into it.

@@ -40,6 +40,7 @@ public class KvorumAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   static KvorumBinding kvorumBinding() {
+    JarVersions.check();
     return new KvorumBinding(name -> true);
   }
 
@@ -72,7 +73,7 @@ public class KvorumAutoConfiguration {
     properties.describe(builder, binding.values());
     customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
     ZoneSetting zone = new ZoneSetting(binding.values());
-    BackupSettings backups = new BackupSettings(binding.values());
+    BackupSettings backups = BackupSettings.of(binding.values());
     last.set(backups::close);
     backups.describe(builder);
     KvNode node = builder.start();

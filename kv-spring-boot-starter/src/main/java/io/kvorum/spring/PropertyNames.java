@@ -148,9 +148,14 @@ final class PropertyNames {
         .bind(full(IGNORED), Bindable.listOf(String.class))
         .ifBound(names -> names.forEach(name -> foreign.add(plain(name))));
     claimed = CLAIMABLE.stream().filter(name -> foreign.contains(plain(name))).toList();
-    claimed.forEach(
-        name ->
-            LOG.warn("Kvorum does not read {}, because {} lists it", full(name), full(IGNORED)));
+    claimed.stream()
+        .filter(
+            name ->
+                !name.startsWith("backup.") || !isClaimed("backup.folder")) // see BackupSettings
+        .forEach(
+            name ->
+                LOG.warn(
+                    "Kvorum does not read {}, because {} lists it", full(name), full(IGNORED)));
     for (ConfigurationPropertySource source : sources) {
       all(source)
           .filter(ROOT::isAncestorOf)

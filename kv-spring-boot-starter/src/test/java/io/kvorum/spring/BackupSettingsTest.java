@@ -79,6 +79,23 @@ class BackupSettingsTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"lost+found, true", "invoices, false"})
+  void aListedFolderGetsBackupsUnlessItHoldsOtherFiles(String content, boolean isKept)
+      throws IOException {
+    Path folder = dir.resolve("backups");
+    Files.createDirectories(folder.resolve(content));
+    var listed = Map.of("ignore-unknown", "backup.folder", "backup.folder", folder.toString());
+    for (int start = 0; start < 2; start++) {
+      try (var context = PlainContext.start(dir.resolve("data"), "kvorum.", listed)) {
+        assertThat(context.getBean(KvNode.class).backupAge().isPresent()).isEqualTo(isKept);
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() -> BackupFolder.holdsBackups(folder) == isKept);
+      }
+    }
+  }
+
   @Test
   void aLostDirectoryIsRestoredInsteadOfFoundedAgain() {
     Path folder = dir.resolve("backups");

@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Files and directories that must be there after a power loss, or must be gone. */
@@ -39,6 +40,11 @@ public final class DurableFiles {
    * @throws IOException if a file stands where a directory should be, or a directory cannot be made
    */
   public static void create(Path directory) throws IOException {
+    create(directory, any -> false);
+  }
+
+  /** As {@link #create(Path)}, but with {@link #createForGroup} for some of the directories. */
+  public static void create(Path directory, Predicate<Path> isForGroup) throws IOException {
     Path absolute = directory.toAbsolutePath().normalize();
     Path parent = absolute.getParent();
     if (Files.isDirectory(absolute)) {
@@ -48,10 +54,10 @@ public final class DurableFiles {
       return;
     }
     if (parent != null) {
-      create(parent);
+      create(parent, isForGroup);
     }
     try {
-      createClosed(absolute);
+      createOne(absolute, isForGroup.test(absolute));
     } catch (FileAlreadyExistsException e) {
       if (!Files.isDirectory(absolute)) {
         throw new FileAlreadyExistsException(
@@ -68,8 +74,18 @@ public final class DurableFiles {
    * its parent's group only if the parent is closed to others, and so was shared on purpose.
    */
   public static void createClosed(Path directory) throws IOException {
+    createOne(directory, false);
+  }
+
+  /** As {@link #createClosed}, but the group may read the directory if it may read the parent. */
+  public static void createForGroup(Path directory) throws IOException {
+    createOne(directory, true);
+  }
+
+  private static void createOne(Path directory, boolean isForGroup) throws IOException {
     if (hasModes(directory)) {
-      Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(closedMode(directory)));
+      Files.createDirectory(
+          directory, PosixFilePermissions.asFileAttribute(closedMode(directory, isForGroup)));
     } else {
       Files.createDirectory(directory);
     }
@@ -78,7 +94,7 @@ public final class DurableFiles {
   /** Closes a new directory that other code has made, as {@link #createClosed} would have. */
   public static void close(Path directory) throws IOException {
     if (hasModes(directory)) {
-      Set<PosixFilePermission> mode = closedMode(directory);
+      Set<PosixFilePermission> mode = closedMode(directory, false);
       mode.retainAll(Files.getPosixFilePermissions(directory));
       try {
         Files.setPosixFilePermissions(directory, mode);
@@ -92,12 +108,17 @@ public final class DurableFiles {
     return path.getFileSystem().supportedFileAttributeViews().contains("posix");
   }
 
-  private static Set<PosixFilePermission> closedMode(Path directory) throws IOException {
+  private static Set<PosixFilePermission> closedMode(Path directory, boolean isForGroup)
+      throws IOException {
     Set<PosixFilePermission> allowed = PosixFilePermissions.fromString("rwx------");
     Set<PosixFilePermission> ofParent =
         Files.getPosixFilePermissions(directory.toAbsolutePath().resolveSibling("."));
     if (Collections.disjoint(ofParent, PosixFilePermissions.fromString("------rwx"))) {
       allowed.addAll(ofParent);
+    } else if (isForGroup) {
+      PosixFilePermissions.fromString("---r-x---").stream()
+          .filter(ofParent::contains)
+          .forEach(allowed::add);
     }
     return allowed;
   }

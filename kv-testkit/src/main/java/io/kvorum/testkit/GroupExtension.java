@@ -3,6 +3,7 @@ package io.kvorum.testkit;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
 /** Implements {@link KvorumTest}. It uses only the API that JUnit 5 and 6 have in common. */
 final class GroupExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
 
+  private static final Duration FOREVER = Duration.ofDays(36_500);
   private static final Namespace NAMESPACE = Namespace.create(GroupExtension.class);
   private static final Map<Class<?>, Function<ThrowawayGroup, Object>> PARTS =
       Map.of(
@@ -41,19 +43,26 @@ final class GroupExtension implements ParameterResolver, AfterEachCallback, Afte
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
     Store store = context.getStore(NAMESPACE);
-    int replicas = replicas(context);
-    ThrowawayGroup group = store.get(replicas, ThrowawayGroup.class);
+    KvorumTest settings = settings(context);
+    ThrowawayGroup group = store.get(settings, ThrowawayGroup.class);
     if (group == null) {
-      group = ThrowawayGroup.start(replicas, builder -> {});
-      store.put(replicas, group);
+      group =
+          ThrowawayGroup.start(
+              settings.replicas(),
+              builder -> {
+                if (settings.keepSnapshots()) {
+                  builder.retention(FOREVER);
+                }
+              });
+      store.put(settings, group);
     }
     return Objects.requireNonNull(PARTS.get(parameter.getParameter().getType())).apply(group);
   }
 
-  private static int replicas(ExtensionContext context) {
+  private static KvorumTest settings(ExtensionContext context) {
     Optional<KvorumTest> own =
         AnnotationSupport.findAnnotation(context.getElement(), KvorumTest.class);
-    return own.isPresent() ? own.get().replicas() : replicas(context.getParent().orElseThrow());
+    return own.orElseGet(() -> settings(context.getParent().orElseThrow()));
   }
 
   @Override
@@ -68,7 +77,7 @@ final class GroupExtension implements ParameterResolver, AfterEachCallback, Afte
 
   private static void closeOwn(ExtensionContext context) {
     ThrowawayGroup own =
-        context.getStore(NAMESPACE).remove(replicas(context), ThrowawayGroup.class);
+        context.getStore(NAMESPACE).remove(settings(context), ThrowawayGroup.class);
     if (own != null) {
       own.close();
     }

@@ -28,4 +28,12 @@ public @interface KvorumTest {
 
   /** How many replicas the group has. */
   int replicas() default 1;
+
+  /**
+   * Whether earlier snapshots stay readable, however far the {@link TestClock} moves. By default
+   * they end after the usual retention.
+   *
+   * @since 0.6
+   */
+  boolean keepSnapshots() default false;
 }

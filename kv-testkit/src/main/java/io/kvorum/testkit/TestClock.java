@@ -78,7 +78,8 @@ public final class TestClock {
    *
    * <p>A step beyond the retention ends the snapshots from before it: reads, streams and watches at
    * their timestamps throw {@link io.kvorum.api.ReadTimestampCompactedException}. Running watches
-   * get a moment to catch up first, except on a client or over several groups.
+   * get a moment to catch up first, except on a client or over several groups. To keep the
+   * snapshots, set a longer retention or {@link KvorumTest#keepSnapshots}.
    *
    * <p>While a majority of the replicas is stopped, the step lengthens that outage: the clock
    * moves, and the replicas learn the time once they have a leader again.

@@ -5,6 +5,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.group.clock.MovableClock;
+import io.kvorum.raft.internal.node.bootstrap.ManualRemovals;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,7 +18,8 @@ import java.util.function.Consumer;
  * a group to each test. Start a group yourself for other settings, or in another test framework.
  *
  * <p>Its nodes start with {@code seeds} and {@code replicas}, as in production, and keep no disk
- * reserve. Otherwise they are like the nodes of a {@link LocalCluster}.
+ * reserve. A node that the test removes with {@code removeMember} stops, and rejoins only when it
+ * is restarted. Otherwise they are like the nodes of a {@link LocalCluster}.
  *
  * <pre>{@code
  * try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> node.cluster("orders"))) {
@@ -47,8 +49,10 @@ public final class ThrowawayGroup implements AutoCloseable {
    * @param settings for each node, as in {@link LocalCluster#start(Path, int, Consumer)}
    */
   public static ThrowawayGroup start(int replicas, Consumer<KvNode.Builder> settings) {
+    JarVersions.check();
     Path folder = temporaryFolder();
     SkippedTime skipped = new SkippedTime();
+    ManualRemovals removals = new ManualRemovals();
     LocalCluster cluster = null;
     try {
       cluster =
@@ -57,6 +61,7 @@ public final class ThrowawayGroup implements AutoCloseable {
               replicas,
               builder -> {
                 ((MovableClock) builder).moveClockBy(skipped);
+                ((ManualRemovals.Target) builder).share(removals);
                 settings.accept(builder.diskReserve(0));
               });
       return new ThrowawayGroup(folder, cluster, skipped);

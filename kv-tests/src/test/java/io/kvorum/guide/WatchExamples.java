@@ -10,6 +10,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.WatchSubscriber;
 import io.kvorum.testkit.GeneratedValue;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +54,7 @@ final class WatchExamples {
   @SuppressWarnings("MissingOverride")
   private void follow(KeyRange range, long afterTs) {
     // javadoc: CommitEvent
-    class Follower implements Flow.Subscriber<CommitEvent> {
+    class Follower implements WatchSubscriber {
       Flow.Subscription subscription;
 
       public void onSubscribe(Flow.Subscription given) {
@@ -66,6 +67,8 @@ final class WatchExamples {
         last.set(event.commitTs()); // kept wherever the effects of the events are kept
         subscription.request(1);
       }
+
+      public void onSkipped(long upToTs) {} // only from 0: earlier commits are compacted
 
       public void onError(Throwable why) {} // watch again after last, here or elsewhere
 

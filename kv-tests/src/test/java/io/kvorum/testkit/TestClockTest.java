@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;
+import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
@@ -16,6 +17,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
+import io.kvorum.api.WatchSubscriber;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvNode;
@@ -183,6 +185,10 @@ class TestClockTest {
         Queue<Object> fromZero = watch(kv, 0);
         Queue<Object> fromOld = watch(kv, old);
         await().untilAsserted(() -> assertThat(fromZero).containsExactly(retained));
+        assertThat(watchAware(kv, retained))
+            .satisfiesExactly(
+                first -> assertThat(((Skipped) first).upToTs()).isBetween(old, retained - 1),
+                second -> assertThat(second).isEqualTo(retained));
         long live = kv.put(high, KEY).timestamp();
         await().untilAsserted(() -> assertThat(fromZero).containsExactly(retained, live));
         await().until(() -> fromOld.peek() instanceof ReadTimestampCompactedException);
@@ -199,31 +205,84 @@ class TestClockTest {
     }
   }
 
+  @Test
+  @KvorumTest(keepSnapshots = true)
+  void snapshotsCanBeKeptAndAWatchThenSkipsNothing(ReplicatedKv kv, TestClock clock) {
+    long first = kv.put(KEY, KEY, LIFE).timestamp();
+    clock.advance(Duration.ofDays(365));
+    assertThat(kv.get(KEY)).isNull();
+    assertThat(kv.get(KEY, ReadOptions.at(first))).isEqualTo(KEY);
+    assertThat(watchAware(kv, first)).containsExactly(first);
+  }
+
+  @Test
+  @Tag("slow")
+  @KvorumTest(replicas = 3)
+  void aRemovedMemberStaysOutUntilItIsRestarted(LocalCluster cluster) {
+    Duration patience = Duration.ofMinutes(1);
+    for (boolean isLeader : List.of(false, true)) {
+      KvNode removed = isLeader ? cluster.awaitLeader() : cluster.awaitFollower();
+      KvNode other =
+          cluster.running().stream().filter(node -> node != removed).findFirst().orElseThrow();
+      other.removeMember(removed.id(), patience);
+      await().atMost(patience).until(() -> removed.failure().isPresent());
+      assertThat(other.members()).hasSize(2);
+
+      cluster.restart(removed.id());
+      await()
+          .atMost(patience)
+          .untilAsserted(
+              () ->
+                  assertThat(other.members().values())
+                      .filteredOn(member -> member.role() == GroupMember.Role.VOTER)
+                      .hasSize(3));
+    }
+  }
+
+  private record Skipped(long upToTs) {}
+
+  /* The signals of a watch from 0, up to a commit. */
+  private static List<Object> watchAware(ReplicatedKv kv, long lastTs) {
+    class Aware extends Recorder implements WatchSubscriber {
+      @Override
+      public void onSkipped(long upToTs) {
+        signals.removeIf(Skipped.class::isInstance);
+        signals.add(new Skipped(upToTs));
+      }
+    }
+    Aware subscriber = new Aware();
+    kv.watch(KeyRange.all(), 0).subscribe(subscriber);
+    await().until(() -> subscriber.signals.contains(lastTs));
+    return List.copyOf(subscriber.signals);
+  }
+
   /* The timestamps of the events, and the error. */
   private static Queue<Object> watch(ReplicatedKv kv, long afterTs) {
-    Queue<Object> signals = new ConcurrentLinkedQueue<>();
-    kv.watch(KeyRange.all(), afterTs)
-        .subscribe(
-            new Flow.Subscriber<CommitEvent>() {
-              @Override
-              public void onSubscribe(Flow.Subscription subscription) {
-                subscription.request(Long.MAX_VALUE);
-              }
+    Recorder recorder = new Recorder();
+    kv.watch(KeyRange.all(), afterTs).subscribe(recorder);
+    return recorder.signals;
+  }
 
-              @Override
-              public void onNext(CommitEvent event) {
-                signals.add(event.commitTs());
-              }
+  private static class Recorder implements Flow.Subscriber<CommitEvent> {
+    final Queue<Object> signals = new ConcurrentLinkedQueue<>();
 
-              @Override
-              public void onError(Throwable error) {
-                signals.add(error);
-              }
+    @Override
+    public void onSubscribe(Flow.Subscription subscription) {
+      subscription.request(Long.MAX_VALUE);
+    }
 
-              @Override
-              public void onComplete() {}
-            });
-    return signals;
+    @Override
+    public void onNext(CommitEvent event) {
+      signals.add(event.commitTs());
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      signals.add(error);
+    }
+
+    @Override
+    public void onComplete() {}
   }
 
   @Test

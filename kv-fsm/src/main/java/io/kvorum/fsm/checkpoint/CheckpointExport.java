@@ -152,7 +152,7 @@ public final class CheckpointExport {
     try {
       Map<String, Path> tables = newestTables(folder);
       Set<Path> directories = new TreeSet<>(Comparator.reverseOrder()); // the deepest first
-      DurableFiles.createClosed(unfinished);
+      DurableFiles.createForGroup(unfinished);
       directories.add(unfinished);
       List<CheckpointManifest.Entry> files = new ArrayList<>();
       for (CheckpointManifest.Entry file : manifest.files()) {

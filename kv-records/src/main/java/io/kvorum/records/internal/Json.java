@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.json.PackageVersion;
 import io.kvorum.api.Codec;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -30,19 +31,31 @@ public final class Json {
     }
   }
 
-  // The store limits the size of a value. Everything that could be written must be readable.
-  private static final JsonFactory FACTORY =
-      JsonFactory.builder()
-          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES) // map keys are user input
-          .streamReadConstraints(
-              StreamReadConstraints.builder()
-                  .maxStringLength(Integer.MAX_VALUE)
-                  .maxNameLength(Integer.MAX_VALUE)
-                  .maxNumberLength(Integer.MAX_VALUE)
-                  .build())
-          .build();
+  private static final JsonFactory FACTORY = newFactory();
 
   private Json() {}
+
+  /*
+   * The store limits the size of a value, and everything that could be written must be readable.
+   * The application's build may choose an older Jackson, which has fewer limits to lift.
+   */
+  @SuppressWarnings("deprecation") // the builder needs Jackson 2.10
+  private static JsonFactory newFactory() {
+    JsonFactory factory = new JsonFactory();
+    factory.disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES); // map keys are user input
+    int minor = PackageVersion.VERSION.getMinorVersion();
+    if (minor >= 15) {
+      StreamReadConstraints.Builder limits =
+          StreamReadConstraints.builder()
+              .maxStringLength(Integer.MAX_VALUE)
+              .maxNumberLength(Integer.MAX_VALUE);
+      if (minor >= 16) {
+        limits.maxNameLength(Integer.MAX_VALUE);
+      }
+      factory.setStreamReadConstraints(limits.build());
+    }
+    return factory;
+  }
 
   public static Map<String, Object> parse(byte[] bytes) {
     return object(parse(Codec.utf8().decode(bytes)));

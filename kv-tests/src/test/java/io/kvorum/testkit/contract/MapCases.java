@@ -313,6 +313,19 @@ abstract class MapCases {
     }
   }
 
+  @Test
+  void aCounterThatIsReadWithOptionsIsNotChecked() {
+    Runnable rival = once(() -> kv.counter("m/c").increment());
+    kv.transact(
+        tx -> {
+          texts.in(tx).put("a", "" + kv.counter("m/c").get(ReadOptions.linearizable()));
+          rival.run();
+          return true;
+        });
+    assertThat(texts.get("a")).isEqualTo("0");
+    assertThat(kv.counter("m/c").get(ReadOptions.linearizable())).isOne();
+  }
+
   /* A write by another thread, during the first run of a body. */
   private static Runnable once(Runnable write) {
     AtomicBoolean isDone = new AtomicBoolean();

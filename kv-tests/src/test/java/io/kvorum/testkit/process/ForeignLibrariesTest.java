@@ -16,13 +16,17 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A service whose other dependencies bring their own RocksDB or Ratis. The build fetches the jars.
+ * A service whose other dependencies bring their own RocksDB, Ratis, Jackson or Kvorum. The build
+ * fetches the jars.
  */
 @Tag("slow")
 @Timeout(300)
 final class ForeignLibrariesTest {
+
+  private static final Path FOREIGN = Path.of("target", "foreign");
 
   @TempDir Path folder;
 
@@ -44,15 +48,44 @@ final class ForeignLibrariesTest {
     assertThat(folder.resolve("kv")).doesNotExist();
   }
 
-  /* Returns the service's output. The jars whose names begin with the pattern come before ours. */
-  private String runWith(String jars) throws IOException, InterruptedException {
+  @ParameterizedTest
+  @CsvSource({
+    "2.15, read back: true",
+    "2.8, read back: true",
+    "2.7, needs jackson-core 2.8 or later"
+  })
+  void anOlderJacksonWorksOrIsRefused(String version, String output) throws Exception {
+    assertThat(run(FOREIGN, "jackson-core-" + version, RecordsService.class.getName()))
+        .contains(output);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"kv-(api|store|fsm|raft)", "kv-(api|records)"})
+  void aMixWithAnOlderKvorumIsRefusedBeforeAnyFileIsMade(String older) throws Exception {
+    assertThat(run(Release.of("0.5.0").jars(), older, RecordsService.class.getName()))
+        .contains("StoreFailedException: Kvorum's jars must have one version", "kvorum-bom");
+    assertThat(folder.resolve("kv")).doesNotExist();
+  }
+
+  private String runWith(String names) throws IOException, InterruptedException {
+    return run(FOREIGN, names, "src/test/resources/foreign/StreamsService.java");
+  }
+
+  /* Returns the service's output. The jars whose names begin with the pattern replace ours. */
+  private String run(Path source, String jars, String program)
+      throws IOException, InterruptedException {
     List<String> path = new ArrayList<>();
-    for (Path jar : DurableFiles.list(Path.of("target", "foreign"))) {
+    for (Path jar : DurableFiles.list(source)) {
       if (jar.toFile().getName().matches("(" + jars + ").*")) {
         path.add(jar.toString());
       }
     }
-    path.add(System.getProperty("java.class.path"));
+    assertThat(path).isNotEmpty();
+    for (String own : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+      if (!own.replace(File.separatorChar, '/').matches(".*/(" + jars + ")/target/.*")) {
+        path.add(own);
+      }
+    }
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(Release.JVM);
@@ -61,7 +94,7 @@ final class ForeignLibrariesTest {
             "-Djava.io.tmpdir=" + folder,
             "-cp",
             String.join(File.pathSeparator, path),
-            "src/test/resources/foreign/StreamsService.java",
+            program,
             folder.toString()));
     Path out = folder.resolve("out.txt");
     Process service =

@@ -15,6 +15,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,9 @@ final class DiskStorage implements BackupStorage {
 
   private static final long FILE_BYTES = 64L << 20;
 
+  /** The folder's group may read these, as it may read the backups. A new folder is closed. */
+  private static final List<String> SUBFOLDERS = List.of("log", "keeper", "first", "groups");
+
   @Override
   public Lock lock(Path directory) throws IOException {
     return DirectoryLock.take(directory)::close;
@@ -30,7 +34,7 @@ final class DiskStorage implements BackupStorage {
 
   @Override
   public void create(Path directory) throws IOException {
-    DurableFiles.create(directory);
+    DurableFiles.create(directory, made -> SUBFOLDERS.stream().anyMatch(made::endsWith));
   }
 
   @Override

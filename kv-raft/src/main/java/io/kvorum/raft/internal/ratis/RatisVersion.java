@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.internal.KvorumJars;
 import io.kvorum.store.RequiredLibrary;
-import java.io.IOException;
-import java.io.InputStream;
 import java.lang.module.ModuleDescriptor.Version;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,17 +58,7 @@ final class RatisVersion {
     }
   }
 
-  /* Unlike the manifest, this file survives the merging of jars. */
   private static Optional<String> versionOf(RequiredLibrary library, ClassLoader classes) {
-    String file = "META-INF/maven/" + GROUP + "/" + library.artifact() + "/pom.properties";
-    try (InputStream in = classes.getResourceAsStream(file)) {
-      Properties pom = new Properties();
-      if (in != null) {
-        pom.load(in);
-      }
-      return Optional.ofNullable(pom.getProperty("version"));
-    } catch (IOException e) {
-      throw new StoreFailedException("cannot read " + file + " from the class path", e);
-    }
+    return KvorumJars.versionOf(GROUP, library.artifact(), classes);
   }
 }

@@ -23,6 +23,7 @@ import io.kvorum.raft.internal.cluster.Reconciler;
 import io.kvorum.raft.internal.cluster.diagnosis.ClusterDiagnosis;
 import io.kvorum.raft.internal.cluster.diagnosis.NodeFindings;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.health.FurtherGroups;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.read.TimestampSource;
@@ -34,6 +35,7 @@ import io.kvorum.raft.internal.node.NodeExtension;
 import io.kvorum.raft.internal.node.Replicas;
 import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
 import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
+import io.kvorum.raft.internal.node.bootstrap.ManualRemovals;
 import io.kvorum.raft.internal.node.bootstrap.Member;
 import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.raft.internal.node.replica.Replica;
@@ -392,7 +394,11 @@ public final class NodeServices implements NodeExtension {
 
   @Override
   public CompletableFuture<Void> beforeRemoval(PeerRequest.RemoveMember remove) {
-    return reconciler.release(remove);
+    ManualRemovals removals = context.settings().manualRemovals();
+    CompletableFuture<Void> released = reconciler.release(remove);
+    return removals == null || Origin.PLACEMENT.equals(remove.caller())
+        ? released
+        : released.thenRun(() -> removals.add(remove.id()));
   }
 
   @Override

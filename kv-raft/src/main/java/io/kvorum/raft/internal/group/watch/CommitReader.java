@@ -29,4 +29,9 @@ public interface CommitReader {
   default void close() {
     release();
   }
+
+  /** The timestamp up to which compacted commits were skipped; 0 if none were. */
+  default long skippedTs() {
+    return 0;
+  }
 }

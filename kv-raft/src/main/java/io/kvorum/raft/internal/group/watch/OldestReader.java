@@ -17,6 +17,7 @@ final class OldestReader implements CommitReader {
   private final ProgressTimer progress;
   private Subscriptions.Walk walk;
   private boolean hasCaughtUp;
+  private long skippedTs;
 
   OldestReader(LongFunction<Subscriptions.Walk> walkAfter, ProgressTimer progress) {
     this.walkAfter = walkAfter;
@@ -37,9 +38,15 @@ final class OldestReader implements CommitReader {
           throw e;
         }
         close();
-        walk = walkAfter.apply(e.oldestReadable());
+        skippedTs = e.oldestReadable();
+        walk = walkAfter.apply(skippedTs);
       }
     }
+  }
+
+  @Override
+  public long skippedTs() {
+    return skippedTs;
   }
 
   CompletableFuture<Long> whenReached(long ts) {

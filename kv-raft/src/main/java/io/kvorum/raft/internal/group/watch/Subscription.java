@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.watch;
 
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.WatchSubscriber;
 import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -58,6 +59,7 @@ final class Subscription implements Flow.Subscription, Runnable {
   private Flow.@Nullable Subscriber<? super CommitEvent> subscriber; // null: it has ended
   private volatile @Nullable CompletableFuture<Long> waiting; // any thread may look
   private @Nullable CompletableFuture<?> alarm;
+  private long skippedTs; // as last reported
 
   /**
    * @param whenApplied completes once there may be something to deliver at or above a timestamp
@@ -186,6 +188,7 @@ final class Subscription implements Flow.Subscription, Runnable {
       }
       try {
         CommitEvent event = reader.next(wanted);
+        reportSkipped(known);
         if (event != null) {
           deliver(known, event);
         } else if (progress.nanosUntilDue(reader.position()) == 0) {
@@ -206,6 +209,22 @@ final class Subscription implements Flow.Subscription, Runnable {
       position = reader.position(); // after the subscriber was called
     }
     return false;
+  }
+
+  private void reportSkipped(Flow.Subscriber<? super CommitEvent> known) {
+    if (reader.skippedTs() == skippedTs || cancelled) {
+      return;
+    }
+    skippedTs = reader.skippedTs();
+    if (known instanceof WatchSubscriber aware) {
+      signal(() -> aware.onSkipped(skippedTs));
+    } else {
+      LOG.warn(
+          "a watch from timestamp 0 has skipped the compacted commits up to {}; watch from 1 to get"
+              + " an error instead, or implement WatchSubscriber in {}",
+          skippedTs,
+          known.getClass().getName());
+    }
   }
 
   /* A request that is under way at the same time only adds. */

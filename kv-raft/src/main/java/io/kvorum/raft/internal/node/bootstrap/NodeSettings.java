@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param uploadTimeToLive how long a value that is written in parts lives without progress
  * @param epochMillis this host's clock
  * @param skipped by how much a test has moved the clock
+ * @param manualRemovals null outside a test group
  * @param scheduler serves the start; the node opens its own scheduler from this one
  * @param environment Raft, the network and the stores
  * @param listener of the user; null: none
@@ -54,6 +55,7 @@ public record NodeSettings(
     Duration uploadTimeToLive,
     LongSupplier epochMillis,
     SkippedTime skipped,
+    @Nullable ManualRemovals manualRemovals,
     Scheduler scheduler,
     Environment environment,
     UnaryOperator<LeaderRoute> route,
@@ -132,6 +134,7 @@ public record NodeSettings(
         uploadTimeToLive,
         epochMillis,
         skipped,
+        manualRemovals,
         scheduler,
         environment,
         route,

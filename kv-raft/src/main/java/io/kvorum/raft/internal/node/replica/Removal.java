@@ -78,17 +78,14 @@ final class Removal {
       CompletableFuture<Void> unused =
           lookup
               .find(server.group(), peer)
-              .thenAccept(
-                  reply -> {
-                    if (reply.filter(this::isLeaderWithoutSelf).isPresent()) {
-                      failed.accept(new Removed(wayBack));
-                    }
-                  });
+              .thenAccept(reply -> reply.ifPresent(this::stopIfRemoved));
     }
   }
 
-  private boolean isLeaderWithoutSelf(PeerAnswer.Members reply) {
-    return reply.isFromLeader() && !reply.members().containsKey(server.self());
+  void stopIfRemoved(PeerAnswer.Members reply) {
+    if (reply.isFromLeader() && !reply.members().containsKey(server.self())) {
+      failed.accept(new Removed(wayBack));
+    }
   }
 
   /**

@@ -474,7 +474,7 @@ public final class Replica {
     eligibilityCheck.start();
     divergence.start();
     if (context.group().keepsLearners()) {
-      new Standby(context.group(), handle).begin(scheduler);
+      new Standby(context.group(), handle, removal).begin(scheduler);
     } else {
       removal.begin(scheduler);
     }

@@ -9,8 +9,10 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.node.bootstrap.GroupHandle;
 import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
+import io.kvorum.raft.internal.node.bootstrap.ManualRemovals;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -32,10 +34,15 @@ final class Standby {
   private final GroupSettings settings;
   private final GroupHandle handle;
   private final RaftGroup server;
+  private final Removal removal;
+  private final ManualRemovals manualRemovals;
   private final MemberLookup lookup;
   private final AtomicBoolean asking = new AtomicBoolean();
 
-  Standby(GroupSettings settings, GroupHandle handle) {
+  Standby(GroupSettings settings, GroupHandle handle, Removal removal) {
+    this.removal = removal;
+    this.manualRemovals =
+        Objects.requireNonNullElseGet(settings.node().manualRemovals(), ManualRemovals::new);
     this.settings = settings;
     this.handle = handle;
     this.server = handle.server();
@@ -44,6 +51,7 @@ final class Standby {
 
   /** Polls now and then, until the timer is closed. */
   void begin(Scheduler scheduler) {
+    manualRemovals.forget(server.self()); // a restarted node rejoins
     scheduler.every(settings.node().electionMax().toNanos(), this::poll);
   }
 
@@ -132,6 +140,10 @@ final class Standby {
   }
 
   private CompletableFuture<Void> askToBeAdded(String leader, PeerAnswer.Members reply) {
+    if (manualRemovals.contains(server.self())) {
+      removal.stopIfRemoved(reply);
+      return CompletableFuture.allOf();
+    }
     follow(reply);
     handle.eligibility().follows(reply.addresses().keySet()); // its log may name none of them
     PeerRequest.AddMember add =
