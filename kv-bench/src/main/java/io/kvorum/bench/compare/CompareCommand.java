@@ -7,6 +7,7 @@ import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.driver.BlockDevice;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
+import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
@@ -18,6 +19,7 @@ import io.kvorum.bench.peer.PeerProcess;
 import io.kvorum.bench.peer.PeerStart;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.tls.SelfSigned;
+import io.kvorum.bench.tpcc.Scale;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -54,7 +56,7 @@ import picocli.CommandLine.ParameterException;
     })
 public final class CompareCommand extends BenchCommand implements Callable<Integer> {
 
-  private static final int REPLICAS = 3;
+  private static final int MAX_WAREHOUSES = 64;
   private static final double MAX_DELAY_MILLIS = 100;
   private static final int MAX_WARMUP_SECONDS = 3_600;
 
@@ -68,7 +70,8 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       paramLabel = "NAME",
       description =
           "Which ones, of: ${COMPLETION-CANDIDATES}. Ratios are those of the first one. Default:"
-              + " those before kvorum-tls. --earlier adds kvorum-earlier.")
+              + " those before kvorum-tls. --earlier adds kvorum-earlier. With only tpcc workloads,"
+              + " the default is kvorum and postgres, and --earlier adds earlier-sync.")
   private List<PeerSystem> wanted =
       Stream.of(PeerSystem.values()).filter(PeerSystem::isDefault).toList();
 
@@ -122,6 +125,20 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   private boolean spread;
 
   @Option(
+      names = "--warehouses",
+      paramLabel = "N",
+      description = "Warehouses of the tpcc workloads. Default: ${DEFAULT-VALUE}.")
+  private int warehouses = Scale.DEFAULT.warehouses();
+
+  @Option(
+      names = "--rows",
+      paramLabel = "PERCENT",
+      description =
+          "Items, customers and orders of the tpcc workloads, in percent of those of TPC-C. The"
+              + " system kvorum-full always has 100. Default: ${DEFAULT-VALUE}.")
+  private int rowsPercent = Scale.DEFAULT.percent();
+
+  @Option(
       names = "--out",
       paramLabel = "DIR",
       description = "Folder for the results. Default: bench-out/compare-<time> here.")
@@ -151,7 +168,9 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
 
   @Override
   public Integer call() {
-    options.check();
+    options.checkForComparison();
+    check("--warehouses", warehouses, 1, MAX_WAREHOUSES);
+    check("--rows", rowsPercent, 1, 100);
     options.check(mebibytes >= 0, "--memory is " + mebibytes + ", it cannot be below 0");
     options.check(
         heap.matches("[1-9][0-9]{0,5}[mg]"),
@@ -170,7 +189,9 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       Path results = resultsFolder();
       Path folder = options.newFolder("compare");
       try {
-        report(measure(program, folder, results), results);
+        CompareReport report = measure(program, folder, results);
+        report(report, results);
+        report.requireConsistency();
         return 0;
       } finally {
         Folders.delete(folder);
@@ -200,6 +221,29 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     return millis;
   }
 
+  /** The cases that the options ask for. */
+  Cases cases() {
+    return fixedCases == null ? Cases.alike(options.cases()) : fixedCases;
+  }
+
+  /** The systems that the options ask for. */
+  Set<PeerSystem> systems() {
+    boolean onlyTpcc = cases().all().stream().allMatch(load -> load.workload().isTpcc());
+    Set<PeerSystem> systems =
+        new LinkedHashSet<>(
+            onlyTpcc && !isGiven("--systems")
+                ? List.of(PeerSystem.KVORUM, PeerSystem.POSTGRES)
+                : wanted);
+    if (earlier.folder().isPresent() && systems.stream().noneMatch(PeerSystem::isEarlier)) {
+      systems.add(onlyTpcc ? PeerSystem.EARLIER_SYNC : PeerSystem.KVORUM_EARLIER);
+    }
+    return systems;
+  }
+
+  private Scale scale() {
+    return new Scale(warehouses, rowsPercent);
+  }
+
   private boolean isGiven(String option) {
     return spec().commandLine().getParseResult().hasMatchedOption(option);
   }
@@ -207,15 +251,13 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   private CompareReport measure(DelayProgram program, Path folder, Path results)
       throws IOException, InterruptedException {
     Machine machine = Machine.here(FsyncProbe.medianMicros(folder));
-    Cases cases = fixedCases == null ? Cases.alike(options.cases()) : fixedCases;
+    Cases cases = cases();
     double fixedWarmup = isGiven("--warmup") ? options.warmup() : 0;
     double limit = isGiven("--warmup") ? 0 : warmupLimit;
-    Set<PeerSystem> systems = new LinkedHashSet<>(wanted);
-    earlier.folder().ifPresent(jars -> systems.add(PeerSystem.KVORUM_EARLIER));
     BlockDevice device = BlockDevice.of(folder);
     List<String> notes = new ArrayList<>();
     try (CompareRun run = new CompareRun(cases, device, notes, err())) {
-      for (PeerSystem system : systems) {
+      for (PeerSystem system : systems()) {
         try {
           run.add(system, start(system, program, folder, results), limit);
         } catch (LoadFailedException e) {
@@ -231,7 +273,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       run.measure(options.rounds(), options.seconds());
       return new CompareReport(
           machine,
-          REPLICAS,
+          PeerSystem.REPLICAS,
           options.keys(),
           options.rounds(),
           options.seconds(),
@@ -243,7 +285,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
           cases.all(),
           cases.brief(),
           device.source(),
-          run.results(),
+          run.results(scale()),
           notes);
     }
   }
@@ -252,8 +294,10 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       throws IOException, InterruptedException {
     List<String> jvm = List.of("-Xmx" + heap, "-cp", PeerClassPath.of(system, earlier));
     Path own = Files.createDirectory(folder.resolve(system.toString()));
-    int replicas = system.isReplicated() ? REPLICAS : 1;
-    int count = system.hasClient() ? replicas + 1 : replicas;
+    List<LoadCase> loads = cases().of(system);
+    int replicas = system.replicas();
+    boolean hasClient = loads.stream().map(LoadCase::workload).anyMatch(system::usesClient);
+    int count = hasClient ? replicas + 1 : replicas;
     List<Integer> ports = FreePorts.choose(2 * replicas);
     DelayedHosts hosts = DelayedHosts.create(program, delays(), count);
     if (system == PeerSystem.KVORUM_TLS) {
@@ -264,7 +308,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       String name = i < replicas ? "n" + (i + 1) : "client";
       PeerStart start =
           new PeerStart(
-              system.factory(),
+              i < replicas ? system.factory() : system.clientFactory(),
               Files.createDirectory(own.resolve(name)).toString(),
               new Place(
                   i,
@@ -275,11 +319,12 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
                   options.keys(),
                   electionFactor),
               options.threads(),
-              options.seed());
+              options.seed(),
+              system.scale(scale()));
       Path log = results.resolve(system + "-" + name + ".log");
       processes.add(PeerProcess.start(start, hosts.commandPrefix(i), jvm, log));
     }
-    return new RunningSystem(system, processes, hosts, spread);
+    return new RunningSystem(system, processes, hosts, spread, loads);
   }
 
   private void report(CompareReport report, Path results) throws IOException {
@@ -293,6 +338,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     report.conditions().forEach(stdout::println);
     stdout.println(report.method());
     report.warmth().forEach(stdout::println);
+    report.tpccChecks().forEach(stdout::println);
     report.notes().forEach(stdout::println);
     stdout.println("results: " + results + " (report.html, compare.json, logs)");
     stdout.flush();

@@ -4,6 +4,7 @@ package io.kvorum.bench.compare;
 import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Machine;
+import io.kvorum.bench.jmh.BenchmarkFailedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -103,6 +104,33 @@ record CompareReport(
     List<String> lines = new ArrayList<>(List.of("a round is disturbed if " + Disturbance.RULE));
     systems.forEach(system -> lines.add("  " + system.system() + ": " + system.warmth()));
     return lines;
+  }
+
+  /**
+   * The load and the consistency of each system that ran terminals: a heading, then a line each.
+   */
+  List<String> tpccChecks() {
+    List<String> lines = new ArrayList<>();
+    for (SystemResult system : systems) {
+      if (system.tpcc() != null) {
+        lines.add("  " + system.system() + ": " + system.tpcc());
+      }
+    }
+    if (!lines.isEmpty()) {
+      lines.add(0, TpccResult.DISCLAIMER);
+    }
+    return lines;
+  }
+
+  /** Throws if the tables of a system did not pass their check. */
+  void requireConsistency() {
+    for (SystemResult system : systems) {
+      TpccResult tpcc = system.tpcc();
+      if (tpcc != null && !tpcc.violations().isEmpty()) {
+        throw new BenchmarkFailedException(
+            system.system() + " failed the consistency check: " + tpcc.violations().get(0), null);
+      }
+    }
   }
 
   /** The requested delays, then the delays that each system really had: a line each. */

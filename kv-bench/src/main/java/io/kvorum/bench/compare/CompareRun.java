@@ -7,6 +7,7 @@ import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.RoundResult;
+import io.kvorum.bench.tpcc.Scale;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -181,16 +182,23 @@ final class CompareRun implements AutoCloseable {
         entrant.packets = entrant.packets.plus(measured.packets());
         entrant.fsyncs = entrant.fsyncs.plus(measured.fsyncs());
       }
+      Double micros = measured.costs().get(Cost.TOTAL_PROCESSOR);
+      String cost = micros == null ? "" : Math.round(micros) + " us of processor each, ";
       return String.format(
-          Locale.ROOT, " %s %,.0f (%s)", entrant.name, result.perSecond(), measured.disturbance());
+          Locale.ROOT,
+          " %s %,.0f (%s%s)",
+          entrant.name,
+          result.perSecond(),
+          cost,
+          measured.disturbance());
     } catch (LoadFailedException e) {
       note(entrant.name + ", " + load + ": a round could not be measured: " + e.getMessage());
       return " " + entrant.name + " failed";
     }
   }
 
-  /** In the order in which the systems were given. */
-  List<SystemResult> results() throws InterruptedException {
+  /** Checks the tables, and returns the results in the order in which the systems were given. */
+  List<SystemResult> results(Scale scale) throws InterruptedException {
     List<SystemResult> all = new ArrayList<>();
     for (Entrant entrant : entrants) {
       List<CaseResult> results = new ArrayList<>();
@@ -206,7 +214,8 @@ final class CompareRun implements AutoCloseable {
               entrant.delays(),
               entrant.warmUp,
               compileSeconds(entrant),
-              entrant.disturbances));
+              entrant.disturbances,
+              entrant.system.checkTpcc(scale)));
     }
     return all;
   }

@@ -42,6 +42,11 @@ final class CompareTable {
       if (load.hasRate()) {
         latencies(table, report, load);
       }
+      if (load.workload().isTpcc()) {
+        line(table, "  failed calls", report, s -> s.of(load).map(r -> (double) r.errors()));
+        line(table, "  us, median", report, s -> s.of(load).map(r -> r.latency().p50()));
+        line(table, "  us, 99 %", report, s -> s.of(load).map(r -> r.latency().p99()));
+      }
       line(table, "  " + ONE_CORE, report, system -> system.ofOneCore(load));
       for (Cost cost : Cost.values()) {
         line(table, "  " + cost.text(), report, system -> system.of(load, cost));

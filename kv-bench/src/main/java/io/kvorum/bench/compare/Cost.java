@@ -16,7 +16,11 @@ enum Cost {
   /** Reported by the device, not by a process. */
   DISK("device bytes, all replicas", true),
   /** Not a cost, but shown with them. */
-  SMALLEST_SHARE("% of the jobs, slowest replica", true);
+  SMALLEST_SHARE("% of the jobs, slowest replica", true),
+  /** Of the replicas and the client together. Only terminals report this and the following. */
+  TOTAL_PROCESSOR("all processes: us of processor", true),
+  RUNS("runs per 100 commits", true),
+  READ_ONLY_RUNS("runs per 100 read-only commits", true);
 
   private final String text;
   private final boolean ofLeader;
@@ -52,7 +56,7 @@ enum Cost {
       case LEADER_PROCESSOR, FOLLOWER_PROCESSOR -> usage.processorMicros();
       case LEADER_ALLOCATED, FOLLOWER_ALLOCATED -> usage.allocatedBytes();
       case LEADER_SENT, FOLLOWER_SENT -> usage.sentBytes();
-      case DISK, SMALLEST_SHARE -> null;
+      case DISK, SMALLEST_SHARE, TOTAL_PROCESSOR, RUNS, READ_ONLY_RUNS -> null;
     };
   }
 }

@@ -49,16 +49,15 @@ final class HtmlReport {
     line("<h1>Kvorum beside its peers</h1>");
     line("<p>%s</p>", Html.escape(report.machine().toString()));
     line(
-        "<p>%d replicas of each system on one machine, each in a process of its own (%s), asked at"
-            + " %s. %,d keys of 24 bytes, values of 100. %s</p>",
+        "<p>%d replicas of each system on one machine, each in a process of its own (%s)%s. %s</p>",
         report.replicas(),
         report.heap(),
-        report.spread() ? "all replicas" : "the leader",
-        report.keys(),
+        report.cases().stream().allMatch(load -> load.workload().isTpcc()) ? "" : keys(),
         Html.escape(report.method()));
     line("<p>");
     report.conditions().forEach(condition -> line("%s<br>", Html.escape(condition)));
     report.warmth().forEach(warmth -> line("%s<br>", Html.escape(warmth)));
+    report.tpccChecks().forEach(check -> line("%s<br>", Html.escape(check)));
     line("</p>");
     rates();
     costs();
@@ -66,6 +65,14 @@ final class HtmlReport {
     settings();
     limits();
     return page.append("</body></html>\n").toString();
+  }
+
+  private String keys() {
+    return String.format(
+        Locale.ROOT,
+        ", asked at %s. %,d keys of 24 bytes, values of 100",
+        report.spread() ? "all replicas" : "the leader",
+        report.keys());
   }
 
   private void rates() {

@@ -36,6 +36,8 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
   /** A file in the folder of a part. It is written last, so results without it are incomplete. */
   static final String COMMIT_FILE = "commit";
 
+  static final String FILE = "docs/benchmarks.md";
+
   private static final String END = "<!-- end -->";
   private static final String MEDIAN_PLOT = "latency-median.svg";
   private static final String TAIL_PLOT = "latency-99.svg";
@@ -45,13 +47,8 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
   /** From the folders that {@link PageCommand} has left. */
   static Page read(Path results) throws IOException {
     Set<String> commits = new LinkedHashSet<>();
-    for (PagePart part : PagePart.values()) {
-      Path stamp = results.resolve(part.toString()).resolve(COMMIT_FILE);
-      if (!Files.exists(stamp)) {
-        throw new BenchmarkFailedException(
-            results + " has no results of " + part + "; measure them with --parts " + part, null);
-      }
-      commits.add(Files.readString(stamp).strip());
+    for (PagePart part : PagePart.DEFAULT) {
+      commits.add(commit(results, part));
     }
     return new Page(
         commits,
@@ -60,8 +57,20 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
         read(results, PagePart.APPLY, "apply.json", JsonNode.class));
   }
 
-  private static <T> T read(Path results, PagePart part, String file, Class<T> type)
-      throws IOException {
+  static boolean hasResults(Path results, PagePart part) {
+    return Files.exists(results.resolve(part.toString()).resolve(COMMIT_FILE));
+  }
+
+  /** The commit from which a part was measured. */
+  static String commit(Path results, PagePart part) throws IOException {
+    if (!hasResults(results, part)) {
+      throw new BenchmarkFailedException(
+          results + " has no results of " + part + "; measure them with --parts " + part, null);
+    }
+    return Files.readString(results.resolve(part.toString()).resolve(COMMIT_FILE)).strip();
+  }
+
+  static <T> T read(Path results, PagePart part, String file, Class<T> type) throws IOException {
     return Json.read(Files.readString(results.resolve(part.toString()).resolve(file)), type);
   }
 
@@ -72,9 +81,9 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
         "README.md",
         fill(source.resolve("README.md"), Map.of("standard", quote(), "apply", applyQuote())));
     files.put(
-        "docs/benchmarks.md",
+        FILE,
         fill(
-            source.resolve("docs/benchmarks.md"),
+            source.resolve(FILE),
             Map.of(
                 "machine", machine(),
                 "standard", standardCase(),
@@ -111,7 +120,8 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
     return true;
   }
 
-  private static String fill(Path file, Map<String, String> blocks) throws IOException {
+  /** Returns the text of a document with some blocks replaced. */
+  static String fill(Path file, Map<String, String> blocks) throws IOException {
     String text = Files.readString(file);
     for (Map.Entry<String, String> block : blocks.entrySet()) {
       String mark = "<!-- measured: " + block.getKey() + " -->";
@@ -203,7 +213,7 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
     return PageTable.warmth(report, part).text();
   }
 
-  private static String notes(CompareReport report) {
+  static String notes(CompareReport report) {
     return report.notes().isEmpty() ? "" : "Notes of the run:\n\n" + list(report.notes().stream());
   }
 

@@ -27,10 +27,11 @@ import picocli.CommandLine.ParameterException;
     name = "page",
     mixinStandardHelpOptions = true,
     description = {
-      "Measures all figures of docs/benchmarks.md, and writes them into that page and the README."
+      "Measures the figures of docs/benchmarks.md, and writes them into that page and the README."
           + " Takes about an hour; needs git, etcd on the PATH, and what compare --standard"
           + " needs. Each part keeps its results in a folder, so that one can be repeated."
-          + " --earlier adds a column to the part loopback."
+          + " The tpcc parts need PostgreSQL, and run only when named. --earlier adds a column to"
+          + " them and to the part loopback."
     })
 public final class PageCommand extends BenchCommand implements Callable<Integer> {
 
@@ -89,6 +90,12 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
               + " bench-out/page-trial.")
   private @Nullable Path out;
 
+  @Option(
+      names = "--dir",
+      paramLabel = "DIR",
+      description = "Folder for the replicas' data. Default: the folder of the results.")
+  private @Nullable Path dir;
+
   @Override
   public Integer call() throws Exception {
     if (saved && !parts.isEmpty()) {
@@ -108,21 +115,41 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     Path results = out != null ? out : Path.of("bench-out", trial ? "page-trial" : "page");
     try {
       if (!saved) {
-        measure(parts.isEmpty() ? List.of(PagePart.values()) : parts, root, results);
+        measure(parts.isEmpty() ? PagePart.DEFAULT : parts, root, results);
       }
-      Page page = Page.read(results);
-      Path target = trial ? results : root;
-      page.write(root, target);
-      PrintWriter stdout = spec().commandLine().getOut();
-      stdout.println("written: " + target + " (README.md, docs/benchmarks.md and its plots)");
-      stdout.flush();
-      if (!page.incomplete().isEmpty()) {
-        throw new BenchmarkFailedException(
-            "figures are missing; " + again(page.incomplete()), null);
-      }
+      write(results, root, trial ? results : root);
       return 0;
     } catch (IOException e) {
       throw new BenchmarkFailedException("the page could not be made: " + e, e);
+    }
+  }
+
+  /** Writes the documents from saved results. The tpcc parts need no results of the others. */
+  void write(Path results, Path root, Path target) throws IOException {
+    List<TpccSection> sections = TpccSection.read(results);
+    List<PagePart> incomplete = new ArrayList<>();
+    Path source = root;
+    String written = "only the tpcc parts of " + Page.FILE;
+    if (sections.isEmpty()
+        || PagePart.DEFAULT.stream().allMatch(part -> Page.hasResults(results, part))) {
+      Page page = Page.read(results);
+      page.write(source, target);
+      source = target;
+      written = "README.md, " + Page.FILE + " and its plots";
+      incomplete.addAll(page.incomplete());
+    }
+    for (TpccSection section : sections) {
+      section.write(source, target);
+      source = target;
+      if (!section.isComplete()) {
+        incomplete.add(section.part());
+      }
+    }
+    PrintWriter stdout = spec().commandLine().getOut();
+    stdout.println("written: " + target + " (" + written + ")");
+    stdout.flush();
+    if (!incomplete.isEmpty()) {
+      throw new BenchmarkFailedException("figures are missing; " + again(incomplete), null);
     }
   }
 
@@ -162,8 +189,8 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     List<String> lengths =
         List.of("--rounds=" + rounds, "--seconds=" + seconds, "--warmup-limit=" + warmupLimit);
     List<String> options = new ArrayList<>(part.options(trial, lengths));
-    options.addAll(List.of("--out=" + folder, "--dir=" + folder));
-    if (part == PagePart.LOOPBACK) {
+    options.addAll(List.of("--out=" + folder, "--dir=" + (dir == null ? folder : dir)));
+    if (part == PagePart.LOOPBACK || PagePart.TPCC.contains(part)) {
       earlier.folder().ifPresent(jars -> options.add("--earlier=" + jars));
     }
     return options;

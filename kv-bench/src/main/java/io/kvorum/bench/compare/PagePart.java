@@ -17,6 +17,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.kvorum.bench.apply.ApplyCommand;
 import io.kvorum.bench.driver.LoadCase;
+import io.kvorum.bench.driver.Workload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +35,23 @@ enum PagePart {
       standardCases(),
       List.of("--standard", "--spread")),
   LOOPBACK("loopback", List.of(KVORUM_NOWAL, RHEAKV, ETCD), loopbackCases(), List.of()),
-  APPLY("apply", List.of(), Cases.alike(List.of()), List.of());
+  APPLY("apply", List.of(), Cases.alike(List.of()), List.of()),
+  TPCC_LOOPBACK(
+      "tpcc-loopback",
+      List.of(KVORUM, PeerSystem.POSTGRES),
+      terminals(Workload.TPCC, Workload.TPCC_FOLLOWERS, Workload.TPCC_CLIENT),
+      List.of()),
+  TPCC_STANDARD(
+      "tpcc-standard",
+      List.of(KVORUM, PeerSystem.POSTGRES),
+      terminals(Workload.TPCC_SPREAD, Workload.TPCC_CLIENT),
+      List.of("--standard"));
+
+  /** The parts of the {@link Page}, which are measured when none is named. */
+  static final List<PagePart> DEFAULT = List.of(STANDARD, LOOPBACK, APPLY);
+
+  /** The parts that have a {@link TpccSection} each. */
+  static final List<PagePart> TPCC = List.of(TPCC_LOOPBACK, TPCC_STANDARD);
 
   private final String text;
 
@@ -74,6 +91,10 @@ enum PagePart {
     return new Cases(all, all.subList(1, all.size()), Map.of(RHEAKV, data, ETCD, lock));
   }
 
+  private static Cases terminals(Workload... places) {
+    return Cases.alike(Stream.of(places).map(place -> closed(place, 8)).toList());
+  }
+
   /** The systems of the part's tables. The ratios refer to the first system. */
   List<PeerSystem> systems() {
     return systems;
@@ -101,7 +122,7 @@ enum PagePart {
     List<String> options = new ArrayList<>(conditions);
     options.addAll(
         trial
-            ? List.of("--rounds=1", "--seconds=0.6", "--warmup-limit=1", "--keys=1000")
+            ? List.of("--rounds=1", "--seconds=0.6", "--warmup-limit=1", "--keys=1000", "--rows=1")
             : lengths);
     options.add("--systems=" + systems.stream().map(String::valueOf).collect(joining(",")));
     return options;

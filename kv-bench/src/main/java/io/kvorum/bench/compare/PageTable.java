@@ -8,6 +8,7 @@ import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.RoundResult;
+import io.kvorum.bench.tpcc.Kind;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -81,9 +82,9 @@ final class PageTable {
   }
 
   private static List<PeerSystem> all(CompareReport report, PagePart part) {
-    Stream<PeerSystem> earlier =
-        Stream.of(PeerSystem.KVORUM_EARLIER).filter(system -> report.of(system).isPresent());
-    return Stream.concat(part.systems().stream(), earlier).toList();
+    Stream<PeerSystem> measured =
+        Stream.of(PeerSystem.values()).filter(system -> report.of(system).isPresent());
+    return Stream.concat(part.systems().stream(), measured).distinct().toList();
   }
 
   /** How warm all systems of a part were, and what disturbed their rounds. */
@@ -200,6 +201,24 @@ final class PageTable {
 
   void cost(LoadCase load, Cost cost) {
     row(load + ", " + cost.text(), load, false, s -> s.of(load, cost));
+  }
+
+  /** The rate and the costs of one case of terminals. */
+  void terminals(LoadCase load) {
+    throughput(load);
+    row("- median latency, ms", false, latency(load, Latency::p50), s -> "");
+    for (Cost cost : List.of(Cost.TOTAL_PROCESSOR, Cost.RUNS)) {
+      row("- " + cost.text(), false, s -> s.of(load, cost), s -> "");
+    }
+  }
+
+  /** The initial load of the terminals' tables, and the failures of all rounds. */
+  void tpccTotals() {
+    Function<SystemResult, Optional<TpccResult>> tpcc = s -> Optional.ofNullable(s.tpcc());
+    row("initial load, rows", true, s -> tpcc.apply(s).map(TpccResult::rowsPerSecond), s -> "");
+    texts(
+        "failed calls in the whole run",
+        s -> tpcc.apply(s).map(it -> format("%,d", it.counts().of(Kind.values()).failures())));
   }
 
   /* A system without the first case of the part spends its first minute on a load of its own. */

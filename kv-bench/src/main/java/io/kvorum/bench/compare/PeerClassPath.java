@@ -22,7 +22,7 @@ final class PeerClassPath {
    * @throws LoadFailedException if the system cannot run here, with the reason
    */
   static String of(PeerSystem system, EarlierRelease earlier) {
-    if (system == PeerSystem.KVORUM_EARLIER) {
+    if (system.isEarlier()) {
       return earlier
           .classPath()
           .orElseThrow(() -> new LoadFailedException("name its jars with --earlier", null));

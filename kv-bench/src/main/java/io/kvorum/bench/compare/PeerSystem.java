@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
+import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.peer.kvorum.KvorumEarlier;
 import io.kvorum.bench.peer.kvorum.KvorumGroups;
 import io.kvorum.bench.peer.kvorum.KvorumNosync;
 import io.kvorum.bench.peer.kvorum.KvorumNowal;
+import io.kvorum.bench.peer.kvorum.KvorumSharded;
 import io.kvorum.bench.peer.kvorum.KvorumSync;
 import io.kvorum.bench.peer.kvorum.KvorumTls;
 import io.kvorum.bench.peer.kvorum.KvorumWithClient;
 import io.kvorum.bench.peer.postgres.Postgres;
 import io.kvorum.bench.peer.ratis.EmptyRatis;
 import io.kvorum.bench.peer.rocks.RawRocks;
+import io.kvorum.bench.tpcc.Scale;
 import org.jspecify.annotations.Nullable;
 
 /** The systems, in the order of the table. */
@@ -27,7 +30,13 @@ enum PeerSystem {
   KVORUM_TLS("kvorum-tls", null, KvorumTls.class.getName(), null),
   KVORUM_CLIENT("kvorum-client", null, KvorumWithClient.class.getName(), null),
   POSTGRES("postgres", null, Postgres.class.getName(), "setpriv"),
-  KVORUM_EARLIER("kvorum-earlier", null, KvorumEarlier.class.getName(), null);
+  KVORUM_EARLIER("kvorum-earlier", null, KvorumEarlier.class.getName(), null),
+  EARLIER_SYNC("earlier-sync", null, KvorumEarlier.Sync.class.getName(), null),
+  KVORUM_SHARDED("kvorum-sharded", null, KvorumSharded.class.getName(), null),
+  KVORUM_FULL("kvorum-full", null, KvorumSync.class.getName(), null);
+
+  /** Of every system that replicates. */
+  static final int REPLICAS = 3;
 
   private final String text;
   private final @Nullable String module;
@@ -54,6 +63,11 @@ enum PeerSystem {
     return factory;
   }
 
+  /** The class that starts the system's client. */
+  String clientFactory() {
+    return this == POSTGRES ? factory : KvorumWithClient.class.getName();
+  }
+
   /** The program that must be on the PATH; null when the system needs none. */
   @Nullable String program() {
     return program;
@@ -69,9 +83,32 @@ enum PeerSystem {
     return this == KVORUM_CLIENT;
   }
 
-  /** Whether the system has more than one replica. */
-  boolean isReplicated() {
-    return this != ROCKSDB;
+  /** Whether the calls of this workload come from a client. */
+  boolean usesClient(Workload workload) {
+    return hasClient()
+        || (this == POSTGRES ? workload.isTpcc() : runsTpcc() && workload == Workload.TPCC_CLIENT);
+  }
+
+  /** Whether the system takes part in the workload derived from TPC-C. */
+  boolean runsTpcc() {
+    return switch (this) {
+      case KVORUM, KVORUM_NOSYNC, KVORUM_NOWAL, KVORUM_SHARDED, KVORUM_FULL, POSTGRES -> true;
+      default -> isEarlier();
+    };
+  }
+
+  /** The size of the system's tables, in a run with this scale. */
+  Scale scale(Scale ofRun) {
+    return this == KVORUM_FULL ? new Scale(ofRun.warehouses(), 100) : ofRun;
+  }
+
+  /** Whether the system runs on the jars of an earlier release. */
+  boolean isEarlier() {
+    return this == KVORUM_EARLIER || this == EARLIER_SYNC;
+  }
+
+  int replicas() {
+    return this == ROCKSDB ? 1 : REPLICAS;
   }
 
   /** Whether each replica of the system takes requests. A follower of bare Ratis refuses them. */

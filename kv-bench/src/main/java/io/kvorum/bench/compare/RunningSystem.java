@@ -9,9 +9,14 @@ import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.RoundResult;
 import io.kvorum.bench.driver.SharedRound;
+import io.kvorum.bench.driver.TpccDriver;
+import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.peer.PeerProcess;
 import io.kvorum.bench.peer.Probed;
 import io.kvorum.bench.peer.Usage;
+import io.kvorum.bench.tpcc.Counts;
+import io.kvorum.bench.tpcc.Kind;
+import io.kvorum.bench.tpcc.Scale;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -20,6 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The replicas of one system and its client, if any, a process each. Used by one thread. */
 final class RunningSystem implements AutoCloseable {
@@ -33,21 +40,28 @@ final class RunningSystem implements AutoCloseable {
   private final DelayedHosts hosts;
   private final boolean spread;
   private final List<Probed> probed = new ArrayList<>();
+  private final TpccDriver.@Nullable Loaded loaded;
 
   /**
-   * Waits until all replicas are up, writes the keys, and checks the delays.
+   * Waits until all replicas are up, loads the keys or rows, and checks the delays.
    *
    * @param processes just started, the client last; ended when this fails
    * @param hosts of the replicas; closed with them
    * @param spread whether callers are distributed over all replicas, if the workload names none
+   * @param cases that will be measured
    */
-  RunningSystem(PeerSystem system, List<PeerProcess> processes, DelayedHosts hosts, boolean spread)
+  RunningSystem(
+      PeerSystem system,
+      List<PeerProcess> processes,
+      DelayedHosts hosts,
+      boolean spread,
+      List<LoadCase> cases)
       throws InterruptedException {
     this.system = system;
     this.hosts = hosts;
     this.spread = spread;
     this.processes = List.copyOf(processes);
-    this.replicas = this.processes.subList(0, processes.size() - (system.hasClient() ? 1 : 0));
+    this.replicas = this.processes.subList(0, system.replicas());
     try {
       for (PeerProcess process : processes) {
         process.awaitReady();
@@ -55,7 +69,12 @@ final class RunningSystem implements AutoCloseable {
       PeerProcess leader = awaitLeader();
       Held packetsBefore = hosts.packets();
       Held fsyncsBefore = hosts.fsyncs();
-      leader.load();
+      long tpccCases =
+          cases.stream().filter(load -> load.workload().isTpcc() && offers(load)).count();
+      if (tpccCases < cases.size()) {
+        leader.load();
+      }
+      loaded = tpccCases > 0 ? tpccLoader().loadTpcc() : null;
       Held packets = hosts.packets().since(packetsBefore);
       Held fsyncs = hosts.fsyncs().since(fsyncsBefore); // before the probes add their own
       for (int i = 0; i < processes.size(); i++) {
@@ -77,7 +96,7 @@ final class RunningSystem implements AutoCloseable {
 
   boolean offers(LoadCase load) {
     return replicas.get(0).workloads().contains(load.workload())
-        && (system != PeerSystem.KVORUM_EARLIER || !load.workload().needsFilling())
+        && (system.runsTpcc() || !load.workload().isTpcc())
         && (replicas.size() > 1 || !load.workload().isAtFollower())
         && (!system.hasClient() || load.workload().isForAnyReplica());
   }
@@ -88,7 +107,7 @@ final class RunningSystem implements AutoCloseable {
   }
 
   private boolean isSpread(LoadCase load) {
-    return !system.hasClient()
+    return !system.usesClient(load.workload())
         && (load.workload().isAtAllReplicas() || (spread && load.workload().isForAnyReplica()));
   }
 
@@ -140,17 +159,16 @@ final class RunningSystem implements AutoCloseable {
     if (load.workload().isAtFollower()) {
       followers = followers.subList(0, 1); // the others have next to nothing to do
     }
-    PeerProcess asked = load.workload().isAtFollower() ? followers.get(0) : leader;
+    Counts countsBefore = load.workload().isTpcc() ? counts() : Counts.NONE;
     long begin = System.nanoTime();
     double stealBefore = StealMeter.seconds();
     List<Usage> before = usage(processes);
     Held packetsBefore = hosts.packets();
     Held fsyncsBefore = hosts.fsyncs();
-    SharedRound shared = isSpread(load) ? atAll(leader, followers, load, seconds) : null;
-    RoundResult result =
-        shared != null
-            ? shared.sum()
-            : (system.hasClient() ? client() : asked).part(load, seconds, 0).result();
+    List<SharedRound.Replica> callers = new ArrayList<>();
+    callers(load, leader, followers).forEach(process -> callers.add(process::part));
+    SharedRound shared = SharedRound.run(callers, load, seconds);
+    RoundResult result = shared.sum();
     Held packets = hosts.packets().since(packetsBefore);
     Held fsyncs = hosts.fsyncs().since(fsyncsBefore);
     List<Usage> after = usage(processes);
@@ -164,25 +182,70 @@ final class RunningSystem implements AutoCloseable {
     for (Cost cost : Cost.values()) {
       List<PeerProcess> payers = cost.isOfLeader() ? List.of(leader) : followers;
       double used = cost.between(of(payers, before), of(payers, after));
-      if (Double.isFinite(used / result.operations())) {
-        costs.put(cost, used / result.operations());
-      }
+      costs.put(cost, used / result.operations());
     }
-    if (shared != null && load.workload().isJobs()) {
+    if (isSpread(load) && load.workload().isJobs()) {
       long fewest =
           shared.parts().stream().mapToLong(part -> part.result().operations()).min().orElseThrow();
       costs.put(Cost.SMALLEST_SHARE, 100.0 * fewest / result.operations());
     }
+    if (load.workload().isTpcc()) {
+      double micros = processorMicros(after) - processorMicros(before);
+      Counts counts = counts();
+      costs.put(Cost.TOTAL_PROCESSOR, micros / result.operations());
+      costs.put(Cost.RUNS, 100 * counts.runsPerCommit(countsBefore, Kind.values()));
+      costs.put(
+          Cost.READ_ONLY_RUNS,
+          100 * counts.runsPerCommit(countsBefore, Kind.ORDER_STATUS, Kind.STOCK_LEVEL));
+    }
+    costs.values().removeIf(cost -> !Double.isFinite(cost));
     return new Measured(result, costs, packets, fsyncs, disturbance);
   }
 
-  private static SharedRound atAll(
-      PeerProcess leader, List<PeerProcess> followers, LoadCase load, double seconds)
-      throws InterruptedException {
-    List<SharedRound.Replica> all = new ArrayList<>();
-    all.add(leader::part);
-    followers.forEach(follower -> all.add(follower::part));
-    return SharedRound.run(all, load, seconds);
+  private List<PeerProcess> callers(
+      LoadCase load, PeerProcess leader, List<PeerProcess> followers) {
+    Workload workload = load.workload();
+    if (system.usesClient(workload)) {
+      return List.of(client());
+    }
+    if (workload.isAtFollower() || workload == Workload.TPCC_FOLLOWERS) {
+      return followers;
+    }
+    return isSpread(load)
+        ? Stream.concat(Stream.of(leader), followers.stream()).toList()
+        : List.of(leader);
+  }
+
+  private static double processorMicros(List<Usage> usage) {
+    return usage.stream().mapToDouble(Usage::processorMicros).sum();
+  }
+
+  /** Checks the consistency of the terminals' tables. Returns null if none were loaded. */
+  @Nullable TpccResult checkTpcc(Scale scale) throws InterruptedException {
+    if (loaded == null) {
+      return null;
+    }
+    Counts counts = Counts.NONE;
+    List<String> violations;
+    try {
+      counts = counts();
+      violations = tpccLoader().violations(counts);
+    } catch (LoadFailedException e) {
+      violations = List.of("the tables could not be read: " + e.getMessage());
+    }
+    return new TpccResult(system.scale(scale), loaded, counts, violations);
+  }
+
+  private PeerProcess tpccLoader() throws InterruptedException {
+    return system.usesClient(Workload.TPCC) ? client() : awaitLeader();
+  }
+
+  private Counts counts() throws InterruptedException {
+    Counts sum = Counts.NONE;
+    for (PeerProcess process : processes) {
+      sum = sum.plus(process.counts());
+    }
+    return sum;
   }
 
   /** The result of a round, the cost of one operation, and the delayed packets and fsyncs. */
@@ -212,7 +275,7 @@ final class RunningSystem implements AutoCloseable {
 
   @Override
   public void close() {
-    if (system.hasClient()) {
+    if (processes.size() > replicas.size()) {
       client().close(); // it ends its lease at the replicas
     }
     replicas.parallelStream().forEach(PeerProcess::close);

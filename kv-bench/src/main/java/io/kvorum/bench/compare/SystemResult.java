@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param warmUp null if it had a fixed length, or failed
  * @param compileSeconds of a replica, from its start to the end of the run; null if one has ended
  * @param disturbances of each round
+ * @param tpcc null if the system ran no terminals
  */
 record SystemResult(
     String system,
@@ -32,7 +33,8 @@ record SystemResult(
     MeasuredDelays delays,
     @Nullable WarmUp warmUp,
     @Nullable Double compileSeconds,
-    List<Disturbance> disturbances) {
+    List<Disturbance> disturbances,
+    @Nullable TpccResult tpcc) {
 
   SystemResult {
     disturbances = Objects.requireNonNullElse(disturbances, List.of()); // older results have none

@@ -28,7 +28,9 @@ public enum Access {
   /** See {@link Target#lookUpRow}. */
   LOOK_UP_ROW(false),
   /** See {@link Target#work}. */
-  WORK(true);
+  WORK(true),
+  /** See {@link Target#openDatabase}. */
+  TPCC(true);
 
   private final boolean writes;
 

@@ -118,7 +118,7 @@ public final class LoadDriver {
     }
   }
 
-  private static Thread sender(Runnable work) {
+  static Thread sender(Runnable work) {
     Thread thread = new Thread(work, "sender");
     thread.setDaemon(true);
     return thread;

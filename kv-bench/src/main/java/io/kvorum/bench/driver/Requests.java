@@ -47,7 +47,8 @@ final class Requests {
       case MANY_LOCKS -> new Request.Lock("any-" + random.nextInt(keys.loaded()));
       case TABLE_INSERT -> new Request.InsertRow();
       case TABLE_LOOKUP -> new Request.LookUpRow(random.nextInt(keys.loaded()));
-      case JOBS, SLOW_JOBS -> throw new IllegalStateException("workers make no requests");
+      case JOBS, SLOW_JOBS, TPCC, TPCC_FOLLOWERS, TPCC_SPREAD, TPCC_CLIENT ->
+          throw new IllegalStateException(workload + " does not consist of requests");
     };
   }
 

@@ -34,11 +34,16 @@ public record SharedRound(List<RoundPart> parts) {
     int most = load.hasRate() ? Math.min(load.perSecond(), load.inFlight()) : load.inFlight();
     int count = Math.min(replicas.size(), most);
     List<Callable<RoundPart>> rounds = new ArrayList<>();
+    int callers = 0;
     for (int i = 0; i < count; i++) {
       Replica replica = replicas.get(i);
       LoadCase part =
           new LoadCase(
-              load.workload(), share(load.inFlight(), i, count), share(load.perSecond(), i, count));
+              load.workload(),
+              share(load.inFlight(), i, count),
+              share(load.perSecond(), i, count),
+              callers);
+      callers += part.inFlight();
       // At a rate the replicas take turns. Requests in bursts would favour systems that batch.
       double lag = load.hasRate() ? (double) i / load.perSecond() : 0;
       rounds.add(() -> replica.part(part, seconds, lag));

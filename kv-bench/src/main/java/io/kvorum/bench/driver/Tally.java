@@ -24,8 +24,7 @@ final class Tally {
   void ended(Slot slot, long roundEnd) {
     String error = slot.error();
     if (error != null) {
-      errors++;
-      firstError = firstError == null ? error : firstError;
+      failed(error);
       return;
     }
     record(sinceDue, slot.ended() - slot.due());
@@ -36,6 +35,11 @@ final class Tally {
       late++;
       overtimeNanos = Math.max(overtimeNanos, slot.ended() - roundEnd);
     }
+  }
+
+  void failed(String error) {
+    errors++;
+    firstError = firstError == null ? error : firstError;
   }
 
   /** An operation without a request has taken so long. */

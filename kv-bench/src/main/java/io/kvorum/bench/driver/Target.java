@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.driver;
 
+import io.kvorum.bench.tpcc.Database;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -119,6 +120,11 @@ public interface Target extends AutoCloseable {
   /** Starts workers that take jobs and complete them durably, until they are closed. */
   default AutoCloseable work(int workers, JobHandler handler) {
     throw new UnsupportedOperationException(Access.WORK + " is not offered here");
+  }
+
+  /** Opens the tables of the workload derived from TPC-C. Called at most once. */
+  default Database openDatabase() {
+    throw new UnsupportedOperationException(Access.TPCC + " is not offered here");
   }
 
   @Override

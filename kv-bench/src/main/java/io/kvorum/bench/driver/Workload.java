@@ -55,7 +55,15 @@ public enum Workload {
   /** As {@link #JOBS}, with handlers that sleep for 10 ms. */
   SLOW_JOBS("jobs-10ms"),
   /** As {@link #PUT}, with 4,096 random bytes. Other workloads of the run then meet such values. */
-  PUT_4K("put-4k");
+  PUT_4K("put-4k"),
+  /** Transactions derived from TPC-C. The callers are terminals at the leader. */
+  TPCC("tpcc"),
+  /** As {@link #TPCC}, with terminals at all followers. */
+  TPCC_FOLLOWERS("tpcc-followers"),
+  /** As {@link #TPCC}, with terminals at all replicas. */
+  TPCC_SPREAD("tpcc-spread"),
+  /** As {@link #TPCC}, with terminals at a client. */
+  TPCC_CLIENT("tpcc-client");
 
   /** Commits of a {@link #BATCH} write this many entries. */
   public static final int BATCH_ENTRIES = 100;
@@ -84,10 +92,10 @@ public enum Workload {
     return this == FOLLOWER_GET;
   }
 
-  /** Whether this workload is about coordination, so that its callers belong on all replicas. */
+  /** Whether this workload always has callers at all replicas, as those about coordination do. */
   public boolean isAtAllReplicas() {
     return switch (this) {
-      case HOT_PUT, COUNTER, MERGE, LOCK, MANY_LOCKS, JOBS, SLOW_JOBS -> true;
+      case HOT_PUT, COUNTER, MERGE, LOCK, MANY_LOCKS, JOBS, SLOW_JOBS, TPCC_SPREAD -> true;
       default -> false;
     };
   }
@@ -97,6 +105,11 @@ public enum Workload {
     return needs().contains(Access.WORK);
   }
 
+  /** Whether the callers are the terminals of a {@link TpccDriver}. */
+  public boolean isTpcc() {
+    return needs().contains(Access.TPCC);
+  }
+
   /** Whether {@link Target#fill} must be called before a round. */
   public boolean needsFilling() {
     return isJobs() || this == TABLE_INSERT || this == TABLE_LOOKUP;
@@ -104,7 +117,7 @@ public enum Workload {
 
   /** Whether any replica may serve this workload: it names neither the leader nor a follower. */
   public boolean isForAnyReplica() {
-    return this != FOLLOWER_GET && this != LEASE_GET;
+    return this != FOLLOWER_GET && this != LEASE_GET && this != TPCC_FOLLOWERS;
   }
 
   private Set<Access> needs() {
@@ -113,6 +126,7 @@ public enum Workload {
       case TABLE_INSERT -> EnumSet.of(Access.INSERT_ROW);
       case TABLE_LOOKUP -> EnumSet.of(Access.LOOK_UP_ROW);
       case JOBS, SLOW_JOBS -> EnumSet.of(Access.WORK);
+      case TPCC, TPCC_FOLLOWERS, TPCC_SPREAD, TPCC_CLIENT -> EnumSet.of(Access.TPCC);
       case COUNTER -> EnumSet.of(Access.ADD);
       case MERGE -> EnumSet.of(Access.MERGE);
       case LOCK, MANY_LOCKS -> EnumSet.of(Access.LOCK);

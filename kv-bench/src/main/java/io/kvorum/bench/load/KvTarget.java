@@ -14,6 +14,8 @@ import io.kvorum.bench.driver.Entry;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.Versions;
 import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.tpcc.Database;
+import io.kvorum.bench.tpcc.KvorumDatabase;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -118,6 +120,11 @@ public abstract class KvTarget implements Target {
   @Override
   public AutoCloseable work(int workers, JobHandler handler) {
     return records().work(workers, handler);
+  }
+
+  @Override
+  public Database openDatabase() {
+    return new KvorumDatabase(kv());
   }
 
   private synchronized RecordLoads records() {

@@ -27,6 +27,8 @@ public final class LoadOptions {
   private static final int MAX_ROUNDS = 100;
   private static final double MAX_SECONDS = 3_600;
   private static final int MAX_THREADS = 64;
+  private static final int DEFAULT_TERMINALS = 8;
+  private static final int MAX_TERMINALS = 128;
 
   @Option(
       names = "--workloads",
@@ -44,7 +46,9 @@ public final class LoadOptions {
       split = ",",
       paramLabel = "N",
       defaultValue = "1,16,64,256,1024",
-      description = "Closed loop, with so many requests under way. Default: 1,16,64,256,1024.")
+      description =
+          "Closed loop, with so many requests under way. Default: 1,16,64,256,1024;"
+              + " for tpcc, 8 terminals.")
   private List<Integer> inFlight = List.of();
 
   @Option(
@@ -113,6 +117,14 @@ public final class LoadOptions {
 
   /** Refuses values that are not allowed. */
   public void check() {
+    check(
+        workloads.stream().noneMatch(Workload::isTpcc),
+        "the tpcc workloads run only in kv bench compare");
+    checkForComparison();
+  }
+
+  /** As {@link #check()}, but allows the workloads that only a comparison can run. */
+  public void checkForComparison() {
     range("--keys", keys, MIN_KEYS, MAX_KEYS);
     range("--rounds", rounds, 1, MAX_ROUNDS);
     range("--threads", threads, 1, MAX_THREADS);
@@ -121,6 +133,13 @@ public final class LoadOptions {
     check(
         rates.isEmpty() || workloads.stream().noneMatch(Workload::isJobs),
         "jobs take --in-flight, the number of workers, and no --rates");
+    for (LoadCase load : cases()) {
+      if (load.workload().isTpcc()) {
+        check(
+            !load.hasRate() && load.inFlight() <= MAX_TERMINALS,
+            "tpcc takes --in-flight with 1 to " + MAX_TERMINALS + " terminals, and no --rates");
+      }
+    }
     // Written so that NaN is refused.
     check(
         seconds >= 0.1 && seconds <= MAX_SECONDS,
@@ -135,11 +154,18 @@ public final class LoadOptions {
     for (Workload workload : workloads.stream().distinct().toList()) {
       Stream<LoadCase> loads =
           rates.isEmpty()
-              ? inFlight.stream().distinct().map(n -> LoadCase.closed(workload, n))
+              ? callers(workload).stream().distinct().map(n -> LoadCase.closed(workload, n))
               : rates.stream().distinct().map(r -> LoadCase.atRate(workload, r));
       loads.forEach(cases::add);
     }
     return cases;
+  }
+
+  private List<Integer> callers(Workload workload) {
+    return workload.isTpcc()
+            && !spec().commandLine().getParseResult().hasMatchedOption("--in-flight")
+        ? List.of(DEFAULT_TERMINALS)
+        : inFlight;
   }
 
   /** How many keys are loaded. */

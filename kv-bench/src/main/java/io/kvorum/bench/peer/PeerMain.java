@@ -10,7 +10,9 @@ import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadDriver;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Target;
+import io.kvorum.bench.driver.TpccDriver;
 import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.tpcc.Counts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -61,11 +63,24 @@ public final class PeerMain {
   private void serve(PeerStart start, Target target, LoadDriver driver)
       throws IOException, InterruptedException {
     UsageMeter meter = new UsageMeter();
+    TpccDriver tpcc = new TpccDriver(target, start.scale(), start.seed(), start.place().self());
     BufferedReader questions = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = questions.readLine(); line != null; line = questions.readLine()) {
       PeerQuestion question = Json.read(line, PeerQuestion.class);
       LoadCase load = question.load();
       try {
+        Counts check = question.check();
+        if (check != null) {
+          answer(PeerLine.violations(tpcc.violations(check)));
+          continue;
+        }
+        if (load != null && load.workload().isTpcc()) {
+          answer(
+              question.write()
+                  ? PeerLine.loaded(tpcc.load())
+                  : PeerLine.result(tpcc.part(load, question.seconds())));
+          continue;
+        }
         if (load != null && !question.write()) {
           answer(PeerLine.result(driver.part(load, question.seconds(), question.lagSeconds())));
           continue;
@@ -80,7 +95,7 @@ public final class PeerMain {
         } else if (question.write()) {
           driver.load();
         }
-        answer(PeerLine.state(new PeerLine.State(target.leads(), meter.read())));
+        answer(PeerLine.state(new PeerLine.State(target.leads(), meter.read(), tpcc.counts())));
       } catch (LoadFailedException | IllegalStateException e) {
         answer(PeerLine.failed(e));
       }

@@ -7,7 +7,9 @@ import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.RoundPart;
+import io.kvorum.bench.driver.TpccDriver;
 import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.tpcc.Counts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -117,12 +119,29 @@ public final class PeerProcess implements AutoCloseable {
 
   /** Fills the table or queue of a load through its replica. */
   public void fill(LoadCase load) throws InterruptedException {
-    ask(new PeerQuestion(true, load, 0, 0, null));
+    ask(new PeerQuestion(true, load, 0, 0, null, null));
     PeerLine.State unused = found(answer(LOAD_SECONDS).state());
   }
 
+  /** See {@link TpccDriver#load}. */
+  public TpccDriver.Loaded loadTpcc() throws InterruptedException {
+    ask(new PeerQuestion(true, LoadCase.closed(Workload.TPCC, 1), 0, 0, null, null));
+    return found(answer(LOAD_SECONDS).loaded());
+  }
+
+  /** See {@link TpccDriver#counts}. */
+  public Counts counts() throws InterruptedException {
+    return state(false, STATE_SECONDS).counts();
+  }
+
+  /** See {@link TpccDriver#violations}. */
+  public List<String> violations(Counts counts) throws InterruptedException {
+    ask(new PeerQuestion(false, null, 0, 0, null, counts));
+    return found(answer(LOAD_SECONDS).violations());
+  }
+
   private PeerLine.State state(boolean write, int seconds) throws InterruptedException {
-    ask(new PeerQuestion(write, null, 0, 0, null));
+    ask(new PeerQuestion(write, null, 0, 0, null, null));
     return found(answer(seconds).state());
   }
 
@@ -134,13 +153,13 @@ public final class PeerProcess implements AutoCloseable {
    */
   public RoundPart part(LoadCase load, double seconds, double lagSeconds)
       throws InterruptedException {
-    ask(new PeerQuestion(false, load, seconds, lagSeconds, null));
-    return found(answer(ROUND_SECONDS + (int) seconds).result());
+    ask(new PeerQuestion(false, load, seconds, lagSeconds, null, null));
+    return found(answer(ROUND_SECONDS + 2 * (int) seconds).result()); // deliveries may lag
   }
 
   /** Times the disk, and the network to the replica that follows this one in its {@link Place}. */
   public Probed probe(PeerProcess next) throws InterruptedException {
-    ask(new PeerQuestion(false, null, 0, 0, found(next.ready).echoPort()));
+    ask(new PeerQuestion(false, null, 0, 0, found(next.ready).echoPort(), null));
     return found(answer(STATE_SECONDS).probed());
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.bench.peer;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.kvorum.bench.driver.LoadCase;
+import io.kvorum.bench.tpcc.Counts;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param lagSeconds after which the round begins
  * @param echoPort of the next replica, which asks for a {@link Probed}; without this port and
  *     without a load, the answer is a {@link PeerLine.State}
+ * @param check the counts of all processes, which asks for the violated consistency conditions
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 record PeerQuestion(
@@ -22,4 +24,5 @@ record PeerQuestion(
     @Nullable LoadCase load,
     double seconds,
     double lagSeconds,
-    @Nullable Integer echoPort) {}
+    @Nullable Integer echoPort,
+    @Nullable Counts check) {}

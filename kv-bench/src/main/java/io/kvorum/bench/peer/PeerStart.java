@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.peer;
 
+import io.kvorum.bench.tpcc.Scale;
+
 /**
  * The start arguments of a process.
  *
@@ -8,5 +10,13 @@ package io.kvorum.bench.peer;
  * @param folder empty, on the disk that is measured
  * @param threads that send
  * @param seed of keys and values
+ * @param scale of the workload derived from TPC-C
  */
-public record PeerStart(String factory, String folder, Place place, int threads, long seed) {}
+public record PeerStart(
+    String factory, String folder, Place place, int threads, long seed, Scale scale) {
+
+  /** For a process that runs no terminals. */
+  public PeerStart(String factory, String folder, Place place, int threads, long seed) {
+    this(factory, folder, place, threads, seed, Scale.DEFAULT);
+  }
+}

@@ -31,6 +31,10 @@ final class UsageMeter {
   private static final Pattern COMPILER =
       Pattern.compile("[0-9]+ \\(C[12] CompilerThre\\)(?: \\S+){11} ([0-9]+) ([0-9]+) ");
 
+  /** The time of a process's ended children, in user and system mode. */
+  private static final Pattern CHILDREN =
+      Pattern.compile("[0-9]+ \\(.*\\)(?: \\S+){13} ([0-9]+) ([0-9]+) ");
+
   private static final long TICK_MICROS = 10_000; // the same on every Linux that a JVM runs on
 
   /** The bytes that each live thread had allocated at the last reading. */
@@ -40,7 +44,7 @@ final class UsageMeter {
 
   Usage read() throws IOException {
     long compilers = compilerMicros(OWN_THREADS);
-    long processor = processorMicros() - compilers;
+    long processor = processorMicros() + endedMicros() - compilers;
     int javaThreads = ManagementFactory.getThreadMXBean().getThreadCount();
     String[] allThreads = OWN_THREADS.toFile().list();
     return new Usage(
@@ -64,6 +68,21 @@ final class UsageMeter {
         .sum();
   }
 
+  /** The time of the ended processes of a server, such as PostgreSQL's vacuum workers. */
+  private static long endedMicros() {
+    return ProcessHandle.current()
+        .descendants()
+        .map(process -> CHILDREN.matcher(stat(Path.of("/proc", Long.toString(process.pid())))))
+        .mapToLong(UsageMeter::micros)
+        .sum();
+  }
+
+  private static long micros(Matcher times) {
+    return times.lookingAt()
+        ? TICK_MICROS * (Long.parseLong(times.group(1)) + Long.parseLong(times.group(2)))
+        : 0;
+  }
+
   /**
    * The time that the JIT compilers of this JVM have used so far, which a long-running replica pays
    * only once. 0 where the system does not report it.
@@ -74,16 +93,13 @@ final class UsageMeter {
     if (!Files.isDirectory(threads)) {
       return 0;
     }
-    long ticks = 0;
+    long micros = 0;
     try (DirectoryStream<Path> all = Files.newDirectoryStream(threads)) {
       for (Path thread : all) {
-        Matcher compiler = COMPILER.matcher(stat(thread));
-        if (compiler.lookingAt()) {
-          ticks += Long.parseLong(compiler.group(1)) + Long.parseLong(compiler.group(2));
-        }
+        micros += micros(COMPILER.matcher(stat(thread)));
       }
     }
-    return ticks * TICK_MICROS;
+    return micros;
   }
 
   private static String stat(Path thread) {

@@ -14,13 +14,15 @@
  * <pre>
  * out: {"ready": {"settings": {..}, "workloads": [..], ..}} or {"failed": ".."} and it ends
  * in:  {"write": false}                                     true: write all keys first
- * out: {"state": {"leads": true, "usage": {..}}}            or {"failed": ".."}
+ * out: {"state": {"leads": true, "usage": {..}, ..}}        or {"failed": ".."}
  * in:  {"write": true, "load": {..}}                        fills the load's table or queue
- * out: {"state": {..}}                                      or {"failed": ".."}
+ * out: {"state": {..}}, for tpcc {"loaded": {..}}           or {"failed": ".."}
  * in:  {"load": {..}, "seconds": 5.0, "lagSeconds": 0.0}
  * out: {"result": {..}}                                     or {"failed": ".."}
  * in:  {"echoPort": 40123}                                  of the next replica
  * out: {"probed": {..}}                                     or {"failed": ".."} and it ends
+ * in:  {"check": {..}}                                      the counts of all terminals
+ * out: {"violations": [..]}                                 or {"failed": ".."}
  * </pre>
  *
  * The process ends when its stdin does, so it does not outlive the process that started it.

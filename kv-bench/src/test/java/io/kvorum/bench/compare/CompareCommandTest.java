@@ -10,6 +10,7 @@ import io.kvorum.bench.delay.DelayProgram;
 import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.driver.BlockDevice;
 import io.kvorum.bench.driver.Json;
+import io.kvorum.bench.driver.LoadCase;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -40,6 +41,10 @@ final class CompareCommandTest {
         "--warmup-limit=0 | --warmup-limit is 0, allowed are 1 to 3600",
         "--warmup=1 --warmup-limit=9 | --warmup is a fixed time",
         "--earlier=src | --earlier src is no folder with a jar of kv-raft",
+        "--workloads=tpcc --rates=10 | and no --rates",
+        "--workloads=tpcc --in-flight=129 | 1 to 128 terminals",
+        "--warehouses=0 | --warehouses is 0",
+        "--rows=101 | --rows is 101",
         "--round-trip=-1 | --round-trip is -1.0, allowed are 0 to 100",
         "--fsync=NaN | --fsync is NaN, allowed are 0 to 100",
         "--fsync=101 | --fsync is 101.0, allowed are 0 to 100",
@@ -178,6 +183,50 @@ final class CompareCommandTest {
     for (SystemResult system : systems) {
       assertThat(system.results().get(0).perSecond()).isPositive();
       assertThat(system.results().get(0).errors()).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--workloads=tpcc --earlier=jars | [kvorum, postgres, earlier-sync] | tpcc, 8 terminals",
+        "--workloads=tpcc --systems=kvorum-full --in-flight=32 | [kvorum-full] | tpcc, 32 terminals",
+        "--systems=kvorum --earlier=jars | [kvorum, kvorum-earlier] | put, 1 in flight"
+      })
+  void terminalsHaveTheirOwnDefaults(String options, String systems, String firstCase) {
+    CompareCommand command = new CompareCommand();
+    new CommandLine(command).parseArgs(options.split(" ", -1));
+
+    assertThat(command.systems()).hasToString(systems);
+    assertThat(command.cases().all().get(0)).hasToString(firstCase);
+  }
+
+  @Test
+  @Tag("nightly")
+  void terminalsRunInEachPlaceAndTheirTablesAreChecked(@TempDir Path folder) throws Exception {
+    int exit =
+        run(
+            "--systems=kvorum-sharded",
+            "--workloads=tpcc,tpcc-followers,tpcc-spread,tpcc-client",
+            "--in-flight=3",
+            "--warehouses=1",
+            "--rows=1",
+            "--rounds=1",
+            "--seconds=1",
+            "--warmup=0",
+            "--dir=" + folder,
+            "--out=" + folder);
+
+    assertThat(exit).as(err.toString()).isZero();
+    assertThat(out.toString()).contains("not TPC-C results", "all consistency conditions hold");
+    CompareReport report =
+        Json.read(Files.readString(folder.resolve("compare.json")), CompareReport.class);
+    SystemResult system = report.systems().get(0);
+    for (LoadCase load : report.cases()) {
+      assertThat(system.of(load, Cost.RUNS).orElseThrow()).isGreaterThanOrEqualTo(100);
+      assertThat(system.of(load, Cost.TOTAL_PROCESSOR).orElseThrow())
+          .isGreaterThan(system.of(load, Cost.LEADER_PROCESSOR).orElseThrow());
     }
   }
 

@@ -73,7 +73,8 @@ final class CompareReportTest {
                 DELAYS,
                 null,
                 null,
-                List.of()),
+                List.of(),
+                null),
             new SystemResult(
                 "a <peer>",
                 Map.of("durability", "\"none\" & less"),
@@ -82,7 +83,8 @@ final class CompareReportTest {
                 DELAYS,
                 null,
                 null,
-                List.of())),
+                List.of(),
+                null)),
         List.of("etcd is skipped: there is no program etcd on the PATH"));
   }
 
@@ -125,7 +127,8 @@ final class CompareReportTest {
             DELAYS,
             null,
             null,
-            List.of());
+            List.of(),
+            null);
     CompareReport report = report(load, system);
 
     assertThat(CompareTable.of(report).lines().skip(1).map(line -> line.replaceAll(" +", " ")))
@@ -150,7 +153,8 @@ final class CompareReportTest {
             DELAYS,
             new WarmUp(MANY, 60, first, 299, 300, false),
             27.5,
-            List.of(new Disturbance(MANY, 10, 0.2, 0.3), new Disturbance(MANY, 10, 1.5, 0)));
+            List.of(new Disturbance(MANY, 10, 0.2, 0.3), new Disturbance(MANY, 10, 1.5, 0)),
+            null);
     CompareReport report = report(MANY, system);
 
     assertThat(CompareTable.of(report).lines().skip(1).map(line -> line.replaceAll(" +", " ")))

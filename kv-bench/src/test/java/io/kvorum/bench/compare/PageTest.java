@@ -12,9 +12,12 @@ import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.driver.RoundResult;
+import io.kvorum.bench.driver.TpccDriver;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.peer.Probed;
+import io.kvorum.bench.tpcc.Counts;
+import io.kvorum.bench.tpcc.Scale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,13 +38,22 @@ final class PageTest {
   /** How many times as fast as the first system each one is. */
   private static final Map<PeerSystem, Double> SPEEDS =
       Map.of(
-          PeerSystem.KVORUM_NOWAL, 1.0,
-          PeerSystem.KVORUM, 0.5,
-          PeerSystem.RHEAKV, 2.0,
-          PeerSystem.ETCD, 0.25,
-          PeerSystem.KVORUM_TLS, 0.8,
-          PeerSystem.KVORUM_CLIENT, 0.4,
-          PeerSystem.KVORUM_EARLIER, 0.5);
+          PeerSystem.KVORUM_NOWAL,
+          1.0,
+          PeerSystem.KVORUM,
+          0.5,
+          PeerSystem.RHEAKV,
+          2.0,
+          PeerSystem.ETCD,
+          0.25,
+          PeerSystem.POSTGRES,
+          2.0,
+          PeerSystem.KVORUM_TLS,
+          0.8,
+          PeerSystem.KVORUM_CLIENT,
+          0.4,
+          PeerSystem.KVORUM_EARLIER,
+          0.5);
 
   @TempDir Path results;
   @TempDir Path tree;
@@ -239,6 +251,52 @@ final class PageTest {
         .doesNotContain("--earlier=jars");
   }
 
+  @Test
+  void aTpccPartIsWrittenWithOrWithoutTheOtherParts() throws IOException {
+    PagePart part = PagePart.TPCC_STANDARD;
+    save(
+        part,
+        "compare.json",
+        report(part, List.of(PeerSystem.KVORUM, PeerSystem.POSTGRES, PeerSystem.EARLIER_SYNC)));
+    String[] expected = {
+      "not TPC-C results",
+      "| a second | kvorum | postgres | earlier-sync |",
+      "| tpcc-spread, 8 terminals | 4,000 | 16,000 (0.25) | 8,000 (0.50) |",
+      "| initial load, rows | 450 | 1,800 (0.25) | 900 (0.50) |"
+    };
+
+    assertThat(writeSaved()).contains(expected).contains("- Commit: abc1234.");
+    Files.delete(results.resolve("loopback").resolve(Page.COMMIT_FILE));
+    assertThat(writeSaved()).contains(expected).doesNotContain("- Commit: abc1234.");
+  }
+
+  @Test
+  void aTpccPartWithoutPostgresIsIncomplete() throws IOException {
+    PagePart part = PagePart.TPCC_LOOPBACK;
+    save(part, "compare.json", report(part, List.of(PeerSystem.KVORUM)));
+
+    assertThatThrownBy(this::writeSaved).hasMessageEndingWith("repeat with --parts tpcc-loopback");
+  }
+
+  @Test
+  void figuresOfInconsistentTablesAreRefused() throws IOException {
+    PagePart part = PagePart.TPCC_LOOPBACK;
+    String json =
+        Json.line(report(part, part.systems()))
+            .replace("\"violations\":[]", "\"violations\":[\"lost\"]");
+    save(part, "compare.json", Json.read(json, CompareReport.class));
+
+    assertThatThrownBy(this::writeSaved).hasMessage("kvorum failed the consistency check: lost");
+    assertThat(tree).isEmptyDirectory();
+  }
+
+  private String writeSaved() throws IOException {
+    PageCommand command = new PageCommand();
+    new CommandLine(command).parseArgs("--saved");
+    command.write(results, ROOT, tree);
+    return Files.readString(tree.resolve(Page.FILE));
+  }
+
   private List<String> options(PagePart part, String... given) {
     PageCommand command = new PageCommand();
     new CommandLine(command).parseArgs(given);
@@ -303,6 +361,10 @@ final class PageTest {
         delays,
         warmUp,
         20 / speed,
-        disturbances);
+        disturbances,
+        PagePart.TPCC.contains(part)
+            ? new TpccResult(
+                Scale.DEFAULT, new TpccDriver.Loaded(900, 1 / speed), Counts.NONE, List.of())
+            : null);
   }
 }

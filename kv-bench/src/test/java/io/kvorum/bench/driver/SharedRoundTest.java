@@ -25,6 +25,22 @@ final class SharedRoundTest {
   }
 
   @Test
+  void callersAreNumberedAcrossTheReplicas() throws InterruptedException {
+    List<Integer> firsts = Collections.synchronizedList(new ArrayList<>());
+    List<SharedRound.Replica> replicas = answering(1_000, 1_000, 1_000);
+    replicas.replaceAll(
+        replica ->
+            (load, seconds, lag) -> {
+              firsts.add(load.firstCaller());
+              return replica.part(load, seconds, lag);
+            });
+
+    SharedRound.run(replicas, LoadCase.closed(Workload.PUT, 8), 1);
+
+    assertThat(firsts).containsExactlyInAnyOrder(0, 3, 6);
+  }
+
+  @Test
   void dealsOutARate() throws InterruptedException {
     SharedRound round = SharedRound.run(answering(1, 1, 1), new LoadCase(Workload.PUT, 64, 100), 1);
 

@@ -40,8 +40,11 @@ class KvorumReplica extends KvTarget {
 
   /** The file from which this process has loaded Kvorum. */
   static String jar() {
-    String path = KvNode.class.getProtectionDomain().getCodeSource().getLocation().getPath();
-    return new File(path).getName();
+    return origin(KvNode.class).getName();
+  }
+
+  static File origin(Class<?> type) {
+    return new File(type.getProtectionDomain().getCodeSource().getLocation().getPath());
   }
 
   static String members(Place place) {

@@ -7,6 +7,7 @@ import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.peer.TargetFactory;
+import io.kvorum.bench.tpcc.Database;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -29,8 +30,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table as a queue. The first process runs the servers, and all processes have workers. A worker
- * deletes the oldest row that is not locked, runs the handler, and commits.
+ * A primary and two standbys, each started by the process of its host. A fourth process has no
+ * server, and runs the terminals.
+ *
+ * <p>For jobs, a table is the queue, and the three hosts have workers. A worker deletes the oldest
+ * row that is not locked, runs the handler, and commits.
  */
 public final class Postgres implements TargetFactory {
 
@@ -39,47 +43,72 @@ public final class Postgres implements TargetFactory {
 
   @Override
   public Target start(Path folder, Place place) throws IOException, InterruptedException {
-    if (!place.host().equals(Servers.HOST)) {
-      throw new LoadFailedException("it runs on loopback only, without delays", null);
-    }
     Path shared = folder.resolveSibling("servers");
-    return new Jobs(
-        shared,
-        place.ports().get(0),
-        place.self() == 0 ? Servers.start(shared, place.ports()) : null);
+    return new Host(
+        Endpoint.of(shared, place, 0),
+        place.self() < place.ports().size() ? Server.start(shared, place) : null,
+        place.self() == 0);
   }
 
-  private record Jobs(Path folder, int port, @Nullable Servers servers) implements Target {
+  private static final class Host implements Target {
+    private final Endpoint primary;
+    private final @Nullable Server server;
+    private final boolean isPrimary;
+    private @Nullable PostgresDatabase database;
+
+    Host(Endpoint primary, @Nullable Server server, boolean isPrimary) {
+      this.primary = primary;
+      this.server = server;
+      this.isPrimary = isPrimary;
+    }
 
     @Override
     public Set<Access> offers() {
-      return Set.of(Access.WORK);
+      return Set.of(Access.WORK, Access.TPCC);
     }
 
     @Override
     public Map<String, String> settings() {
       Map<String, String> settings = new LinkedHashMap<>();
-      settings.put("version", servers == null ? "" : servers.version());
-      settings.put("durability", "WAL fsynced by the primary and one synchronous standby");
-      settings.put("other settings", "defaults; VACUUM ANALYZE before each round; " + TAKE);
+      settings.put("version", server == null ? "" : server.version());
+      settings.put("durability", "WAL fsynced by the primary and one of two standbys");
+      settings.put("other settings", String.join(", ", Server.SETTINGS));
+      settings.put("terminals", "SERIALIZABLE, " + String.join(", ", Session.SETTINGS));
+      settings.put("jobs", "VACUUM ANALYZE before each round; " + TAKE);
       return settings;
     }
 
     @Override
     public boolean leads() {
-      return servers != null;
+      return isPrimary;
+    }
+
+    /* No keys are loaded, so this is the commit that shows whether the delays apply. */
+    @Override
+    public void beforeRound() {
+      try (Connection connection = primary.connect();
+          Statement sql = connection.createStatement()) {
+        sql.execute("CREATE TABLE IF NOT EXISTS jobs (id bigserial PRIMARY KEY, payload text)");
+      } catch (SQLException | IOException e) {
+        throw new LoadFailedException("the queue could not be created: " + e, e);
+      }
+    }
+
+    @Override
+    public Database openDatabase() {
+      database = new PostgresDatabase(primary);
+      return database;
     }
 
     @Override
     public CompletableFuture<?> put(byte[] key, byte[] value) {
-      return CompletableFuture.failedFuture(new UnsupportedOperationException("only jobs"));
+      return CompletableFuture.failedFuture(new UnsupportedOperationException("only tables"));
     }
 
     @Override
     public void fill(Workload workload, int count) {
-      try (Connection connection = Servers.connect(folder, port);
+      try (Connection connection = primary.connect();
           Statement sql = connection.createStatement()) {
-        sql.execute("CREATE TABLE IF NOT EXISTS jobs (id bigserial PRIMARY KEY, payload text)");
         sql.execute(
             "INSERT INTO jobs (payload) SELECT '"
                 + JOB_PAYLOAD
@@ -117,7 +146,7 @@ public final class Postgres implements TargetFactory {
     private long loop(JobHandler handler, CountDownLatch connected, AtomicBoolean isOver)
         throws Exception {
       long received = 0;
-      try (Connection connection = Servers.connect(folder, port);
+      try (Connection connection = primary.connect();
           PreparedStatement take = connection.prepareStatement(TAKE)) {
         connection.setAutoCommit(false);
         connected.countDown();
@@ -138,8 +167,11 @@ public final class Postgres implements TargetFactory {
 
     @Override
     public void close() {
-      if (servers != null) {
-        servers.close();
+      if (database != null) {
+        database.close();
+      }
+      if (server != null) {
+        server.close();
       }
     }
   }
