@@ -35,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code kv tables}, and the refusals of the commands for keys. */
 @Tag("slow")
-@Tag("gate")
 @Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @SuppressWarnings("NullAway.Init")
@@ -75,7 +74,7 @@ final class TablesCommandTest {
             "field id: long, primary key",
             "field town: String, formerly city",
             "index town (town, points)");
-    assertThat(run(0, "tables --json").out())
+    assertThat(run(0, "tables list --json").out())
         .contains(
             "{\"table\":\"read\",\"rows\":12,",
             "{\"name\":\"points\",\"type\":\"int\",\"default\":0}");

@@ -96,7 +96,7 @@ final class UndoFromBackupsTest {
   void aPrefixOverGroupsComesBackOverTls() throws Exception {
     Path certificate = folder.resolve("cert.pem");
     Path key = folder.resolve("key.pem");
-    certify(certificate, key);
+    certify(certificate, key, "IP:127.0.0.1");
     List<String> reach =
         List.of(
             "--at=" + address,
@@ -194,9 +194,12 @@ final class UndoFromBackupsTest {
     }
   }
 
-  private static void certify(Path certificate, Path key) throws InterruptedException {
+  static void certify(Path certificate, Path key, String host) throws InterruptedException {
     String words =
-        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj /CN=n1 -addext subjectAltName=IP:127.0.0.1";
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj /CN="
+            + host
+            + " -addext subjectAltName="
+            + host;
     try {
       Process openssl =
           new ProcessBuilder(

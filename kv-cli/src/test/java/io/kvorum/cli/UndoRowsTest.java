@@ -20,6 +20,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.cli.TableService.Member;
 import io.kvorum.cli.TableService.User;
 import io.kvorum.records.Catalogs;
+import io.kvorum.records.Schedule;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.internal.Json;
@@ -277,7 +278,10 @@ final class UndoRowsTest {
     WorkQueue.builder("jobs", User.class).open(kv).enqueue(user(1));
     String undo = undoToNow("jobs");
     kv.deletePrefix(bytes("jobs/"));
-    WorkQueue<User> restarted = WorkQueue.builder("jobs", User.class).open(kv);
+    WorkQueue<User> restarted =
+        WorkQueue.builder("jobs", User.class)
+            .recurring("daily", Schedule.every(Duration.ofDays(1)), user(2))
+            .open(kv);
 
     run(0, undo);
 

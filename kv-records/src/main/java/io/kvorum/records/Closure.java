@@ -42,7 +42,9 @@ final class Closure {
   Schema check(byte @Nullable [] stored) {
     Schema schema = stored == null ? null : Schema.parse(name, stored);
     if (schema == null || !schema.isClosedBy(owner)) {
-      throw new SchemaException(name, "another command has taken over, so this one has stopped");
+      throw new SchemaException(
+          name,
+          "another command has taken over, so this one has stopped; see the audit log before you repeat it");
     }
     return schema;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KeyRange;
@@ -149,6 +150,12 @@ final class SchemaReversal implements Reversal {
     }
     content.add(rest);
     return content;
+  }
+
+  @Override
+  public boolean isSchedule(byte[] key) {
+    return Stream.of(QueueStore.RECURRING, QueueStore.OCCURRENCE)
+        .anyMatch(path -> KeyRange.prefix((name + "/" + path).getBytes(UTF_8)).contains(key));
   }
 
   @Override

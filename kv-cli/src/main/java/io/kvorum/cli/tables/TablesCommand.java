@@ -49,6 +49,16 @@ public final class TablesCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    return list(keySpace, json);
+  }
+
+  @Command(
+      name = "list",
+      mixinStandardHelpOptions = true,
+      description = "Lists the tables; the default command.")
+  int list(
+      @Mixin KeySpaceOptions keySpace,
+      @Option(names = "--json", description = "print a line of JSON for each table") boolean json) {
     Terminal terminal = Terminal.of(spec);
     List<Description> tables;
     List<byte[]> prefixes = new ArrayList<>();

@@ -170,7 +170,7 @@ final class TableUndo {
     walk(
         finding -> {
           changes += finding.verdict().writes() ? 1 : 0;
-          kept += finding.verdict() == Verdict.KEEP_NEWER ? 1 : 0;
+          kept += isNewerData(finding) ? 1 : 0;
           if (unique != null) {
             unique.add(finding);
           }
@@ -202,12 +202,16 @@ final class TableUndo {
   private void checkUnused() throws IOException {
     walk(
         finding -> {
-          if (finding.verdict().writes() || finding.verdict() == Verdict.KEEP_NEWER) {
+          if (finding.verdict().writes() || isNewerData(finding)) {
             throw new KvException(
                 table
                     + " was used during the undo; stop its producers and workers, and use --overwrite");
           }
         });
+  }
+
+  private boolean isNewerData(Comparison.Finding finding) {
+    return finding.verdict() == Verdict.KEEP_NEWER && !reversal.isSchedule(finding.key());
   }
 
   private void walk(Comparison.Visitor visitor) throws IOException {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the unique values that several rows would have after an undo. It does not use the indexes,
- * which may be damaged or newer than the rows, and needs eight bytes for each value. One thread.
+ * which may be damaged or newer than the rows, but keeps a fingerprint of each value. One thread.
  */
 final class UniqueValues {
 

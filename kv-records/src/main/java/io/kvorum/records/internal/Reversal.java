@@ -40,6 +40,9 @@ public interface Reversal {
   /** The keys that the caller must write, in order: all but the schema and the indexes. */
   List<KeyRange> content();
 
+  /** Whether a key of a queue belongs to a recurring job. A mere open may have written it. */
+  boolean isSchedule(byte[] key);
+
   /** Interprets rows by the resulting schema; empty if the result is not a table. */
   Optional<Rows> rows();
 

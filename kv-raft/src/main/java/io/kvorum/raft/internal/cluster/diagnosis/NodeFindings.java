@@ -230,7 +230,8 @@ public final class NodeFindings {
     return Optional.of(
         Topic.GROWTH.finding(
             "%s%s grows fast: by %s %s keys and %s in the last %s, to %s keys and %s. That makes"
-                + " %s a day, and %s has %s free. Check that old entries are deleted or expire;"
+                + " %s a day, and %s has %s free. After an import or an undo, this is expected."
+                + " Otherwise, check that old entries are deleted or expire;"
                 + " kv sizes shows all prefixes.",
             prefix.length == 0 ? "The store" : "The prefix " + KeyText.of(prefix),
             where(group),
