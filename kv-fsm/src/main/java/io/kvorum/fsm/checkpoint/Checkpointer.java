@@ -64,6 +64,7 @@ public final class Checkpointer {
 
   private static final long APPLY_TIMEOUT_MILLIS = 60_000;
   private static final long TURN_TIMEOUT_MILLIS = 60_000;
+  private static final long UNLIMITED_MILLIS = TimeUnit.DAYS.toMillis(365);
   private static final long IDLE_SECONDS = 5;
   private static final long AGAIN_NANOS = 10_000_000;
 
@@ -575,15 +576,14 @@ public final class Checkpointer {
     }
   }
 
-  /** Installs the checkpoint that Ratis has put in place; durable on return. */
+  /**
+   * Installs the checkpoint that Ratis has put in place; durable on return. Like a write, it waits
+   * for a slow disk: Ratis does not try again, so a timeout would stop a sound replica.
+   */
   public void resume() {
+    turn.lock();
     try {
-      awaitTurn(TURN_TIMEOUT_MILLIS);
-    } catch (IOException e) {
-      throw fail(e);
-    }
-    try {
-      awaitApplied(APPLY_TIMEOUT_MILLIS);
+      awaitApplied(UNLIMITED_MILLIS);
       checkpoints.syncInstalled();
       checkpoints.load(store.appliedPosition());
       installIfAhead();

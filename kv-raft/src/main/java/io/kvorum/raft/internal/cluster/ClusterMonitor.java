@@ -148,6 +148,7 @@ public final class ClusterMonitor implements FurtherGroups {
         .lifecycle()
         .failure()
         .ifPresent(why -> status.setFailure(String.valueOf(why.getMessage())));
+    replica.health().brokenLink().ifPresent(status::setBrokenLink);
     RaftGroup.Configuration members = replica.server().configuration();
     return members.index() < 0
         ? status

@@ -251,7 +251,7 @@ public final class ClusterView {
 
   /**
    * Whether this node's replica can get no leader any more: too many of its voters answer without a
-   * replica that counts this node.
+   * replica that counts this node, or have left the cluster. At least one of them must answer.
    */
   boolean isAbandoned(String group) {
     Set<String> voters = replica(own.getId(), group).getVotersMap().keySet();
@@ -263,7 +263,8 @@ public final class ClusterView {
                     && reporters().contains(node)
                     && !replica(node, group).hasFailure()
                     && !replica(node, group).containsVoters(own.getId()));
-    return !gone.isEmpty() && voters.size() - gone.size() <= voters.size() / 2;
+    Set<String> left = select(voters, node -> members.containsKey(node) && !gone.contains(node));
+    return !gone.isEmpty() && left.size() <= voters.size() / 2;
   }
 
   /**

@@ -200,32 +200,30 @@ public final class Node<E extends NodeExtension> {
 
     @Override
     public CompletableFuture<Boolean> isExcused() {
-      return started().stream()
-          .map(Replica::isExcused)
-          .reduce((one, other) -> one.thenCombine(other, Boolean::logicalOr))
-          .orElseThrow();
+      return replicas.first().isExcused();
     }
 
     @Override
     public CompletableFuture<?> selfTest() {
-      return CompletableFuture.allOf(
-          started().stream().map(Replica::selfTest).toArray(CompletableFuture<?>[]::new));
+      return replicas.first().selfTest();
+    }
+
+    @Override
+    public List<Replica> additional() {
+      List<Replica> started = new ArrayList<>();
+      replicas.further().values().forEach(hosted -> hosted.started().ifPresent(started::add));
+      return started;
     }
 
     /* The steps that need the least memory come first. */
     @Override
     public void stop(StoreFailedException reason) {
       boolean unused = lifecycle().fail(reason);
-      List<Replica> all = started();
+      List<Replica> all = additional();
+      all.add(0, replicas.first());
       all.forEach(replica -> replica.state().lifecycle().fail(reason));
       callbacks.ifPresent(Callbacks::wake);
       all.forEach(Replica::stopAfterFailure);
-    }
-
-    private List<Replica> started() {
-      List<Replica> all = new ArrayList<>(List.of(replicas.first()));
-      replicas.further().values().forEach(hosted -> hosted.started().ifPresent(all::add));
-      return all;
     }
   }
 
@@ -253,7 +251,10 @@ public final class Node<E extends NodeExtension> {
 
     @Override
     public Optional<String> unready() {
-      return seeds.flatMap(SeedDiscovery::unready).or(extension::unready);
+      return watchdog
+          .unready()
+          .or(() -> seeds.flatMap(SeedDiscovery::unready))
+          .or(extension::unready);
     }
 
     @Override
@@ -277,6 +278,11 @@ public final class Node<E extends NodeExtension> {
     @Override
     public TimestampSource timestamps(ReadProto.Scope scope) {
       return extension.timestamps(group, scope);
+    }
+
+    @Override
+    public Optional<String> unready() {
+      return watchdog.unready();
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Transit;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -36,7 +37,7 @@ final class AppendStream {
    * wait is longer for a long message, and doubles each time that it was in vain.
    */
   private static final long PATIENCE_MILLIS = 3_000;
-  private static final int SLOWEST_BYTES_PER_MILLI = 64;
+
   private static final int MAX_DOUBLINGS = 5;
 
   private final String name;
@@ -49,6 +50,7 @@ final class AppendStream {
   private int timeouts; // since it last answered
   private long pausedUntil;
   private volatile boolean isPauseOver;
+  private volatile Transit transit = Transit.NONE;
 
   /**
    * Both callbacks run on the network's thread.
@@ -90,6 +92,11 @@ final class AppendStream {
     call.send(message, now);
   }
 
+  /** Whether a long message may still be on a slow link. Any thread. */
+  boolean isSending(long now) {
+    return transit.isSlow(now);
+  }
+
   /** The next answer; null if there is none now. */
   @Nullable AppendEntriesReplyProto poll(long now) {
     AppendEntriesReplyProto answer = call == null ? null : call.poll(now);
@@ -124,6 +131,7 @@ final class AppendStream {
     if (call != null) {
       call.grpc.cancel("the leader has ended the stream", null);
       call = null;
+      transit = Transit.NONE;
     }
   }
 
@@ -165,6 +173,7 @@ final class AppendStream {
         longest = 0;
       }
       longest = Math.max(longest, message.getSerializedSize());
+      noteTransit();
       grpc.sendMessage(message);
     }
 
@@ -173,12 +182,20 @@ final class AppendStream {
       if (answer != null) {
         unanswered--;
         waitsSince = now;
+        noteTransit();
       }
       return answer;
     }
 
+    private void noteTransit() {
+      transit =
+          unanswered > 0 && Transit.isLong(longest)
+              ? new Transit(waitsSince, (long) longest << timeouts)
+              : Transit.NONE;
+    }
+
     boolean isOverdue(long now) {
-      long millis = (PATIENCE_MILLIS + longest / SLOWEST_BYTES_PER_MILLI) << timeouts;
+      long millis = (PATIENCE_MILLIS + Transit.maxMillis(longest)) << timeouts;
       return unanswered > 0 && now - waitsSince > TimeUnit.MILLISECONDS.toNanos(millis);
     }
 

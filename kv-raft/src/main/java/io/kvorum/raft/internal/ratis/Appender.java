@@ -235,6 +235,11 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
   }
 
   @Override
+  public boolean isSending() {
+    return appends.isSending(Ticker.SYSTEM.nanos()) && !replication.isAway();
+  }
+
+  @Override
   public @Nullable String problem() {
     return catchUp.problem();
   }

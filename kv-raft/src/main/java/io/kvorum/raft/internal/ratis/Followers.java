@@ -33,6 +33,11 @@ public final class Followers {
     /** Why the follower does not keep up; null while it does. */
     @Nullable String problem();
 
+    /** Whether a long append may still be on its way to the follower. */
+    default boolean isSending() {
+      return false;
+    }
+
     /** Has Ratis give the follower up, if it is a newcomer. */
     void abandon();
 
@@ -107,6 +112,13 @@ public final class Followers {
               byReplica.computeIfAbsent(id, first -> new ArrayList<>()).add(follower));
     }
     return byReplica;
+  }
+
+  /** Whether a long append of any group may still be on its way. */
+  boolean isSending() {
+    return followers.values().stream()
+        .flatMap(ofGroup -> ofGroup.values().stream())
+        .anyMatch(Follower::isSending);
   }
 
   Optional<Follower> find(UUID group, String id) {

@@ -411,6 +411,11 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   }
 
   @Override
+  public boolean isSending() {
+    return followers.isSending();
+  }
+
+  @Override
   public ConcurrentMap<String, String> heldBack() {
     return followers.heldBack(group());
   }

@@ -3,8 +3,14 @@ package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.StoreFailedException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -19,8 +25,11 @@ import org.slf4j.LoggerFactory;
  *   <li>An error that has interrupted the node's own work stops the node, because that work is half
  *       done. It arrives through {@link Scheduler#fail}.
  *   <li>Futures, Ratis, gRPC and Netty also swallow errors. So after the heap has run out, on any
- *       thread of the process, the node must pass a self-test, or it stops. Some collectors give
- *       the same sign without an error, so the test waits while the node has an excuse.
+ *       thread of the process, each replica must pass a self-test, or the node stops. Some
+ *       collectors give the same sign without an error, so a replica's test waits while the replica
+ *       has an excuse.
+ *   <li>A node whose timers stand still is not ready. That alone does not stop it, because the
+ *       timers may be waiting for a disk.
  * </ol>
  *
  * <p>The watchdog has its own thread, because the timer may be the victim, and a new thread may not
@@ -31,17 +40,29 @@ public final class Watchdog implements AutoCloseable {
   /** For a self-test. Counted in rounds, so a pause of the process uses up only one of them. */
   static final int TEST_ROUNDS = 20;
 
+  static final int SILENT_ROUNDS = 10;
+
   private static final int ROUNDS_PER_ATTEMPT = 4;
   private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
 
-  /** The node that is watched. */
-  public interface Subject {
-
-    /** Whether a slow disk, a missing majority or catching up keeps a sound node from serving. */
+  /** A replica that can test itself. */
+  public interface Part {
+    /**
+     * Whether a cause outside the process, such as a disk, a link or another node, may keep it from
+     * serving.
+     */
     CompletableFuture<Boolean> isExcused();
 
-    /** Completes normally once the node has shown that it serves. */
+    /** Completes normally once it has shown that it serves. */
     CompletableFuture<?> selfTest();
+  }
+
+  /** The node that is watched. As a part, it stands for its first group. */
+  public interface Subject extends Part {
+    /** The replicas of its additional groups. */
+    default List<? extends Part> additional() {
+      return List.of();
+    }
 
     /** Stops the node for good. Repeated in each round, because it may fail halfway. */
     void stop(StoreFailedException reason);
@@ -50,8 +71,7 @@ public final class Watchdog implements AutoCloseable {
   private final String node;
   private final Scheduler scheduler;
   private final BooleanSupplier heapRanOut;
-  private final AtomicLong survived = new AtomicLong(); // the last shortage with a passed test
-  private final AtomicBoolean resetsRounds = new AtomicBoolean();
+  private final AtomicInteger silentRounds = new AtomicInteger(); // since the timer last ran
 
   // Written under the monitor.
   private volatile @Nullable Throwable failure;
@@ -61,7 +81,8 @@ public final class Watchdog implements AutoCloseable {
 
   // Confined to the watchdog's thread.
   private long shortages;
-  private int rounds;
+  private final Map<Part, Trial> trials = new HashMap<>();
+  private boolean isUntested;
   private @Nullable StoreFailedException reason;
 
   Watchdog(String node, Scheduler scheduler, BooleanSupplier heapRanOut) {
@@ -72,7 +93,16 @@ public final class Watchdog implements AutoCloseable {
 
   /** Starts the rounds; once. An earlier failure stops the node now. */
   public void start(Subject subject, Duration period) {
+    scheduler.every(period.toNanos(), () -> silentRounds.set(0));
     scheduler.start("kvorum-" + node + "-watchdog", () -> run(subject, period.toMillis()));
+  }
+
+  /** Why the node is not ready; empty while its timers run. Never waits. */
+  public Optional<String> unready() {
+    return silentRounds.get() < SILENT_ROUNDS
+        ? Optional.empty()
+        : Optional.of(
+            "the node's timers are blocked; check its disk, take a thread dump, and restart it");
   }
 
   synchronized void fail(Throwable cause) {
@@ -110,55 +140,34 @@ public final class Watchdog implements AutoCloseable {
   }
 
   void round(Subject subject) {
+    silentRounds.incrementAndGet();
     if (heapRanOut.getAsBoolean()) {
       shortages++;
+      isUntested = true;
     }
     Throwable cause = failure;
     if (cause != null) {
       stop(subject, cause);
-    } else if (isUntested()) {
+    } else if (isUntested) {
       test(subject);
     }
   }
 
-  private boolean isUntested() {
-    return survived.get() < shortages;
-  }
-
   private void test(Subject subject) {
-    if (resetsRounds.getAndSet(false)) {
-      rounds = 0;
+    List<Part> parts = new ArrayList<>(subject.additional());
+    parts.add(subject);
+    trials.keySet().retainAll(parts);
+    boolean haveAllPassed = true;
+    for (Part part : parts) {
+      if (!trials.containsKey(part)) {
+        trials.put(part, new Trial(part));
+      }
+      haveAllPassed &= trials.get(part).round();
     }
-    if (rounds >= TEST_ROUNDS) {
-      fail(new IllegalStateException("the node does not write and read any more"));
-    } else if (rounds++ % ROUNDS_PER_ATTEMPT == 0) {
-      long shortage = shortages;
-      // Not on this thread: the test may wait for a lock that an error has left locked.
-      scheduler.later(0, () -> attempt(subject, shortage));
+    if (haveAllPassed) {
+      isUntested = false;
+      trials.clear();
     }
-  }
-
-  private void attempt(Subject subject, long shortage) {
-    var unused =
-        subject
-            .isExcused()
-            .thenAccept(
-                isExcused -> {
-                  if (isExcused) {
-                    resetsRounds.set(true);
-                  } else { // not on the network's thread
-                    scheduler.later(
-                        0,
-                        () -> {
-                          var unusedToo = subject.selfTest().thenRun(() -> passed(shortage));
-                        });
-                  }
-                });
-  }
-
-  private void passed(long shortage) {
-    resetsRounds.set(true);
-    survived.accumulateAndGet(shortage, Math::max);
   }
 
   private void stop(Subject subject, Throwable cause) {
@@ -177,7 +186,7 @@ public final class Watchdog implements AutoCloseable {
     } else {
       text.append(cause.getMessage());
     }
-    if (isUntested() && !(cause instanceof OutOfMemoryError)) {
+    if (isUntested && !(cause instanceof OutOfMemoryError)) {
       text.append(", after the heap of this JVM ran short (look for an OutOfMemoryError)");
     }
     return text.append("; restart the process, and keep its data directory").toString();
@@ -187,5 +196,58 @@ public final class Watchdog implements AutoCloseable {
   public synchronized void close() {
     closed = true;
     notifyAll();
+  }
+
+  /** The self-test of one part. The excuse of one part does not cover the others. */
+  private final class Trial {
+    private final Part part;
+    private final AtomicLong survived = new AtomicLong(); // the last shortage with a passed test
+    private final AtomicBoolean resetsRounds = new AtomicBoolean();
+    private int rounds; // confined to the watchdog's thread
+
+    Trial(Part part) {
+      this.part = part;
+    }
+
+    /** Returns whether the part has passed since the last shortage. */
+    boolean round() {
+      long shortage = shortages;
+      if (survived.get() >= shortage) {
+        return true;
+      }
+      if (resetsRounds.getAndSet(false)) {
+        rounds = 0;
+      }
+      if (rounds >= TEST_ROUNDS) {
+        fail(new IllegalStateException("the node does not write and read any more"));
+      } else if (rounds++ % ROUNDS_PER_ATTEMPT == 0) {
+        // Not on this thread: the test may wait for a lock that an error has left locked.
+        scheduler.later(0, () -> attempt(shortage));
+      }
+      return false;
+    }
+
+    private void attempt(long shortage) {
+      var unused =
+          part.isExcused()
+              .thenAccept(
+                  isExcused -> {
+                    if (isExcused) {
+                      resetsRounds.set(true);
+                    } else { // not on the network's thread
+                      scheduler.later(0, () -> run(shortage));
+                    }
+                  });
+    }
+
+    private void run(long shortage) {
+      var unused =
+          part.selfTest()
+              .thenRun(
+                  () -> {
+                    resetsRounds.set(true);
+                    survived.accumulateAndGet(shortage, Math::max);
+                  });
+    }
   }
 }

@@ -20,7 +20,12 @@ import org.jspecify.annotations.Nullable;
  */
 record RaftMessage(UUID group, String from, String to, @Nullable UUID history, Body body) {
 
-  sealed interface Body {}
+  sealed interface Body {
+    /** The bytes that count on a slow link. */
+    default long bytes() {
+      return 0;
+    }
+  }
 
   /** A message of a leader. Its answer goes to {@link #answer}. */
   sealed interface OfLeader extends Body {
@@ -48,7 +53,12 @@ record RaftMessage(UUID group, String from, String to, @Nullable UUID history, B
       Map<String, Long> commits,
       Map<String, String> addresses,
       Reply<Ack> answer)
-      implements OfLeader {}
+      implements OfLeader {
+    @Override
+    public long bytes() {
+      return entries.stream().mapToLong(LogEntryProto::getSerializedSize).sum();
+    }
+  }
 
   /** A checkpoint: its files by their paths, and the newest committed members. */
   record Install(

@@ -16,6 +16,7 @@ import io.kvorum.raft.internal.group.raft.RaftGroup.Configuration;
 import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.rules.CommitRule;
 import io.kvorum.raft.internal.group.rules.Replication;
+import io.kvorum.raft.internal.runtime.Transit;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.world.RaftMessage.Ack;
 import java.io.IOException;
@@ -62,6 +63,7 @@ final class SimLeader {
     private long calls;
     private long unanswered = -1; // the call of the newest append, until it has an answer
     private long waitsSince;
+    private long longest; // append, since all were answered
     private int timeouts;
     private long alarmNanos = -1;
 
@@ -73,8 +75,20 @@ final class SimLeader {
       return !hasEnded && equals(followers.get(name));
     }
 
+    boolean isSending() {
+      return unanswered >= 0
+          && new Transit(waitsSince, longest << timeouts).isSlow(kernel.nanos())
+          && !replication.isAway();
+    }
+
+    /* No broken stream reports a lost message here, so a long one gets time only on a slow link. */
+    private long patienceNanos() {
+      long transfer = replica.node.isThrottled() ? Transit.maxMillis(longest) : 0;
+      return (beatNanos() + MILLISECONDS.toNanos(transfer)) << timeouts;
+    }
+
     void tick() {
-      if (unanswered >= 0 && kernel.nanos() - waitsSince >= beatNanos() << timeouts) {
+      if (unanswered >= 0 && kernel.nanos() - waitsSince >= patienceNanos()) {
         unanswered = -1;
         timeouts = Math.min(timeouts + 1, MAX_DOUBLINGS);
         replication.lost();
@@ -170,9 +184,11 @@ final class SimLeader {
 
         @Override
         public long send(long committed, boolean isProbe, long now) {
+          long bytes = entries.stream().mapToLong(LogEntryProto::getSerializedSize).sum();
+          longest = unanswered < 0 ? bytes : Math.max(longest, bytes);
           transmit(first - 1, entries, committed);
           next = lastIndex() + 1;
-          return entries.stream().mapToLong(LogEntryProto::getSerializedSize).sum();
+          return bytes;
         }
       };
     }
@@ -492,6 +508,10 @@ final class SimLeader {
     if (follower != null && follower.replication.oweCommitIndex()) {
       later(0, follower::pass);
     }
+  }
+
+  boolean isSending() {
+    return followers.values().stream().anyMatch(Follower::isSending);
   }
 
   Optional<RaftGroup.Progress> progress(String name) {

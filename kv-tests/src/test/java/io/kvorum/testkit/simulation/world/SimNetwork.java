@@ -64,6 +64,8 @@ public final class SimNetwork {
   private final Map<String, Integer> unreliable = new HashMap<>();
   private final Map<String, Integer> hidden = new HashMap<>();
   private final Set<Socket> sockets = new LinkedHashSet<>();
+  private final Map<Direction, Long> busyUntil = new HashMap<>();
+  private int bytesPerMilli; // 0: unlimited
   private long requestBytes;
 
   public SimNetwork(Kernel kernel) {
@@ -99,6 +101,32 @@ public final class SimNetwork {
   public Runnable delay(String machine, long nanos) {
     delays.put(machine, nanos);
     return () -> delays.remove(machine);
+  }
+
+  /**
+   * Limits the bandwidth of all links, until the result is run. Appends wait for each other, and so
+   * do forwarded writes. Other messages overtake them, as they do on streams of their own.
+   */
+  public Runnable throttle(int bytesPerMilli) {
+    this.bytesPerMilli = bytesPerMilli;
+    return () -> this.bytesPerMilli = 0;
+  }
+
+  boolean isThrottled() {
+    return bytesPerMilli > 0;
+  }
+
+  private void afterTransfer(Endpoint from, Endpoint to, long bytes, Runnable sent) {
+    if (bytes == 0 || !isThrottled()) {
+      sent.run();
+      return;
+    }
+    Direction link = new Direction(from.machine, to.machine);
+    long end =
+        Math.max(kernel.nanos(), busyUntil.getOrDefault(link, 0L))
+            + MILLISECONDS.toNanos(bytes) / bytesPerMilli;
+    busyUntil.put(link, end);
+    from.process.later(end - kernel.nanos(), sent);
   }
 
   /** Loses so many of 100 Raft messages from or to a machine, and repeats as many. */
@@ -158,14 +186,17 @@ public final class SimNetwork {
   boolean send(Endpoint from, String address, RaftMessage message) {
     Port port = find(address);
     if (port != null) {
-      carry(
-          from,
-          port.endpoint(),
+      Runnable arrival =
           () -> {
             if (port.equals(ports.get(address))) {
               port.receive(message);
             }
-          });
+          };
+      afterTransfer(
+          from,
+          port.endpoint(),
+          message.body().bytes(),
+          () -> carry(from, port.endpoint(), arrival));
     }
     return port != null;
   }
@@ -331,8 +362,11 @@ public final class SimNetwork {
       requestBytes += encoded.size();
       Call call = new Call(++calls, encoded, new CompletableFuture<>());
       unanswered.put(call.number, call);
-      if (open != null) {
-        send(open, call);
+      Open on = open;
+      if (on != null) {
+        boolean isWrite =
+            request instanceof PeerRequest.Submit || request instanceof PeerRequest.SubmitAll;
+        afterTransfer(caller, on.out.to, isWrite ? encoded.size() : 0, () -> send(on, call));
       }
       return call.answer;
     }

@@ -96,6 +96,14 @@ final class SimRaft implements Environment.Raft, SimNetwork.Port {
     return groups.values().stream().anyMatch(SimReplica::isElected);
   }
 
+  boolean isSending() {
+    return groups.values().stream().anyMatch(SimReplica::isSendingOwnLog);
+  }
+
+  boolean isThrottled() {
+    return machine.network().isThrottled();
+  }
+
   void crash() throws IOException {
     for (SimReplica replica : groups.values()) {
       replica.crash();

@@ -728,6 +728,15 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
   }
 
   @Override
+  public boolean isSending() {
+    return node.isSending();
+  }
+
+  boolean isSendingOwnLog() {
+    return office != null && office.isSending();
+  }
+
+  @Override
   public Set<String> silentSince(long millis) {
     return others().stream()
         .filter(peer -> progress(peer).filter(seen -> seen.silentMillis() > millis).isPresent())

@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 enum Topic {
   STOPPED_REPLICA(10),
   NO_LEADER(20),
+  BROKEN_LINK(25),
   SILENT_NODE(30),
   UNFIT_NODE(40),
   SLOW_DISK(50),

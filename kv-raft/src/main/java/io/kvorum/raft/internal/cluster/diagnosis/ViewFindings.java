@@ -5,6 +5,7 @@ import io.kvorum.raft.internal.cluster.ClusterView;
 import io.kvorum.raft.internal.cluster.placement.Layout;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
 import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -62,6 +63,12 @@ final class ViewFindings {
                 found.add(stopped(node, group, replica.getFailure()));
               }
             });
+    status.getGroupsMap().values().stream()
+        .filter(ReplicaStatusProto::hasBrokenLink)
+        .map(ReplicaStatusProto::getBrokenLink)
+        .distinct()
+        .sorted()
+        .forEach(link -> found.add(brokenLink(node, link)));
     if (status.hasUnfit()) {
       found.add(
           Topic.UNFIT_NODE.finding(
@@ -74,6 +81,13 @@ final class ViewFindings {
               "%s has not caught up: %s. Stop no other node until it has.",
               node, status.hasBehind() ? status.getBehind() : status.getGroupsBehind()));
     }
+  }
+
+  private static Finding brokenLink(String node, String link) {
+    return Topic.BROKEN_LINK.finding(
+        "%s cannot reach its leader %s, so its calls fail. The opposite direction works. Check"
+            + " that address, and the rules for outgoing connections of %s.",
+        node, link, node);
   }
 
   static Finding stopped(String node, String group, String why) {

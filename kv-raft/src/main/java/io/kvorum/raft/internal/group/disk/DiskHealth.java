@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,9 +62,13 @@ public final class DiskHealth {
   private final DiskWaits[] waits;
   private final long tickMillis;
 
+  // Written under the monitor. Readers do not take it: a sample may wait for the log's lock.
+  private volatile boolean outpaced;
+  private volatile boolean othersAreFit;
+  private volatile boolean hangs;
+  private volatile long waitMillis;
+
   // Guarded by this.
-  private boolean outpaced;
-  private boolean othersAreFit;
   private boolean consulting;
   private long tickedMillis;
   private int leaderless;
@@ -98,7 +101,7 @@ public final class DiskHealth {
   }
 
   /** Why this replica should not lead; empty if it may. */
-  public synchronized Optional<String> unfit() {
+  public Optional<String> unfit() {
     Optional<String> low = lowSpace();
     return low.isPresent() ? low : slowOrDamaged();
   }
@@ -107,7 +110,7 @@ public final class DiskHealth {
    * Why calls should go to other replicas; empty if they need not. Low space is a reason only while
    * the fit replicas are a majority: disks of one size run low together, and reads still work.
    */
-  public synchronized Optional<String> unready() {
+  public Optional<String> unready() {
     return othersAreFit ? unfit() : slowOrDamaged();
   }
 
@@ -124,14 +127,14 @@ public final class DiskHealth {
   }
 
   private Optional<String> slowOrDamaged() {
-    return outpaced || hangs()
+    return outpaced || hangs
         ? Optional.of("the disk is slow or hangs: a write has waited for " + waitMillis() + " ms")
         : damage.get();
   }
 
   /** The longest recent wait for the disk. */
-  public synchronized long waitMillis() {
-    return tickMillis * Stream.of(waits).mapToInt(DiskWaits::longest).max().orElse(0);
+  public long waitMillis() {
+    return waitMillis;
   }
 
   /* No streams on the path of a tick: each group of a node takes it several times a second. */
@@ -143,13 +146,16 @@ public final class DiskHealth {
     return ticks >= SLOW_TICKS;
   }
 
-  private boolean hangs() {
+  private void sampleWriters(boolean punctual) {
+    int current = 0;
+    int longest = 0;
     for (DiskWaits writer : waits) {
-      if (writer.current() >= HANGING_TICKS) {
-        return true;
-      }
+      writer.tick(punctual);
+      current = Math.max(current, writer.current());
+      longest = Math.max(longest, writer.longest());
     }
-    return false;
+    waitMillis = tickMillis * longest;
+    hangs = current >= HANGING_TICKS;
   }
 
   void tick(long nowMillis) {
@@ -173,9 +179,7 @@ public final class DiskHealth {
     // A late tick says that the process lacks the processor, and its writers may lack it too.
     boolean punctual = nowMillis - tickedMillis < 2 * tickMillis;
     tickedMillis = nowMillis;
-    for (DiskWaits writer : waits) {
-      writer.tick(punctual);
-    }
+    sampleWriters(punctual);
     outpaced &= isSlow();
     othersAreFit &= reserve.isLow();
 
@@ -211,7 +215,7 @@ public final class DiskHealth {
     Voters voters = group.voters();
     othersAreFit = voters.isMajority(fit.keySet());
     outpaced = isSlow() && voters.isMajority(quick.keySet());
-    Map<String, PeerAnswer.NodeStatus> better = outpaced || hangs() ? quick : fit;
+    Map<String, PeerAnswer.NodeStatus> better = outpaced || hangs ? quick : fit;
     if (!leads() || unfit().isEmpty() || !voters.isMajority(better.keySet())) {
       return Set.of();
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.disk;
 
-import java.util.Arrays;
 import java.util.function.LongSupplier;
 
 /**
@@ -69,6 +68,10 @@ final class DiskWaits {
    * write. An older stall that quick writes have followed does not count.
    */
   int longest() {
-    return Math.max(last, Arrays.stream(recent).max().orElseThrow());
+    int longest = last;
+    for (int wait : recent) {
+      longest = Math.max(longest, wait);
+    }
+    return longest;
   }
 }

@@ -33,12 +33,16 @@ public final class CaughtUp {
   private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long UNKNOWN = -1;
+  private static final String CATCHING_UP = "the replica is catching up: ";
 
   /** The bytes of the large values of the group, on this node. */
   public interface Blobs {
+    /** Begins to look for the blobs up to an applied log index. May read the store. */
+    void require(long index);
 
     /**
      * Why the blobs up to an applied log index are not all here; empty if they are, or are lost.
+     * Never waits.
      */
     Optional<String> lacking(long index);
 
@@ -84,19 +88,21 @@ public final class CaughtUp {
 
   /** Keeps the answer up to date, until the timer is closed. */
   public void start(Scheduler scheduler) {
-    scheduler.atNextTick(
-        goal.get() == UNKNOWN ? SOON_NANOS : POLL_NANOS,
-        () -> {
-          try {
-            Optional<String> unused = behind();
-          } finally {
-            start(scheduler);
-          }
-        });
+    try {
+      if (obstacle().isEmpty()) {
+        findGoal();
+      }
+    } finally {
+      scheduler.atNextTick(goal.get() == UNKNOWN ? SOON_NANOS : POLL_NANOS, () -> start(scheduler));
+    }
   }
 
-  /** Why the replica has not caught up; empty if it has. Waits for no other replica. */
+  /** Why the replica has not caught up; empty if it has. Never waits. */
   public Optional<String> behind() {
+    return obstacle().or(() -> towardsGoal().map(why -> CATCHING_UP + why));
+  }
+
+  private Optional<String> obstacle() {
     boolean isLed = server.leader().isPresent();
     if (isLed) { // without a leader, how far the group is stays unknown
       delay.poll();
@@ -112,16 +118,26 @@ public final class CaughtUp {
     } else if (!isMember()) {
       return Optional.of("the replica is not a member of the group yet: it gets the data");
     } else if (!isAdmitted.getAsBoolean()) {
-      return Optional.of("the replica is catching up: it does not vote yet");
+      return Optional.of(CATCHING_UP + "it does not vote yet");
     }
-    return (isLate ? Optional.of(entriesLeft()) : towardsGoal())
-        .map(why -> "the replica is catching up: " + why);
+    return isLate ? Optional.of(CATCHING_UP + entriesLeft()) : Optional.empty();
   }
 
-  /** The replica has just applied all entries that a linearizable read needs. */
+  /**
+   * The replica has just applied all entries that a linearizable read needs. May read the store.
+   */
   public void confirm() {
-    if (isMember() && isAdmitted.getAsBoolean()) {
-      goal.compareAndSet(UNKNOWN, applied.applied().index());
+    if (goal.get() == UNKNOWN && isMember() && isAdmitted.getAsBoolean()) {
+      long index = applied.applied().index();
+      blobs.require(index);
+      goal.compareAndSet(UNKNOWN, index);
+    }
+  }
+
+  /** The first entry of a term was applied. Its leader is ready before its first write returns. */
+  public void termApplied() {
+    if (server.isElected() && applied.applied().term() == server.term()) {
+      confirm();
     }
   }
 
@@ -145,7 +161,7 @@ public final class CaughtUp {
         + " entries of the log are to be applied";
   }
 
-  private Optional<String> towardsGoal() {
+  private void findGoal() {
     if (server.isReadyLeader()) {
       confirm();
     } else if (goal.get() == UNKNOWN && asking.compareAndSet(false, true)) {
@@ -155,6 +171,9 @@ public final class CaughtUp {
               .thenRun(this::confirm)
               .whenComplete((nothing, error) -> asking.set(false));
     }
+  }
+
+  private Optional<String> towardsGoal() {
     long index = goal.get();
     return index == UNKNOWN
         ? Optional.of("it waits for the leader's newest entries")

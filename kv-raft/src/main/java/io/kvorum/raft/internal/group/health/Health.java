@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.group.health;
 
 import io.kvorum.raft.internal.group.disk.DiskHealth;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
-import io.kvorum.raft.internal.group.write.DiskReserve;
 import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.runtime.Lifecycle;
@@ -11,28 +10,35 @@ import io.kvorum.raft.observe.HealthAnswer;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Whether a replica may go on, and whether it can serve. Thread-safe. */
+/**
+ * Whether a replica may go on, and whether it can serve. Thread-safe.
+ *
+ * <p>No method waits: none touches the disk, the log or the network, or takes a lock that is held
+ * during such work. Timers gather the facts.
+ */
 public final class Health {
 
   private final RaftGroup server;
   private final CaughtUp caughtUp;
-  private final DiskReserve reserve;
+
   private final DiskHealth fitness;
   private final ProgressCheck progress;
+  private final Supplier<Optional<String>> brokenLink;
   private final Lifecycle lifecycle;
   private final Supplier<Optional<FurtherGroups>> further;
   private final Supplier<Optional<String>> unready;
 
   /**
+   * @param brokenLink describes the leader, if this replica cannot call it
    * @param further returns the other groups of the node, if this replica reports for them
    * @param unready returns a reason of the node against being ready
    */
   public Health(
       RaftGroup server,
       CaughtUp caughtUp,
-      DiskReserve reserve,
       DiskHealth fitness,
       ProgressCheck progress,
+      Supplier<Optional<String>> brokenLink,
       Lifecycle lifecycle,
       Supplier<Optional<FurtherGroups>> further,
       Supplier<Optional<String>> unready) {
@@ -40,7 +46,7 @@ public final class Health {
     this.further = further;
     this.server = server;
     this.caughtUp = caughtUp;
-    this.reserve = reserve;
+    this.brokenLink = brokenLink;
     this.fitness = fitness;
     this.progress = progress;
     this.lifecycle = lifecycle;
@@ -64,10 +70,11 @@ public final class Health {
 
   /** Whether calls should be sent to this replica now. */
   public HealthAnswer ready() {
-    reserve.poll();
+
     return ended()
         .or(unready)
         .or(fitness::unready)
+        .or(this::cutOff)
         .or(caughtUp::behind)
         .or(progress::unready)
         .or(this::groupsBehind)
@@ -80,15 +87,24 @@ public final class Health {
     NodeStatusProto.Builder status = NodeStatusProto.newBuilder();
     further.get().ifPresent(groups -> groups.describe(status));
     groupsBehind().ifPresent(status::setGroupsBehind);
-    ended().or(caughtUp::behind).ifPresent(status::setBehind);
+    ended().or(this::cutOff).or(caughtUp::behind).ifPresent(status::setBehind);
     fitness.unfit().ifPresent(status::setUnfit);
-    status.setRunsMillis(caughtUp.runsMillis());
+    status.setRunsMillis(caughtUp.runsMillis()).setIsSending(server.isSending());
     return new PeerAnswer.NodeStatus(status.setDiskWaitMillis(fitness.waitMillis()).build());
   }
 
   /** Why the replica makes no progress; empty if it does. */
   public Optional<String> stalled() {
-    return progress.unready();
+    return cutOff().or(progress::unready);
+  }
+
+  /** The leader, its address and the cause, if this replica cannot call it. */
+  public Optional<String> brokenLink() {
+    return brokenLink.get();
+  }
+
+  private Optional<String> cutOff() {
+    return brokenLink().map(link -> "the replica cannot reach its leader " + link);
   }
 
   /** Whether its disk, or a stall, keeps this replica from leading. */

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>While work moves, or there is none, the check sends nothing and writes nothing.
  *   <li>A tick counts against the replica only if it is punctual, and a majority with the leader
- *       has answered in time, has caught up, and waits for no disk.
+ *       has answered in time, has caught up, and waits neither for a disk nor for a slow link.
  *   <li>After {@link #STALLED_TICKS} of those the replica is not ready, and a leader gives way. The
  *       check makes calls of its own, so the replica becomes ready again without its users.
  *   <li>Time alone never stops a node. It stops after {@link #OVERTAKINGS} entries, each sent after

@@ -212,6 +212,12 @@ public interface RaftGroup {
   /** A replica to which this replica sends the log; empty unless this replica leads. */
   Optional<Progress> progress(String follower);
 
+  /**
+   * Whether a long append of this node may still be on a slow link. The appends of all its groups
+   * count, because they share the links.
+   */
+  boolean isSending();
+
   /** The voters that this replica, the leader, has not heard from for the given time. */
   Set<String> silentSince(long millis);
 

@@ -8,15 +8,18 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Wire;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Transit;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.nio.channels.UnresolvedAddressException;
 import java.security.cert.CertificateException;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -45,6 +48,9 @@ final class PeerLink {
 
   /* A failure this old says nothing: no caller may have asked since, and the peer may be back. */
   private static final long OLD_NEWS_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /* An idle connection can die silently, so an answer this old proves nothing. */
+  private static final long PROOF_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final String WAY_BACK =
       "; stop the side that is not wanted, move its data directories away, and let it join";
@@ -97,6 +103,7 @@ final class PeerLink {
     final Network.Connection line = network.dial(address, longestMessage, end -> failed(this, end));
     final AtomicInteger owed = new AtomicInteger();
     final AtomicBoolean probed = new AtomicBoolean();
+    final Queue<Transit> longRequests = new ConcurrentLinkedQueue<>();
     volatile boolean isLegacy; // the peer has answered in version 1
     volatile long heardNanos; // of an answer, or when the first one became due
 
@@ -104,7 +111,13 @@ final class PeerLink {
       if (owed.getAndIncrement() == 0) {
         heardNanos = ticker.nanos();
       }
-      return line.ask(request, encoded);
+      CompletableFuture<ByteString> answer = line.ask(request, encoded);
+      if (Transit.isLong(encoded.size())) {
+        Transit transit = new Transit(ticker.nanos(), encoded.size());
+        longRequests.add(transit);
+        var unused = answer.whenComplete((bytes, error) -> longRequests.remove(transit));
+      }
+      return answer;
     }
 
     void answered() {
@@ -186,6 +199,23 @@ final class PeerLink {
       return ticker.nanos() - retryAtNanos < OLD_NEWS_NANOS
           ? Optional.ofNullable(problem)
           : Optional.empty();
+    }
+  }
+
+  /** See {@link PeerLinks#needsProbe}. */
+  boolean needsProbe() {
+    synchronized (lock) {
+      return current == null
+          || (current.owed.get() == 0
+              && (problem != null || ticker.nanos() - current.heardNanos > PROOF_NANOS));
+    }
+  }
+
+  /** See {@link PeerLinks#isSendingTo}. */
+  boolean isSending() {
+    long now = ticker.nanos();
+    synchronized (lock) {
+      return current != null && current.longRequests.stream().anyMatch(each -> each.isSlow(now));
     }
   }
 

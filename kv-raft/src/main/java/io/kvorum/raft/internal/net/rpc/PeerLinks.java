@@ -228,6 +228,21 @@ public final class PeerLinks implements Peers, AutoCloseable {
     return Optional.ofNullable(links.get(peer)).flatMap(PeerLink::openConnection);
   }
 
+  /**
+   * Whether only a new request can show that the peer is reachable: none is open, and none has
+   * succeeded recently.
+   */
+  public boolean needsProbe(String peer) {
+    PeerLink link = links.get(peer);
+    return link == null || link.needsProbe();
+  }
+
+  /** Whether a long request of any group may still be on a slow link to the peer. */
+  public boolean isSendingTo(String peer) {
+    PeerLink link = shared.get(peer);
+    return link != null && link.isSending();
+  }
+
   /** The peers that could not be reached when they were last asked, each with the reason. */
   public SortedMap<String, String> unreachable() {
     SortedMap<String, String> result = new TreeMap<>();

@@ -15,17 +15,18 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Tracks which members are reachable, as far as this replica has to know: all members while there
- * is no leader, and its followers when it leads. One log line names the missing members and the
- * reasons; another line follows when that changes, and one when all are back. A peer that is back
- * while there is no leader is asked for its vote at once.
+ * is no leader, its followers when it leads, and otherwise its leader. One log line names the
+ * missing members and the reasons; another line follows when that changes, and one when all are
+ * back. A peer that is back while there is no leader is asked for its vote at once.
  *
  * <p>The detector polls once in the shortest election timeout, or twice without a leader, on the
- * timer, and sends no request while all is well.
+ * timer. While all is well, its only request is a probe on an idle link to the leader.
  */
 final class FailureDetector {
 
@@ -45,7 +46,11 @@ final class FailureDetector {
   /* Peers that could not be connected to. Raft's own connections to them may wait for long. */
   private final Set<String> lost = ConcurrentHashMap.newKeySet();
 
+  private volatile @Nullable BrokenLink brokenLink;
+
   // Confined to the running poll; there is one poll at a time.
+  private String failingLeader = ""; // the leader that each poll since failingNanos has missed
+  private long failingNanos;
   private long ledNanos;
   private long leadsNanos; // since when this replica leads in this term
   private long ledTerm = -1;
@@ -53,6 +58,8 @@ final class FailureDetector {
   private String seen = "";
   private String said = "";
   private long saidNanos;
+
+  private record BrokenLink(String leader, String description) {}
 
   FailureDetector(RaftGroup server, PeerLinks links, Scheduler scheduler) {
     this.server = server;
@@ -69,13 +76,43 @@ final class FailureDetector {
     scheduler.atNextTick(periodNanos, this::poll);
   }
 
+  /**
+   * The leader with its address and the cause, if this replica hears the leader but cannot call it.
+   * Its reads and writes fail then. Never waits.
+   */
+  Optional<String> brokenLink() {
+    return Optional.ofNullable(brokenLink)
+        .filter(link -> server.leader().equals(Optional.of(link.leader())))
+        .map(BrokenLink::description);
+  }
+
   private synchronized void poll() {
     try {
       links.poll();
+      brokenLink = checkLinkToLeader();
       tell(problem());
     } finally {
       scheduler.atNextTick(server.leader().isEmpty() ? periodNanos / 2 : periodNanos, this::poll);
     }
+  }
+
+  /* A connection that is reset, or a leader that has died, is replaced within the timeout. */
+  private @Nullable BrokenLink checkLinkToLeader() {
+    String leader = server.leader().orElse(server.self());
+    if (!leader.equals(server.self()) && server.isAlive() && links.needsProbe(leader)) {
+      call(leader);
+    }
+    String cause = links.unreachable().get(leader);
+    if (cause == null || !leader.equals(failingLeader)) {
+      failingLeader = cause == null ? "" : leader;
+      failingNanos = scheduler.nanos();
+    }
+    if (scheduler.nanos() - failingNanos < timeoutNanos) {
+      return null;
+    }
+    String address = server.configuration().voters().get(leader);
+    return new BrokenLink(
+        leader, leader + (address == null ? "" : " at " + address) + " (" + cause + ")");
   }
 
   /* The problem to log now; empty while all is well, or not known to be otherwise. */
@@ -91,7 +128,10 @@ final class FailureDetector {
     }
     ledNanos = now;
     if (!server.isElected()) {
-      return saidAsLeader ? said : ""; // only the leader knows its followers' status
+      // Only the leader knows its followers' status.
+      return brokenLink()
+          .map(link -> "cannot reach the leader " + link)
+          .orElse(saidAsLeader ? said : "");
     }
     long term = server.term();
     if (term != ledTerm) { // a new leader restarts the silence timers

@@ -89,17 +89,20 @@ final class GroupBlobs implements BlobUser, CaughtUp.Blobs {
     return backlog.lost();
   }
 
+  /* A second caller gets the result of the first caller's scan. */
   @Override
-  public Optional<String> lacking(long index) {
-    synchronized (this) { // a second caller gets the result of the first caller's scan
-      if (backlog.await(index)) {
-        if (refersToNone()) {
-          backlog.noneAt(index);
-        } else {
-          context.keeper().wake();
-        }
+  public synchronized void require(long index) {
+    if (backlog.await(index)) {
+      if (refersToNone()) {
+        backlog.noneAt(index);
+      } else {
+        context.keeper().wake();
       }
     }
+  }
+
+  @Override
+  public Optional<String> lacking(long index) {
     if (backlog.isDone(index, CaughtUp.MAX_DELAY)) {
       return Optional.empty();
     }
@@ -137,6 +140,9 @@ final class GroupBlobs implements BlobUser, CaughtUp.Blobs {
         .await(request.index())
         .thenApplyAsync(
             position -> {
+              if (request.upload() == 0) {
+                require(request.index());
+              }
               if (request.upload() != 0 || lacking(request.index()).isPresent()) {
                 Set<Blob> missing = missing(request.upload());
                 if (!missing.isEmpty()) {

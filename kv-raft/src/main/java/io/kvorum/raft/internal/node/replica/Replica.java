@@ -64,6 +64,7 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.runtime.Watchdog;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.store.MemoryBudget;
 import java.io.IOException;
@@ -88,7 +89,7 @@ import org.slf4j.LoggerFactory;
  * and closes here; see {@link io.kvorum.raft.internal.node.bootstrap.GroupProfile} for what sets
  * them apart.
  */
-public final class Replica {
+public final class Replica implements Watchdog.Part {
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
   private static final Duration LEVEL_TIMEOUT = Duration.ofSeconds(10);
@@ -133,6 +134,7 @@ public final class Replica {
   private final PeerLinks links;
   private final Scheduler scheduler;
   private final NodeContext context;
+  private final FailureDetector detector;
   private final CaughtUp caughtUp;
   private final Health health;
   private final ReplicaProbe probe;
@@ -357,13 +359,14 @@ public final class Replica {
             groupBlobs,
             this::whyNoLeader,
             context.scheduler());
+    this.detector = new FailureDetector(server, links, scheduler);
     this.health =
         new Health(
             server,
             caughtUp,
-            context.reserve(),
             disk.fitness(),
             progress,
+            detector::brokenLink,
             lifecycle,
             owner::furtherGroups,
             () -> owner.unready().or(founding::obstacle));
@@ -468,7 +471,7 @@ public final class Replica {
             },
             owner::catalogChanged);
     logLeader(); // a group of one may have elected it already
-    caughtUp.start(scheduler);
+
     founding.start();
     lookup.start();
     eligibilityCheck.start();
@@ -482,8 +485,10 @@ public final class Replica {
     disk.start(scheduler);
     progress.start();
     context.keeper().add(context.group().cluster(), groupBlobs);
+    state.events().watchTerms(caughtUp::termApplied);
+    caughtUp.start(scheduler);
     level.start();
-    new FailureDetector(server, links, scheduler).start();
+    detector.start();
   }
 
   private String whyNoLeader() {
@@ -620,11 +625,12 @@ public final class Replica {
   }
 
   /** Completes normally once the replica has written, read and applied an empty entry. */
+  @Override
   public CompletableFuture<?> selfTest() {
     return probe.selfTest();
   }
 
-  /** Whether a slow disk, a missing majority or catching up would fail that test now. */
+  @Override
   public CompletableFuture<Boolean> isExcused() {
     return probe.isExcused();
   }

@@ -40,6 +40,7 @@ final class ReplicaEvents implements ReplicaListener {
   private volatile @Nullable Runnable onFailure;
   private volatile @Nullable Runnable onLeader;
   private volatile Runnable onRoutes = () -> {};
+  private volatile Runnable onTerm = () -> {};
   private volatile Consumer<ExpiredLease> onExpiry = lease -> {};
 
   /**
@@ -93,6 +94,7 @@ final class ReplicaEvents implements ReplicaListener {
     long termBefore = waiters.applied().term();
     waiters.advance(position, store.lastCommitTs());
     if (position.term() > termBefore) { // a new leader proposes nothing before that
+      onTerm.run();
       news.announce();
     }
   }
@@ -139,6 +141,11 @@ final class ReplicaEvents implements ReplicaListener {
   @Override
   public void routesChanged() {
     onRoutes.run();
+  }
+
+  /** Sets the action that follows the first applied entry of each term. */
+  void watchTerms(Runnable watcher) {
+    onTerm = watcher;
   }
 
   void watchLeases(Consumer<ExpiredLease> watcher) {

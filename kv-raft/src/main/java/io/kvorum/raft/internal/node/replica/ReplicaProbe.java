@@ -24,9 +24,11 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 
-/** Observes and tries the work of a replica, for its {@link ProgressCheck} and its self-test. */
+/**
+ * Observes and tries the work of a replica, for its {@link ProgressCheck} and its self-test. Both
+ * blame the replica only while it {@linkplain #hasSoundMajority has a sound majority}.
+ */
 final class ReplicaProbe implements ProgressCheck.Group {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -40,6 +42,7 @@ final class ReplicaProbe implements ProgressCheck.Group {
   private final Scheduler scheduler;
   private final CatchUpProgress catchUp;
   private long sampledIndex; // one sample at a time
+  private volatile long dueIndex = -1; // the last entry known at the previous self-test
 
   ReplicaProbe(Replica replica, Submitter submitter, ReadIndexes reads, OutageGate log) {
     this.replica = replica;
@@ -60,14 +63,26 @@ final class ReplicaProbe implements ProgressCheck.Group {
         : CompletableFuture.completedFuture(null);
   }
 
-  /** Whether the replica is catching up, or lacks a majority that answers and waits for no disk. */
+  /** Whether a cause outside this process could fail the self-test now. */
   CompletableFuture<Boolean> isExcused() {
     if (!serves()) {
       return CompletableFuture.completedFuture(false);
     }
-    return isCatchingUp()
+    return isCatchingUp() || waitsForReplication()
         ? CompletableFuture.completedFuture(true)
-        : quickVoters(status -> true).thenApply(quick -> !server.voters().isMajority(quick));
+        : hasSoundMajority().thenApply(isSound -> !isSound);
+  }
+
+  /* Entries and checkpoints have connections of their own, which can fail while calls pass. */
+  private boolean waitsForReplication() {
+    if (!server.isAlive() || server.others().isEmpty()) {
+      return false;
+    }
+    long last = server.lastIndex();
+    long committed = server.highestCommit();
+    boolean waits = last != committed && Math.min(last, committed) < dueIndex;
+    dueIndex = Math.max(last, committed);
+    return waits;
   }
 
   private boolean isCatchingUp() {
@@ -119,39 +134,36 @@ final class ReplicaProbe implements ProgressCheck.Group {
     reads.demand().answered();
   }
 
+  /* The only voter needs nobody to be elected, so a missing leader is its own fault. */
   @Override
   public CompletableFuture<Boolean> hasSoundMajority() {
-    return quickVoters(status -> status.behind().isEmpty())
-        .thenApply(
-            sound ->
-                server.voters().isMajority(sound)
-                    && server.leader().filter(sound::contains).isPresent());
-  }
-
-  /* This replica, and the other voters that answer so and wait for no disk; none if its own waits. */
-  private CompletableFuture<Set<String>> quickVoters(Predicate<PeerAnswer.NodeStatus> wanted) {
-    if (waitsForDisk(replica.health().nodeStatus())) {
-      return CompletableFuture.completedFuture(Set.of());
+    Set<String> others = server.voters().besides(server.self());
+    String leader = others.isEmpty() ? server.self() : server.leader().orElse(null);
+    if (leader == null
+        || waitsForIo(replica.health().nodeStatus())
+        || replica.handle().links().isSendingTo(leader)) {
+      return CompletableFuture.completedFuture(false);
     }
     return replica
         .leadership()
-        .nodeStatuses(server.others(), server.electionMinMillis())
+        .nodeStatuses(others, server.electionMinMillis())
         .thenApply(
-            others -> {
-              Set<String> quick = new TreeSet<>(Set.of(server.self()));
-              others.forEach(
+            statuses -> {
+              Set<String> sound = new TreeSet<>(Set.of(server.self()));
+              statuses.forEach(
                   (id, status) -> {
-                    if (!waitsForDisk(status) && wanted.test(status)) {
-                      quick.add(id);
+                    if (!waitsForIo(status) && status.behind().isEmpty()) {
+                      sound.add(id);
                     }
                   });
-              return quick;
+              return sound.contains(leader) && server.voters().isMajority(sound);
             });
   }
 
-  private boolean waitsForDisk(PeerAnswer.NodeStatus status) {
-    return status.status().getDiskWaitMillis()
-        >= ProgressCheck.period(server.electionMaxMillis()).toMillis() / 2;
+  private boolean waitsForIo(PeerAnswer.NodeStatus node) {
+    return node.status().getIsSending()
+        || node.status().getDiskWaitMillis()
+            >= ProgressCheck.period(server.electionMaxMillis()).toMillis() / 2;
   }
 
   @Override
