@@ -413,6 +413,11 @@ public final class KvStateMachine extends BaseStateMachine {
     return fsyncs.isTruncating();
   }
 
+  /** The thread that writes the log; null before its first fsync. */
+  public @Nullable Thread logWriter() {
+    return fsyncs.writer();
+  }
+
   /** Whether the log's writer waits for the store now, and not for the disk. */
   public boolean holdsLogBack() {
     return backlog.isHolding();

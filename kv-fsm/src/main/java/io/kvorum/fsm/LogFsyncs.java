@@ -26,6 +26,7 @@ final class LogFsyncs implements StateMachine.DataApi {
 
   private final StateMachine.DataApi before;
   private final LongConsumer observer;
+  private volatile @Nullable Thread writer;
 
   // Guarded by this. The newest fsyncs, in a ring.
   private final long[] indexes = new long[KEPT];
@@ -46,6 +47,7 @@ final class LogFsyncs implements StateMachine.DataApi {
 
   @Override
   public CompletableFuture<Void> flush(long index) {
+    writer = Thread.currentThread();
     CompletableFuture<Void> unused = before.flush(index);
     return new Fsync(index, System.nanoTime());
   }
@@ -56,6 +58,10 @@ final class LogFsyncs implements StateMachine.DataApi {
     synchronized (this) {
       return new Truncation(++truncationsAsked);
     }
+  }
+
+  @Nullable Thread writer() {
+    return writer;
   }
 
   /** Whether the log was truncated, and no entry has been fsynced after the truncation. */

@@ -5,7 +5,10 @@ import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.rpc.Network;
 import io.kvorum.raft.internal.node.bootstrap.Environment;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.lang.ref.Reference;
+import java.lang.reflect.Field;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.LongSupplier;
 
 /** Passes the seams to nodes, clients and tools, which users cannot. */
@@ -30,6 +33,21 @@ public final class SimulatedStart {
   /** The Raft of the first group. */
   public static RaftGroup raft(KvNode node) {
     return node.groups().first().server();
+  }
+
+  /** Gives a node the sign that the JVM gives before any OutOfMemoryError. */
+  public static void exhaustHeap(KvNode node) {
+    Object owner = node.groups().first().context().scheduler();
+    try {
+      for (String name : List.of("failures", "watchdog", "heapRanOut", "canary")) {
+        Field field = owner.getClass().getDeclaredField(name);
+        field.setAccessible(true);
+        owner = field.get(owner);
+      }
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("the heap sensor has moved", e);
+    }
+    ((Reference<?>) owner).clear();
   }
 
   public static Recovery recovery(Path dataDir, Scheduler scheduler, Environment environment) {

@@ -166,9 +166,14 @@ public final class ApplyLoop {
     return checksums;
   }
 
-  /** To be called after the store was opened or replaced, while nothing is applied. */
+  /** To be called after the store was opened, while nothing is applied. */
   public void reloadChecksum() {
     checksums.restart(store.appliedPosition().index(), AppliedChecksum.of(store));
+  }
+
+  /** Likewise after the store was replaced by that of another replica. */
+  public void reloadChecksumOfCopy() {
+    checksums.restartFromCopy(store.appliedPosition().index(), AppliedChecksum.of(store));
   }
 
   /** The first failure; null while there is none. */

@@ -15,6 +15,12 @@ import java.util.Optional;
  */
 public final class RecentChecksums {
 
+  /** See {@link #ownUpTo}: all entries count as the replica's own. */
+  public static final long ALL = Long.MAX_VALUE;
+
+  /** See {@link #ownUpTo}: the whole store is an unverified copy. */
+  public static final long NONE = -1;
+
   private static final int SLOTS = 64;
   private static final long[] STRIDES = {1, 16, 256, 4_096, 65_536};
 
@@ -25,11 +31,38 @@ public final class RecentChecksums {
   private final long[][] rings = new long[STRIDES.length][SLOTS];
   private long first;
   private long last = -1;
+  private long ownUpTo = ALL;
 
   /** Forgets all marks, and begins with that of a store that was opened or replaced. */
   public synchronized void restart(long index, long checksum) {
     first = Math.max(0, index);
     add(index, checksum);
+  }
+
+  /** As {@link #restart}, for a store that another replica has sent. */
+  public synchronized void restartFromCopy(long index, long checksum) {
+    restart(index, checksum);
+    ownUpTo = NONE;
+  }
+
+  /**
+   * The last index that this replica can testify to. It has copied the later entries from a single
+   * replica, so their checksums only repeat that replica's, right or wrong.
+   */
+  public synchronized long ownUpTo() {
+    return ownUpTo;
+  }
+
+  /** Marks the entries after an index as copied. */
+  public synchronized void copiedAfter(long index) {
+    ownUpTo = Math.min(ownUpTo, index);
+  }
+
+  /** Marks all entries as verified, unless a newer copy has arrived since this index. */
+  public synchronized void verifiedAt(long index) {
+    if (index >= first) {
+      ownUpTo = ALL;
+    }
   }
 
   /** Notes the checksum after the next entry. */

@@ -466,7 +466,7 @@ public final class Checkpointer {
           throw new IOException("the copy is at " + copied + ", the store at " + applied);
         }
         store.installCheckpoint(scratch);
-        loop.reloadChecksum();
+        loop.reloadChecksumOfCopy();
       } finally {
         entrance.unlock();
       }
@@ -588,7 +588,7 @@ public final class Checkpointer {
       checkpoints.load(store.appliedPosition());
       installIfAhead();
       FeatureLevel.checkKnown(store);
-      loop.reloadChecksum();
+      loop.reloadChecksumOfCopy();
       handedOver = begin().getIndex();
       if (!isAheadOfNewest(store.appliedPosition())) {
         growth.restart();

@@ -30,6 +30,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongConsumer;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -198,6 +200,33 @@ final class CheckpointRenameTest {
       assertThatThrownBy(() -> loop.add(item(1)))
           .isInstanceOf(StoreFailedException.class)
           .hasMessageContaining("the log is gone");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  @Tag("nightly")
+  @Timeout(300)
+  void anInstallationWaitsForAQueueThatTakesOverAMinute() throws Exception {
+    try (CheckpointableStore store = StoreKind.MEMORY.open(dir.resolve("store"))) {
+      ApplyLoop loop = loopOf(store);
+      Checkpointer checkpointer = checkpointer(store, loop, new CheckpointStorage());
+      CompletableFuture<Boolean> disk = new CompletableFuture<>();
+      ApplyItem slow = item(0);
+      var unused = slow.future().thenRun(disk::join); // holds the thread that applies
+      checkpointer.handOver(slow, 1);
+      checkpointer.pause();
+
+      CompletableFuture<Void> resumed = CompletableFuture.runAsync(checkpointer::resume);
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .during(Duration.ofSeconds(65))
+          .until(() -> !resumed.isDone());
+      disk.complete(true);
+
+      resumed.get();
+      assertThat(failures).isEmpty();
+      assertThat(loop.close(10_000)).isTrue();
     }
   }
 

@@ -25,16 +25,21 @@ import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.zip.CRC32C;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica that has applied one other entry than its group, with sound files. */
 @Tag("slow")
@@ -115,6 +120,81 @@ final class DivergedReplicaTest {
       assertThat(cluster.start("n3").kv().get(KEY)).isEqualTo(RIGHT);
       assertThat(cluster.running()).allMatch(node -> node.failure().isEmpty());
     }
+  }
+
+  /* Also changes the entry in the log, so that the replica passes it on. */
+  private static void divergeWithLog(Path replica) throws IOException {
+    diverge(replica);
+    Path log = DurableFiles.list(replica.resolve("raft")).get(0).resolve("current");
+    for (var entry : StoredLog.entries(log)) {
+      ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+      entry.writeDelimitedTo(bytes);
+      String record = bytes.toString(ISO_8859_1);
+      if (record.contains("right")) {
+        for (Path file : DurableFiles.list(log)) {
+          String content = Files.readString(file, ISO_8859_1);
+          Files.writeString(
+              file,
+              content.replace(withChecksum(record), withChecksum(record.replace("right", "wrong"))),
+              ISO_8859_1);
+        }
+      }
+    }
+  }
+
+  private static String withChecksum(String record) {
+    CRC32C crc = new CRC32C();
+    crc.update(record.getBytes(ISO_8859_1));
+    return record
+        + new String(
+            ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array(), ISO_8859_1);
+  }
+
+  /** n2 gets the entry from the wrong leader: it was down before, and may have a new disk. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aCopyOfTheWrongLeaderDecidesNothingEvenAfterRestarts(boolean hasNewDisk) throws IOException {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3, StableLeader::patient)) {
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () ->
+                  cluster.node("n1").featureLevel() == FeatureLevel.NEWEST
+                      && cluster.running().stream().allMatch(node -> node.ready().isYes()));
+      cluster.stop("n2");
+      cluster.node("n1").kv().put(KEY, RIGHT);
+      cluster.awaitConverged();
+      cluster.stop("n3");
+      divergeWithLog(cluster.directory("n3"));
+      KvNode wrong = cluster.start("n3");
+      wrong.transferLeadership("n3", PATIENCE);
+      awaitDifference(cluster, "n1 and n3");
+
+      if (hasNewDisk) {
+        Files.move(cluster.directory("n2"), folder.resolve("lost"));
+      }
+      assertThat(cluster.start("n2").kv().get(KEY)).asString(UTF_8).isEqualTo("wrong");
+      awaitDifference(cluster, "n1 and n2; n1 and n3");
+      cluster.restart("n2");
+      cluster.restart("n1");
+      awaitDifference(cluster, "n1 and n2; n1 and n3");
+      assertThat(cluster.node("n1").kv().get(KEY)).isEqualTo(RIGHT);
+    }
+  }
+
+  /* For longer than a round, in which n1 would stop. */
+  private static void awaitDifference(LocalCluster cluster, String pairs) {
+    await()
+        .atMost(PATIENCE)
+        .during(Duration.ofSeconds(3))
+        .untilAsserted(
+            () -> {
+              assertThat(cluster.running()).allMatch(node -> node.ready().isYes());
+              assertThat(cluster.node("n1").cluster().diagnose().problems())
+                  .first()
+                  .asString()
+                  .contains("different log entries", pairs, "copy their data directories");
+            });
   }
 
   private KvNode seeded(String id, int port, int seed) {

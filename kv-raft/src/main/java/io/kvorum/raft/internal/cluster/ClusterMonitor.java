@@ -141,6 +141,7 @@ public final class ClusterMonitor implements FurtherGroups {
             .setCaughtUp(isLive && replica.caughtUp().behind().isEmpty())
             .setLeads(isLive && replica.server().isReadyLeader())
             .setUnfit(replica.health().isUnfit())
+            .putAllDiffersFrom(replica.differences())
             .setTerm(replica.server().term())
             .setLeader(replica.leader().orElse(""));
     replica

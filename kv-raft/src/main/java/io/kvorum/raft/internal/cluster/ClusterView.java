@@ -192,7 +192,7 @@ public final class ClusterView {
   }
 
   /** The status of a node's replica; an empty status if the node is silent or has no replica. */
-  ReplicaStatusProto replica(String node, String group) {
+  public ReplicaStatusProto replica(String node, String group) {
     return status(node).getGroupsOrDefault(group, NO_REPLICA);
   }
 

@@ -419,7 +419,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
   // ---- newcomers and checkpoints -------------------------------------------------------------
 
   private void followProgress() {
-    if (catchUp.poll(() -> shared.followers().heldBack(group).containsKey(id()))) {
+    if (catchUp.poll(this::admit)) {
       replication.installed(follower.getMatchIndex());
     }
     if (!isNewcomer()) {
@@ -438,6 +438,17 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
     } else {
       tellRatis(); // else a newcomer that has died would hold up all changes of members
     }
+  }
+
+  /* A newcomer's pass may block. */
+  private boolean admit() {
+    if (shared.followers().heldBack(group).containsKey(id())) {
+      return false;
+    }
+    if (isNewcomer()) {
+      shared.followers().admitChange(group);
+    }
+    return true;
   }
 
   /* Has Ratis look at commits, a transfer and a change of members. It counts as no answer. */

@@ -85,14 +85,14 @@ final class CatchUp implements AutoCloseable {
   /**
    * Takes note of how far the follower has come. To be called often.
    *
-   * @param isHeldBack whether it must stay a learner
+   * @param mayVote asked last, before Ratis is told that the follower has caught up
    * @return whether the follower has just installed the checkpoint
    */
-  boolean poll(BooleanSupplier isHeldBack) {
+  boolean poll(BooleanSupplier mayVote) {
     if (!follower.hasAttemptedToInstallSnapshot()
-        && !isHeldBack.getAsBoolean()
         && copy == null
-        && follower.getMatchIndex() >= roundEnd) {
+        && follower.getMatchIndex() >= roundEnd
+        && mayVote.getAsBoolean()) {
       follower.setAttemptedToInstallSnapshot();
     }
     if (held == null) {

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -61,26 +61,29 @@ public final class Followers {
   }
 
   private final Map<UUID, Map<String, Follower>> followers = new ConcurrentHashMap<>();
-  private final Predicate<UUID> commit;
+  private final Function<UUID, @Nullable RatisGroup> groups;
 
   /* Learners that must not vote yet, regardless of their logs, each with the reason. */
   private final Map<UUID, ConcurrentMap<String, String>> heldBack = new ConcurrentHashMap<>();
 
   /** Leaves all commits to Ratis. */
   public Followers() {
-    this(group -> false);
+    this(group -> null);
   }
 
-  /**
-   * @param commit see {@link FastPaths#commit}
-   */
-  Followers(Predicate<UUID> commit) {
-    this.commit = commit;
+  Followers(Function<UUID, @Nullable RatisGroup> groups) {
+    this.groups = groups;
   }
 
   /** A follower of a group holds more now. False if Ratis must be told. */
   boolean commit(UUID group) {
-    return commit.test(group);
+    RatisGroup found = groups.apply(group);
+    return found != null && found.commitWhatIsHeld();
+  }
+
+  /** A new member is about to count as caught up; see {@link AppendGuard#admitChange}. */
+  void admitChange(UUID group) {
+    Optional.ofNullable(groups.apply(group)).ifPresent(RatisGroup::admitChange);
   }
 
   ConcurrentMap<String, String> heldBack(UUID group) {

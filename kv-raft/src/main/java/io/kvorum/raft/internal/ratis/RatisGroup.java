@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentMap;
@@ -354,8 +355,23 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
             .build();
     SetConfigurationRequest request =
         new SetConfigurationRequest(client, self, group, CallId.getAndIncrement(), arguments);
-    return DaemonCall.of(() -> server.setConfigurationAsync(request), failed)
-        .handle(RatisGroup::changed);
+    // Ratis waits for a new voter to catch up, and its appender then admits the change.
+    boolean hasNewVoter =
+        voters.keySet().stream()
+            .anyMatch(id -> !from.voters().containsKey(id) && !from.learners().containsKey(id));
+    Callable<CompletableFuture<RaftClientReply>> call =
+        () -> {
+          if (!hasNewVoter) {
+            admitChange();
+          }
+          return server.setConfigurationAsync(request);
+        };
+    return appends.duringChange(() -> DaemonCall.of(call, failed)).handle(RatisGroup::changed);
+  }
+
+  /** See {@link AppendGuard#admitChange}. */
+  void admitChange() {
+    appends.admitChange();
   }
 
   private static @Nullable Void changed(

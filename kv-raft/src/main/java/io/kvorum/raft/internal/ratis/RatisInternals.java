@@ -47,6 +47,9 @@ final class RatisInternals {
       "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache$";
   private static final String OWN_CACHES = "each group keeps a whole cache of its log on the heap";
 
+  static final String NO_WRITER =
+      "each group keeps a large direct buffer, and writes wait during a membership change";
+
   /** The internals that this process does without. */
   static final Set<String> MISSED = ConcurrentHashMap.newKeySet();
 
@@ -164,10 +167,13 @@ final class RatisInternals {
 
   /** The writer of a log; empty if its buffer cannot be exchanged. */
   static Optional<LogWriter> writerOf(RaftLog log) {
+    if (MISSED.contains(NO_WRITER)) {
+      return Optional.empty();
+    }
     try {
       return Optional.of(new LogWriter(valueOf(log, "fileLogWorker")));
     } catch (ReflectiveOperationException | RuntimeException e) {
-      missed("each group keeps a large direct buffer, and its log's writer is not watched", e);
+      missed(NO_WRITER, e);
       return Optional.empty();
     }
   }

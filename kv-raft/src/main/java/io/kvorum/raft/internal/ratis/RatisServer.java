@@ -53,10 +53,11 @@ final class RatisServer implements Environment.Raft {
   private final PortGuard guard;
   private final Heartbeats heartbeats;
   private final NetworkErrors errors;
-  private final Followers followers = new Followers(this::commit);
+
   private final AppendSequencer appends = new AppendSequencer(MAX_APPEND_WAIT.toMillis());
   private final Map<UUID, HostedGroup> hosted = new ConcurrentHashMap<>();
   private final Map<UUID, RatisGroup> groups = new ConcurrentHashMap<>();
+  private final Followers followers = new Followers(groups::get);
   private final Map<UUID, LogCache> caches = new ConcurrentHashMap<>();
   private final LogBuffers buffers = new LogBuffers();
   private final ClientId client = ClientId.randomId();
@@ -111,7 +112,8 @@ final class RatisServer implements Environment.Raft {
     context
         .scheduler()
         .every(
-            RatisThreads.POLL_NANOS, new RatisThreads(added.division(), context.scheduler())::poll);
+            RatisThreads.POLL_NANOS,
+            new RatisThreads(added.division(), group.stateMachine(), context.scheduler())::poll);
     // The first group has longer entries, its buffer is budgeted, and one thread is a small gain.
     if (!isFirst) {
       RatisInternals.evictOn(threads, added.log());
@@ -168,11 +170,6 @@ final class RatisServer implements Environment.Raft {
 
   private boolean takeAtOnce(AppendEntriesRequestProto append, Runnable handling) {
     return !inbox.calls().isListening() && appends.atOnce(append, handling);
-  }
-
-  private boolean commit(UUID group) {
-    RatisGroup found = groups.get(group);
-    return found != null && found.commitWhatIsHeld();
   }
 
   private synchronized void begin(RaftGroup group, RaftProperties settings) throws IOException {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
 import java.util.concurrent.TimeUnit;
@@ -22,14 +23,16 @@ final class RatisThreads {
   private static final String UPDATER = "StateMachineUpdater";
 
   private final RaftServer.Division division;
+  private final KvStateMachine machine;
   private final String prefix;
   private final Scheduler scheduler;
   private final Thread.UncaughtExceptionHandler handler;
   private final Worker confirmation;
-  private volatile @Nullable Thread writer;
+  private volatile @Nullable Thread writer; // known before its first fsync, if the JVM allows
 
   /** For a group that has started. */
-  RatisThreads(RaftServer.Division division, Scheduler scheduler) {
+  RatisThreads(RaftServer.Division division, KvStateMachine machine, Scheduler scheduler) {
+    this.machine = machine;
     this.division = division;
     this.prefix = division.getMemberId() + "-";
     this.scheduler = scheduler;
@@ -93,7 +96,7 @@ final class RatisThreads {
 
   /* The writer's loop is the only task of a pool, which swallows its error and then waits. */
   private boolean hasWriterEnded() {
-    Thread thread = writer;
+    Thread thread = writer != null ? writer : machine.logWriter();
     return thread != null
         && (!thread.isAlive() || thread.getState() == Thread.State.WAITING)
         && Stream.of(thread.getStackTrace())

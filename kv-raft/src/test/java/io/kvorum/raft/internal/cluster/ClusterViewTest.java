@@ -51,6 +51,14 @@ final class ClusterViewTest {
   }
 
   @Test
+  void aVoterThatHasLeftTheClusterCannotComeBack() {
+    Nodes nodes = new Nodes(3).group("a", "n1", "n1", "n2", "n3").remove("n3");
+    assertThat(nodes.view().isAbandoned("a")).isFalse();
+    nodes.node("n2").removeGroups("a");
+    assertThat(nodes.view().isAbandoned("a")).isTrue();
+  }
+
+  @Test
   void aNodeThatStartsOrCannotBeUnderstoodIsSilent() {
     assertThat(ofFacts(Map.of("n1", hosts("a", THREE))).hasAnswered("n1")).isTrue();
     for (PeerAnswer answer :

@@ -75,6 +75,12 @@ public final class Nodes {
     return this;
   }
 
+  /** Takes a node out of the cluster. */
+  Nodes remove(String id) {
+    statuses.remove(id);
+    return this;
+  }
+
   void start(String id) {
     stopped.remove(id);
   }

@@ -9,6 +9,7 @@ import io.kvorum.fsm.ProposalGate;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -59,6 +60,45 @@ final class AppendGuardTest {
           .hasMessageContaining("an error has interrupted this leader's last append");
       assertThat(ratis.log().getNextIndex()).isEqualTo(index);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"COMMAND, COMMAND", "COMMAND, MEMBERS", "MEMBERS, COMMAND", "MEMBERS, MEMBERS"})
+  void theGuardHoldsWithoutTheWritersQueue(Entry interrupted, Entry next) throws IOException {
+    RaftProperties settings = PlainRatis.settings(dir);
+    PlainRatis.firstElectionAfter(settings, TimeDuration.valueOf(10, TimeUnit.MILLISECONDS));
+    try (PlainRatis ratis = PlainRatis.start(settings, new Parameters(), new Gated(), "n1")) {
+      AppendGuard guard = new AppendGuard(ratis.division());
+      await().until(ratis.division().getInfo()::isLeaderReady);
+      long index = ratis.log().getNextIndex();
+
+      RatisFaults.interruptNextAppend("");
+      assertThatThrownBy(() -> admitAndAppend(interrupted, ratis, guard))
+          .hasStackTraceContaining("OutOfMemoryError: in an append");
+
+      assertThatThrownBy(() -> admitAndAppend(next, ratis, guard))
+          .hasStackTraceContaining("AppendGuard.");
+      assertThat(ratis.log().getNextIndex()).isEqualTo(index);
+    }
+  }
+
+  private static void admitAndAppend(Entry entry, PlainRatis ratis, AppendGuard guard)
+      throws IOException {
+    if (entry == Entry.COMMAND) {
+      append(entry, ratis, guard);
+      return;
+    }
+    guard
+        .duringChange(
+            () ->
+                DaemonCall.of(
+                    () -> {
+                      guard.admitChange();
+                      append(entry, ratis, guard);
+                      return new CompletableFuture<>();
+                    },
+                    error -> {}))
+        .join();
   }
 
   @Test

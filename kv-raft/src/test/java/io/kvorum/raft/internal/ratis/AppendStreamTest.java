@@ -116,6 +116,26 @@ final class AppendStreamTest {
   }
 
   @Test
+  void onlyALongMessageWithoutAnAnswerExplainsAStall() throws Exception {
+    stream.send(BEAT, 0);
+    assertThat(stream.isSending(SECONDS.toNanos(1))).isFalse();
+
+    LogEntryProto.Builder entry = LogEntryProto.newBuilder();
+    entry.getStateMachineLogEntryBuilder().setLogData(ByteString.copyFrom(new byte[640_000]));
+    stream.send(BEAT.toBuilder().addEntries(entry).build(), 0);
+    assertThat(stream.isSending(0)).isFalse();
+    assertThat(stream.isSending(SECONDS.toNanos(9))).isTrue();
+    assertThat(stream.isSending(SECONDS.toNanos(11))).isFalse();
+
+    var answers = streams.take();
+    for (int i = 0; i < 2; i++) {
+      answers.onNext(YES);
+      await().until(() -> stream.poll(0) != null);
+    }
+    assertThat(stream.isSending(SECONDS.toNanos(9))).isFalse();
+  }
+
+  @Test
   void itsEndIsToldOnce() throws Exception {
     stream.send(BEAT, 0);
 

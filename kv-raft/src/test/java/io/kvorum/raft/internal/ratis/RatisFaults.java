@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.group.raft.RaftGroup;
+import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.util.CodeInjectionForTesting;
 
@@ -43,5 +44,16 @@ public final class RatisFaults {
             thread ->
                 own.equals(thread.getThreadGroup()) && thread.getName().endsWith("FollowerState"))
         .forEach(Thread::interrupt);
+  }
+
+  /** Takes the write lock of the log, until this thread closes the result. */
+  public static AutoCloseable lockLog(RaftGroup group) {
+    return ((RaftLogBase) ((RatisGroup) group).log()).writeLock();
+  }
+
+  /** Starts replicas without the hook in the writer's queue, until the result is closed. */
+  public static AutoCloseable denyWriterHook() {
+    RatisInternals.MISSED.add(RatisInternals.NO_WRITER);
+    return () -> RatisInternals.MISSED.remove(RatisInternals.NO_WRITER);
   }
 }

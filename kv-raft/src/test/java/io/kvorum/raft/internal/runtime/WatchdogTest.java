@@ -24,7 +24,26 @@ final class WatchdogTest implements Watchdog.Subject {
   private final List<CompletableFuture<Void>> tests = new ArrayList<>();
   private final List<StoreFailedException> stops = new CopyOnWriteArrayList<>();
   private final AtomicInteger failingStops = new AtomicInteger();
+  private final List<Watchdog.Part> additional = new ArrayList<>();
   private boolean isExcused;
+
+  /** A replica that never passes its test. */
+  private record Stuck(boolean hasExcuse) implements Watchdog.Part {
+    @Override
+    public CompletableFuture<Boolean> isExcused() {
+      return CompletableFuture.completedFuture(hasExcuse);
+    }
+
+    @Override
+    public CompletableFuture<?> selfTest() {
+      return new CompletableFuture<>();
+    }
+  }
+
+  @Override
+  public List<Watchdog.Part> additional() {
+    return additional;
+  }
 
   @Override
   public CompletableFuture<Boolean> isExcused() {
@@ -124,6 +143,41 @@ final class WatchdogTest implements Watchdog.Subject {
               })
           .start();
       await().until(watchdog::hasFailed);
+    }
+  }
+
+  @Test
+  void theExcuseOfOneGroupDoesNotCoverAnother() {
+    isExcused = true;
+    additional.add(new Stuck(false));
+    ranOut.set(true);
+    rounds(Watchdog.TEST_ROUNDS + 2);
+    assertThat(stops).isNotEmpty();
+  }
+
+  @Test
+  void aGroupThatHasPassedIsLeftAloneWhileAnotherIsExcused() {
+    additional.add(new Stuck(true));
+    ranOut.set(true);
+    rounds(1);
+    tests.get(0).complete(null);
+    rounds(100);
+    assertThat(tests).hasSize(1);
+    assertThat(stops).isEmpty();
+  }
+
+  @Test
+  void timersThatStandStillOnlyEndReadiness() {
+    Duration period = Duration.ofHours(1);
+    try (byHand) {
+      byHand.start(this, period);
+      for (int round = 1; round < 100; round++) {
+        byHand.round(this);
+        assertThat(byHand.unready().isPresent()).isEqualTo(round >= Watchdog.SILENT_ROUNDS);
+      }
+      clock.advance(period);
+      assertThat(byHand.unready()).isEmpty();
+      assertThat(stops).isEmpty();
     }
   }
 }

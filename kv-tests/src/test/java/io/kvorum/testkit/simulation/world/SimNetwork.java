@@ -20,6 +20,7 @@ import java.net.ConnectException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -63,6 +64,7 @@ public final class SimNetwork {
   private final Map<String, Long> delays = new HashMap<>();
   private final Map<String, Integer> unreliable = new HashMap<>();
   private final Map<String, Integer> hidden = new HashMap<>();
+  private final Set<String> blocked = new HashSet<>();
   private final Set<Socket> sockets = new LinkedHashSet<>();
   private final Map<Direction, Long> busyUntil = new HashMap<>();
   private int bytesPerMilli; // 0: unlimited
@@ -95,6 +97,15 @@ public final class SimNetwork {
     hidden.merge(machine, 1, Integer::sum);
     List.copyOf(sockets).stream().filter(each -> each.reaches(machine)).forEach(Socket::reset);
     return () -> hidden.computeIfPresent(machine, (same, count) -> count == 1 ? null : count - 1);
+  }
+
+  /** Refuses the connections that a machine opens, until the result is run. It can be called. */
+  public Runnable blockOutgoing(String machine) {
+    blocked.add(machine);
+    List.copyOf(sockets).stream()
+        .filter(each -> each.caller.machine.equals(machine))
+        .forEach(Socket::reset);
+    return () -> blocked.remove(machine);
   }
 
   /** Delays each message from or to a machine by up to this time, until the result is run. */
@@ -177,14 +188,14 @@ public final class SimNetwork {
     }
   }
 
-  private @Nullable Port find(String address) {
-    Port port = ports.get(address);
+  private @Nullable Port find(Endpoint caller, String address) {
+    Port port = blocked.contains(caller.machine) ? null : ports.get(address);
     return port == null || hidden.containsKey(port.endpoint().machine) ? null : port;
   }
 
   /** Sends a message of Raft to whatever listens at an address. Returns false if nothing does. */
   boolean send(Endpoint from, String address, RaftMessage message) {
-    Port port = find(address);
+    Port port = find(from, address);
     if (port != null) {
       Runnable arrival =
           () -> {
@@ -330,7 +341,7 @@ public final class SimNetwork {
     }
 
     private void connect(long giveUpNanos) {
-      Port found = find(address);
+      Port found = find(caller, address);
       if (end != null) {
         return;
       } else if (found == null || caller.isGone || kernel.nanos() >= giveUpNanos) {

@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 
 /** The subject of a finding. Lower ranks are shown first; they cross the wire. */
 enum Topic {
+  DIFFERENCE(5),
   STOPPED_REPLICA(10),
   NO_LEADER(20),
   BROKEN_LINK(25),

@@ -7,7 +7,10 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
 import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -22,6 +25,7 @@ final class ViewFindings {
     view.nodes().forEach((node, address) -> ofNode(view, node, address, hasLeader, found));
     boolean isExplained = !found.isEmpty();
     for (Layout.Group group : view.groups()) {
+      difference(view, group.name()).ifPresent(found::add);
       if (group.leader() == null) {
         found.add(
             Topic.NO_LEADER.finding(
@@ -43,6 +47,33 @@ final class ViewFindings {
               "No replica of %s answers, so its calls fail. Start its nodes.", named(group)));
     }
     return found;
+  }
+
+  /* A replica that has stopped has a finding of its own. */
+  private static Optional<Finding> difference(ClusterView view, String group) {
+    SortedMap<String, Long> pairs = new TreeMap<>();
+    for (String node : view.nodes().keySet()) {
+      ReplicaStatusProto replica = view.replica(node, group);
+      replica
+          .getDiffersFromMap()
+          .forEach(
+              (other, index) -> {
+                if (!replica.hasFailure() && !view.replica(other, group).hasFailure()) {
+                  pairs.merge(
+                      String.join(" and ", new TreeSet<>(List.of(node, other))), index, Math::min);
+                }
+              });
+    }
+    return pairs.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            Topic.DIFFERENCE.finding(
+                "Replicas of %s have applied different log entries, at or before index %s: %s. No"
+                    + " majority can decide which side is right. Replace no node, because a fresh copy"
+                    + " only repeats the leader. Start absent voters with their own directories. If the"
+                    + " difference remains, stop both sides, copy their data directories, and compare"
+                    + " them with kv export --dir.",
+                named(group), Collections.min(pairs.values()), String.join("; ", pairs.keySet())));
   }
 
   private static void ofNode(

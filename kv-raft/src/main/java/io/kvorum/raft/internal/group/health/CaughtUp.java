@@ -61,6 +61,7 @@ public final class CaughtUp {
   private final long startNanos;
   private final AtomicBoolean asking = new AtomicBoolean();
   private final AtomicLong goal = new AtomicLong(UNKNOWN);
+  private final CompletableFuture<Long> first = new CompletableFuture<>();
 
   /**
    * @param isAdmitted whether the directory holds all that the replica has promised
@@ -131,7 +132,13 @@ public final class CaughtUp {
       long index = applied.applied().index();
       blobs.require(index);
       goal.compareAndSet(UNKNOWN, index);
+      first.complete(index);
     }
+  }
+
+  /** Completes with the applied index when the log has caught up for the first time. */
+  public CompletableFuture<Long> first() {
+    return first;
   }
 
   /** The first entry of a term was applied. Its leader is ready before its first write returns. */

@@ -5,6 +5,7 @@ import io.kvorum.raft.internal.group.disk.DiskHealth;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.observe.HealthAnswer;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import java.util.function.Supplier;
 public final class Health {
 
   private final RaftGroup server;
+  private final PeerLinks links;
   private final CaughtUp caughtUp;
 
   private final DiskHealth fitness;
@@ -35,6 +37,7 @@ public final class Health {
    */
   public Health(
       RaftGroup server,
+      PeerLinks links,
       CaughtUp caughtUp,
       DiskHealth fitness,
       ProgressCheck progress,
@@ -45,6 +48,7 @@ public final class Health {
     this.unready = unready;
     this.further = further;
     this.server = server;
+    this.links = links;
     this.caughtUp = caughtUp;
     this.brokenLink = brokenLink;
     this.fitness = fitness;
@@ -89,7 +93,9 @@ public final class Health {
     groupsBehind().ifPresent(status::setGroupsBehind);
     ended().or(this::cutOff).or(caughtUp::behind).ifPresent(status::setBehind);
     fitness.unfit().ifPresent(status::setUnfit);
-    status.setRunsMillis(caughtUp.runsMillis()).setIsSending(server.isSending());
+    status
+        .setRunsMillis(caughtUp.runsMillis())
+        .setIsSending(server.isSending() || links.isSending());
     return new PeerAnswer.NodeStatus(status.setDiskWaitMillis(fitness.waitMillis()).build());
   }
 

@@ -231,8 +231,18 @@ public sealed interface PeerAnswer {
     }
   }
 
-  /** Checksums of the entries that a replica of this history has applied; the newest first. */
-  record Checksums(UUID history, List<RecentChecksums.Mark> marks) implements PeerAnswer {}
+  /**
+   * Checksums of the entries that a replica of this history has applied; the newest first.
+   *
+   * @param ownUpTo see {@link RecentChecksums#ownUpTo}
+   */
+  record Checksums(UUID history, List<RecentChecksums.Mark> marks, long ownUpTo)
+      implements PeerAnswer {
+    /** Of a replica without copied entries. */
+    public Checksums(UUID history, List<RecentChecksums.Mark> marks) {
+      this(history, marks, RecentChecksums.ALL);
+    }
+  }
 
   /**
    * The writes of the group are held up.

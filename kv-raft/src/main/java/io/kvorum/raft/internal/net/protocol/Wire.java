@@ -224,7 +224,11 @@ public final class Wire {
 
   private static ChecksumsProto.Builder checksums(PeerAnswer.Checksums answer) {
     UUID history = answer.history();
-    return ChecksumsProto.newBuilder()
+    ChecksumsProto.Builder proto = ChecksumsProto.newBuilder();
+    if (answer.ownUpTo() != RecentChecksums.ALL) {
+      proto.setOwnUpTo(answer.ownUpTo());
+    }
+    return proto
         .setHistory(
             Protos.pair(history.getMostSignificantBits(), history.getLeastSignificantBits()))
         .addAllMarks(
@@ -238,7 +242,8 @@ public final class Wire {
         new UUID(proto.getHistory().getFirst(), proto.getHistory().getSecond()),
         proto.getMarksList().stream()
             .map(mark -> new RecentChecksums.Mark(mark.getFirst(), mark.getSecond()))
-            .toList());
+            .toList(),
+        proto.hasOwnUpTo() ? proto.getOwnUpTo() : RecentChecksums.ALL);
   }
 
   /* Names and addresses end up in lines of files and of the log. */

@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLHandshakeException;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
@@ -74,7 +75,8 @@ final class PeerLink {
 
   /**
    * @param longestMessage of an answer, in bytes
-   * @param timeoutMillis after which a request that has no answer ends the connection
+   * @param timeoutMillis after which a request that has no answer ends the connection, not counting
+   *     the time of long requests on a slow link
    * @param probe a request that every living peer answers at once
    * @param silenceMillis after which a probe without an answer ends the connection; a peer that
    *     owes answers is probed after a quarter of this time
@@ -103,7 +105,8 @@ final class PeerLink {
     final Network.Connection line = network.dial(address, longestMessage, end -> failed(this, end));
     final AtomicInteger owed = new AtomicInteger();
     final AtomicBoolean probed = new AtomicBoolean();
-    final Queue<Transit> longRequests = new ConcurrentLinkedQueue<>();
+    final Queue<Transit> longRequests = new ConcurrentLinkedQueue<>(); // not yet arrived
+    final AtomicLong longBytes = new AtomicLong(); // of long requests without an answer
     volatile boolean isLegacy; // the peer has answered in version 1
     volatile long heardNanos; // of an answer, or when the first one became due
 
@@ -113,16 +116,29 @@ final class PeerLink {
       }
       CompletableFuture<ByteString> answer = line.ask(request, encoded);
       if (Transit.isLong(encoded.size())) {
-        Transit transit = new Transit(ticker.nanos(), encoded.size());
-        longRequests.add(transit);
-        var unused = answer.whenComplete((bytes, error) -> longRequests.remove(transit));
+        track(request, encoded.size(), answer);
       }
       return answer;
+    }
+
+    /* The answer may wait for a stalled peer. A probe on the same stream shows the arrival. */
+    private void track(PeerRequest request, int bytes, CompletableFuture<?> answer) {
+      Transit transit = new Transit(ticker.nanos(), longBytes.addAndGet(bytes));
+      longRequests.add(transit);
+      CompletableFuture<?> arrival =
+          isLegacy ? answer : line.ask(request, Wire.encode(new Addressed(null, null, probe)));
+      var unused = arrival.whenComplete((result, error) -> longRequests.remove(transit));
+      unused = answer.whenComplete((result, error) -> longBytes.addAndGet(-bytes));
     }
 
     void answered() {
       heardNanos = ticker.nanos();
       owed.decrementAndGet();
+    }
+
+    boolean isSending() {
+      long now = ticker.nanos();
+      return longRequests.stream().anyMatch(each -> each.isSlow(now));
     }
 
     boolean isSilent() {
@@ -169,8 +185,12 @@ final class PeerLink {
 
   private CompletableFuture<ByteString> exchange(
       Connection connection, PeerRequest request, ByteString message, long millis) {
+    CompletableFuture<ByteString> asked = connection.ask(request, message);
+    // Long writes delay this request twice: on their way to the leader, and to its followers.
+    // A probe overtakes them, and still finds a dead connection.
+    long extra = request.equals(probe) ? 0 : 2 * Transit.maxMillis(connection.longBytes.get());
     return ticker
-        .orTimeout(connection.ask(request, message), millis, TimeUnit.MILLISECONDS)
+        .orTimeout(asked, millis + extra, TimeUnit.MILLISECONDS)
         .handle((answer, error) -> answer(connection, answer, error));
   }
 
@@ -211,11 +231,10 @@ final class PeerLink {
     }
   }
 
-  /** See {@link PeerLinks#isSendingTo}. */
+  /** See {@link PeerLinks#isSending}. */
   boolean isSending() {
-    long now = ticker.nanos();
     synchronized (lock) {
-      return current != null && current.longRequests.stream().anyMatch(each -> each.isSlow(now));
+      return current != null && current.isSending();
     }
   }
 

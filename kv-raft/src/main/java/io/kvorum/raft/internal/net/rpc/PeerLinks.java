@@ -237,10 +237,9 @@ public final class PeerLinks implements Peers, AutoCloseable {
     return link == null || link.needsProbe();
   }
 
-  /** Whether a long request of any group may still be on a slow link to the peer. */
-  public boolean isSendingTo(String peer) {
-    PeerLink link = shared.get(peer);
-    return link != null && link.isSending();
+  /** Whether a long request of any group may still be on a slow link. */
+  public boolean isSending() {
+    return shared.values().stream().anyMatch(PeerLink::isSending);
   }
 
   /** The peers that could not be reached when they were last asked, each with the reason. */

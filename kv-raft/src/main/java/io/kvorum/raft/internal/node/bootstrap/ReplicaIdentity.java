@@ -6,6 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.raft.internal.group.log.StoredMembers;
 import io.kvorum.raft.internal.group.member.AdmissionState;
@@ -47,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  * earlier     the starts before it, newest first, 32 at most, with spaces between them
  * remembers   whether the directory holds all that the replica has promised
  * votesAbove  a term up to which it may have promised something that the directory does not hold
+ * copiedAfter the index after which the entries are a copy that the other voters have not verified
  * joinsBehind while it joins: when the directory was made, and the term and index that a leader
  *             had committed without it
  * beganWith   the starts of the others with which the group began, with spaces between them
@@ -78,6 +80,7 @@ public final class ReplicaIdentity implements AdmissionState {
   private static final String REMEMBERS = "remembers";
   private static final String VOTES_ABOVE = "votesAbove";
   private static final String JOINS_BEHIND = "joinsBehind";
+  private static final String COPIED_AFTER = "copiedAfter";
   private static final String EARLIER = "earlier";
   private static final int MAX_EARLIER = 32;
   private static final String BEGAN_WITH = "beganWith";
@@ -338,6 +341,22 @@ public final class ReplicaIdentity implements AdmissionState {
     }
   }
 
+  /** See {@link RecentChecksums#ownUpTo}. */
+  public long ownUpTo() {
+    String index = properties.getProperty(COPIED_AFTER, String.valueOf(RecentChecksums.ALL));
+    return isAdmitted() ? Long.parseLong(index) : RecentChecksums.NONE;
+  }
+
+  /** Records that index durably. */
+  public synchronized void setOwnUpTo(long index) {
+    if (index == RecentChecksums.ALL) {
+      properties.remove(COPIED_AFTER);
+    } else {
+      properties.setProperty(COPIED_AFTER, String.valueOf(index));
+    }
+    store();
+  }
+
   /** Refuses all later starts, until a recovery. */
   public void fence(String caller) {
     properties.setProperty(FENCED_BY, caller);
@@ -493,6 +512,9 @@ public final class ReplicaIdentity implements AdmissionState {
   @Override
   public synchronized void remember(long votesAbove) {
     List.of(OLDER_COPY, JOINS_BEHIND).forEach(properties::remove);
+    if (votesAbove > 0) { // the group has run without this directory
+      properties.setProperty(COPIED_AFTER, String.valueOf(RecentChecksums.NONE));
+    }
     properties.setProperty(REMEMBERS, "true");
     properties.setProperty(VOTES_ABOVE, String.valueOf(votesAbove));
     store();
@@ -609,6 +631,7 @@ public final class ReplicaIdentity implements AdmissionState {
       long unused = read.votesAbove();
       Set<Incarnation> unusedToo = read.beganWith();
       int unusedFounders = read.founders();
+      long unusedIndex = read.ownUpTo();
       var unusedStarts = read.earlierStarts();
       var unusedPosition = read.joinsBehind();
     } catch (IllegalArgumentException | CharacterCodingException e) {

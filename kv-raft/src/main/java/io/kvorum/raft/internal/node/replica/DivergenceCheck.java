@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.replica;
 
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.apply.RecentChecksums.Mark;
 import io.kvorum.raft.internal.group.raft.Voters;
@@ -9,17 +10,26 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.node.bootstrap.DivergenceNote;
+import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Worker;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,16 +42,25 @@ import org.slf4j.LoggerFactory;
  * all check themselves in the same way. Thread-safe.
  *
  * <ol>
- *   <li>The replica stops when so many voters differ from it that the rest are no majority. A voter
- *       that is silent, older, of another history or without a common index does not differ.
+ *   <li>The replica stops when so many witnesses differ from it that the rest are no majority. A
+ *       voter that is silent, older, of another history or without a common index does not differ.
+ *   <li>A voter is no witness if it has copied all entries that are in question. A new directory, a
+ *       checkpoint or a repair copies everything; a restarted replica copies what it has missed.
+ *   <li>A copy is verified once a majority of witnesses, or all other voters, agree with it. A
+ *       restart verifies nothing.
+ *   <li>A difference is reported for as long as both sides answer.
  *   <li>Only the answers of one round count together, because a voter may have been repaired.
- *   <li>Once a majority has confirmed the newest checksum, an idle replica sends nothing.
+ *   <li>Once a majority has confirmed the newest checksum, an idle replica sends nothing, unless it
+ *       is unverified or has seen a difference.
  * </ol>
  */
 final class DivergenceCheck {
 
   private static final Logger LOG = LoggerFactory.getLogger(DivergenceCheck.class);
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** Extra rounds after catching up. The other followers learn of a commit a moment later. */
+  private static final List<Integer> EARLY_ROUND_MILLIS = List.of(0, 25, 100, 400);
 
   private final String self;
   private final RecentChecksums checksums;
@@ -52,7 +71,13 @@ final class DivergenceCheck {
   private final Consumer<Throwable> failed;
   private final Scheduler scheduler;
 
-  private final Set<String> reported = ConcurrentHashMap.newKeySet();
+  private final Map<String, Long> differences = new ConcurrentHashMap<>();
+
+  /** Only later entries are in question. */
+  private final AtomicLong undisputedUpTo = new AtomicLong(RecentChecksums.NONE);
+
+  private volatile long caughtUpAt = Long.MAX_VALUE;
+  private volatile @Nullable ReplicaIdentity identity;
   private volatile @Nullable Mark confirmed;
   private volatile boolean ended; // set under the lock of this
 
@@ -79,29 +104,109 @@ final class DivergenceCheck {
     this.scheduler = scheduler;
   }
 
-  void start() {
-    scheduler.every(PERIOD_NANOS, this::compare);
+  /**
+   * Starts the rounds, before the replica accepts entries or answers others.
+   *
+   * @param lastIndex of the log in the directory
+   * @param caughtUp completes with the index up to which the replica has copied what it had missed
+   */
+  void start(ReplicaIdentity directory, long lastIndex, CompletableFuture<Long> caughtUp) {
+    long applied = checksums.newest().map(Mark::index).orElse(0L);
+    settle(applied - 1); // a witness must have been at least as far
+    checksums.copiedAfter(Math.min(directory.ownUpTo(), Math.max(applied, lastIndex)));
+    identity = directory;
+    Worker saver = scheduler.worker(this::saveOrigin);
+    scheduler.every(
+        PERIOD_NANOS,
+        () -> {
+          compare();
+          if (isOutdated(directory)) {
+            saver.start();
+          }
+        });
+    scheduler.watch(caughtUp.thenAccept(this::verifySoon));
+  }
+
+  private void verifySoon(long index) {
+    caughtUpAt = index;
+    for (int millis : EARLY_ROUND_MILLIS) {
+      scheduler.later(
+          TimeUnit.MILLISECONDS.toNanos(millis),
+          () -> {
+            if (!isVerified()) {
+              compare();
+            }
+          });
+    }
+  }
+
+  private boolean isVerified() {
+    return checksums.ownUpTo() == RecentChecksums.ALL;
+  }
+
+  private boolean isOutdated(ReplicaIdentity directory) {
+    return directory.isAdmitted() && directory.ownUpTo() != checksums.ownUpTo();
+  }
+
+  private synchronized void saveOrigin() {
+    ReplicaIdentity directory = identity;
+    if (!ended && directory != null && isOutdated(directory)) {
+      try {
+        directory.setOwnUpTo(checksums.ownUpTo());
+      } catch (StoreFailedException e) {
+        failed.accept(e);
+      }
+    }
+  }
+
+  /** The voters whose checksums differ from this replica's, each with a differing index. */
+  Map<String, Long> differences() {
+    return new TreeMap<>(differences);
   }
 
   /** Answers the check of another replica. */
   PeerAnswer answer(PeerRequest.Checksums request) {
     UUID id = history.get();
-    return id == null
-        ? new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this replica has no history yet")
-        : new PeerAnswer.Checksums(id, checksums.upTo(request.upTo()));
+    if (id == null) {
+      return new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this replica has no history yet");
+    }
+    List<Mark> marks = new ArrayList<>(checksums.upTo(request.upTo()));
+    long ownUpTo = checksums.ownUpTo();
+    checksums.at(ownUpTo).ifPresent(marks::add);
+    marks.sort(Comparator.comparingLong(Mark::index).reversed());
+    return new PeerAnswer.Checksums(id, marks, ownUpTo);
   }
 
   /** Begins a round; never blocks. */
   void compare() {
     UUID id = history.get();
     Mark newest = checksums.newest().orElse(null);
-    if (!ended && id != null && newest != null && !newest.equals(confirmed)) {
-      new Round(id, newest, voters.get()).ask();
+    if (ended || newest == null) {
+      return;
+    }
+    Voters electorate = voters.get();
+    // Below its feature level the checksum is 0, and covers nothing.
+    if (newest.checksum() == 0 || electorate.besides(self).isEmpty()) {
+      verify(newest.index());
+    }
+    if (id != null && !(newest.equals(confirmed) && isVerified() && differences.isEmpty())) {
+      new Round(id, newest, electorate).ask();
     }
   }
 
-  /** Waits for a note that is being written. The directory is not touched afterwards. */
+  private void settle(long index) {
+    undisputedUpTo.accumulateAndGet(index, Math::max);
+  }
+
+  private void verify(long index) {
+    if (index >= caughtUpAt) {
+      checksums.verifiedAt(index);
+    }
+  }
+
+  /** Finishes its writes. The directory is not touched afterwards. */
   synchronized void close() {
+    saveOrigin();
     ended = true;
   }
 
@@ -129,8 +234,9 @@ final class DivergenceCheck {
     private final Voters electorate;
 
     // Guarded by this.
-    private final Set<String> agreeing = new HashSet<>(Set.of(self));
-    private final SortedMap<String, Long> differing = new TreeMap<>(); // with the compared index
+    private final Map<String, Long> agreeing = new HashMap<>(); // with the compared index
+    private final SortedMap<String, Long> differing = new TreeMap<>(); // likewise; only witnesses
+    private final Set<String> witnesses = new HashSet<>();
 
     Round(UUID id, Mark newest, Voters electorate) {
       this.id = id;
@@ -139,19 +245,31 @@ final class DivergenceCheck {
     }
 
     void ask() {
-      for (String peer : votersExcept(Set.of(self))) {
+      Set<String> others = votersExcept(Set.of(self));
+      differences.keySet().retainAll(others);
+      for (String peer : others) {
         scheduler.watch(
             peers
                 .call(peer, new PeerRequest.Checksums(newest.index()))
                 .thenAccept(
-                    response -> response.answer().ifPresent(answer -> count(peer, answer))));
+                    response ->
+                        response
+                            .answer()
+                            .filter(answer -> answer.history().equals(id))
+                            .ifPresentOrElse(
+                                answer -> count(peer, answer), () -> differences.remove(peer))));
       }
     }
 
     /* The newest common index decides: its checksum covers the earlier ones. */
     private synchronized void count(String peer, PeerAnswer.Checksums answer) {
-      if (!answer.history().equals(id)) {
-        return;
+      // If the peer's own entries are equal, any difference lies in those that it has copied.
+      checksums
+          .at(answer.ownUpTo())
+          .filter(answer.marks()::contains)
+          .ifPresent(equal -> settle(equal.index()));
+      if (answer.ownUpTo() > undisputedUpTo.get()) {
+        witnesses.add(peer);
       }
       for (Mark theirs : answer.marks()) {
         Mark own = checksums.at(theirs.index()).orElse(null);
@@ -166,14 +284,36 @@ final class DivergenceCheck {
     }
 
     private void agrees(String peer, Mark mark) {
-      reported.remove(peer);
-      if (mark.equals(newest) && agreeing.add(peer) && electorate.isMajority(agreeing)) {
-        confirmed = newest;
+      differences.remove(peer);
+      agreeing.put(peer, mark.index());
+      new TreeSet<>(agreeing.values()).forEach(this::judgeAgreement);
+    }
+
+    private void judgeAgreement(long index) {
+      Set<String> equal = new HashSet<>(Set.of(self));
+      agreeing.forEach(
+          (peer, upTo) -> {
+            if (upTo >= index) {
+              equal.add(peer);
+            }
+          });
+      if (electorate.isMajority(equal)) {
+        settle(index);
+        if (index == newest.index()) {
+          confirmed = newest;
+        }
+      }
+      boolean isUnanimous = votersExcept(equal).isEmpty();
+      equal.retainAll(witnesses);
+      if (isUnanimous || electorate.isMajority(equal)) {
+        verify(index);
       }
     }
 
     private void differs(String peer, long index) {
-      differing.put(peer, index);
+      if (witnesses.contains(peer)) {
+        differing.put(peer, index);
+      }
       if (!electorate.isMajority(votersExcept(differing.keySet()))) {
         String finding =
             "this replica has applied other log entries than "
@@ -181,10 +321,11 @@ final class DivergenceCheck {
                 + ", at or before index "
                 + Collections.max(differing.values());
         scheduler.start("kvorum-" + self + "-diverged", () -> stop(finding));
-      } else if (reported.add(peer)) {
+      } else if (differences.putIfAbsent(peer, index) == null) {
         LOG.warn(
             "{}: the replica in {} and that of {} have applied different log entries, at or before"
-                + " index {}. The one that differs from the majority stops when enough voters answer",
+                + " index {}. The one that differs from the majority stops when enough voters can"
+                + " decide. Replace no replica until then; see kv status",
             self,
             note.directory(),
             peer,

@@ -363,6 +363,7 @@ public final class Replica implements Watchdog.Part {
     this.health =
         new Health(
             server,
+            links,
             caughtUp,
             disk.fitness(),
             progress,
@@ -450,6 +451,10 @@ public final class Replica implements Watchdog.Part {
 
   /** Begins what the replica does by itself, and answers others; once. */
   public void start() {
+    divergence.start(
+        context.directory().identity(),
+        server.isAlive() ? server.lastIndex() : 0,
+        caughtUp.first());
     state
         .events()
         .watchLeases(
@@ -475,7 +480,7 @@ public final class Replica implements Watchdog.Part {
     founding.start();
     lookup.start();
     eligibilityCheck.start();
-    divergence.start();
+
     if (context.group().keepsLearners()) {
       new Standby(context.group(), handle, removal).begin(scheduler);
     } else {
@@ -721,6 +726,11 @@ public final class Replica implements Watchdog.Part {
 
   public Watches watches() {
     return watches;
+  }
+
+  /** The voters that have applied other entries than this replica, each with a differing index. */
+  public Map<String, Long> differences() {
+    return divergence.differences();
   }
 
   public CaughtUp caughtUp() {

@@ -139,9 +139,7 @@ final class ReplicaProbe implements ProgressCheck.Group {
   public CompletableFuture<Boolean> hasSoundMajority() {
     Set<String> others = server.voters().besides(server.self());
     String leader = others.isEmpty() ? server.self() : server.leader().orElse(null);
-    if (leader == null
-        || waitsForIo(replica.health().nodeStatus())
-        || replica.handle().links().isSendingTo(leader)) {
+    if (leader == null || waitsForIo(replica.health().nodeStatus())) {
       return CompletableFuture.completedFuture(false);
     }
     return replica

@@ -114,6 +114,7 @@ class WireTest {
           new PeerAnswer.Closed(7, 8),
           new PeerAnswer.NodeStatus(Map.of("a", "=", "b", "")),
           new PeerAnswer.Checksums(new UUID(1, -2), List.of(new RecentChecksums.Mark(8, -9))),
+          new PeerAnswer.Checksums(new UUID(1, -2), List.of(), RecentChecksums.NONE),
           new PeerAnswer.Paused(7, 8, List.of(new TransactionId(1, 2))),
           new PeerAnswer.Heartbeats(List.of(ByteString.EMPTY, BODY)),
           new PeerAnswer.BlobStored(false),

@@ -7,6 +7,7 @@ import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.apply.RecentChecksums.Mark;
 import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.node.bootstrap.DivergenceNote;
 import io.kvorum.raft.internal.runtime.ManualClock;
@@ -43,6 +44,8 @@ final class DivergenceCheckTest {
               case 'b' -> new PeerAnswer.Checksums(HISTORY, List.of(new Mark(8, 88)));
               case 'd' ->
                   new PeerAnswer.Checksums(HISTORY, List.of(new Mark(9, 1), new Mark(8, 88)));
+              case 'c' ->
+                  new PeerAnswer.Checksums(HISTORY, List.of(new Mark(9, 1)), RecentChecksums.NONE);
               case 'u' -> new PeerAnswer.Checksums(HISTORY, List.of(new Mark(7, 1)));
               case 'f' -> new PeerAnswer.Checksums(new UUID(2, 2), List.of(new Mark(9, 1)));
               default -> new PeerAnswer.Refused(Refusal.INVALID, "unknown kind");
@@ -81,6 +84,9 @@ final class DivergenceCheckTest {
     "self unknownIndex1 unknownIndex2, false",
     "self different1 different2, true",
     "self different, true",
+    "self different copy, false",
+    "self copy, false",
+    "self copy different1 different2 different3, true",
     "self equal mute different1 different2, false",
     "self equal different1 different2 different3, true",
     "equal mute different, false", // a learner
@@ -112,5 +118,19 @@ final class DivergenceCheckTest {
     check.compare();
     check.compare();
     assertThat(asked).hasSize(4);
+  }
+
+  @Test
+  void aDifferenceIsReportedWhileItLastsAndACopySaysThatItIsOne() {
+    DivergenceCheck check = among("self equal different");
+    check.compare();
+    assertThat(check.differences()).containsOnlyKeys("different");
+
+    own.restartFromCopy(9, 1);
+    check.compare();
+    assertThat(check.differences()).containsOnlyKeys("equal");
+    assertThat(check.answer(new PeerRequest.Checksums(9)))
+        .isEqualTo(
+            new PeerAnswer.Checksums(HISTORY, List.of(new Mark(9, 1)), RecentChecksums.NONE));
   }
 }
