@@ -418,12 +418,12 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Whether calls on this replica can be expected to succeed now: it knows a leader, has caught up
-   * in every group of the node (the log, the bytes of large values, the right to vote), makes
+   * Whether calls on this replica can be expected to succeed now: it reaches its leader, has caught
+   * up in every group of the node (the log, the bytes of large values, the right to vote), makes
    * progress, and its disk is fit. A replica that is low on space stays ready for reads unless a
    * majority of the group is fit; see {@link #isDiskLow}. For the readiness probe of your service,
    * and to wait for between the exchanges of two disks or hosts. The answer comes from memory,
-   * without a request.
+   * without a request, and never waits for the disk or the log.
    */
   public HealthAnswer ready() {
     return first().ready();

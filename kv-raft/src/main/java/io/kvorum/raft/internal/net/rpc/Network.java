@@ -17,9 +17,9 @@ public interface Network {
   interface Connection {
 
     /**
-     * Sends an encoded request. The answer comes on a thread that must not be held up. The future
-     * fails with {@link NeverSentException}, or with a cause such as ConnectException, if nothing
-     * was sent.
+     * Sends an encoded request, behind the earlier ones of the same kind as {@code request}. The
+     * answer comes on a thread that must not be held up. The future fails with {@link
+     * NeverSentException}, or with a cause such as ConnectException, if nothing was sent.
      */
     CompletableFuture<ByteString> ask(PeerRequest request, ByteString encoded);
 

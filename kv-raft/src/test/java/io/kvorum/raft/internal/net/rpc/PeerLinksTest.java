@@ -111,6 +111,25 @@ class PeerLinksTest {
   }
 
   @Test
+  void aLongRequestIsInTransitOnlyUntilItArrivesAndGetsTimeForASlowLink() throws Exception {
+    serve(this::later);
+    PeerLinks all = links(Duration.ofSeconds(30));
+    CompletableFuture<PeerAnswer> answer =
+        all.ask("b", new PeerRequest.Submit(ByteString.copyFrom(new byte[4 << 20]), 5));
+    Asked write = next();
+    Asked arrival = next();
+    assertThat(all.isSending()).isFalse();
+    clock.advance(Duration.ofSeconds(40));
+    assertThat(all.isSending()).isTrue();
+
+    arrival.answer().complete(TERM);
+    await().until(() -> !all.isSending());
+
+    write.answer().complete(DONE);
+    assertThat(get(answer)).isEqualTo(DONE);
+  }
+
+  @Test
   void answersPassEachOther() throws Exception {
     serve(this::later);
     PeerLinks all = links(Duration.ofSeconds(30));
