@@ -14,12 +14,14 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.UnknownGroupException;
 import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.internal.group.log.StoredLog;
+import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.FreePorts;
@@ -155,12 +157,7 @@ final class DivergedReplicaTest {
   @ValueSource(booleans = {true, false})
   void aCopyOfTheWrongLeaderDecidesNothingEvenAfterRestarts(boolean hasNewDisk) throws IOException {
     try (LocalCluster cluster = LocalCluster.start(folder, 3, StableLeader::patient)) {
-      await()
-          .atMost(PATIENCE)
-          .until(
-              () ->
-                  cluster.node("n1").featureLevel() == FeatureLevel.NEWEST
-                      && cluster.running().stream().allMatch(node -> node.ready().isYes()));
+      awaitChecksums(cluster);
       cluster.stop("n2");
       cluster.node("n1").kv().put(KEY, RIGHT);
       cluster.awaitConverged();
@@ -182,6 +179,43 @@ final class DivergedReplicaTest {
     }
   }
 
+  @Test
+  void aCopyThatTheOthersHaveVerifiedDecides() throws IOException {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3, StableLeader::patient)) {
+      awaitChecksums(cluster);
+      cluster.node("n1").kv().put(KEY, RIGHT);
+      cluster.stop("n2");
+      Path copy = cluster.directory("n2");
+      Files.move(copy, folder.resolve("lost"));
+      cluster.start("n2");
+      await()
+          .atMost(PATIENCE)
+          .until(() -> ReplicaIdentity.read(copy).ownUpTo() == RecentChecksums.ALL);
+      cluster.stop("n3");
+      cluster.stop("n2");
+      diverge(cluster.directory("n3"));
+      KvNode n3 = cluster.start("n3");
+      awaitDifference(cluster, "n1 and n3");
+
+      cluster.start("n2");
+
+      await().atMost(PATIENCE).until(() -> n3.failure().isPresent());
+      assertThat(cluster.node("n1").cluster().diagnose().problems())
+          .noneMatch(problem -> problem.contains("No majority can decide"));
+    }
+  }
+
+  private static void awaitChecksums(LocalCluster cluster) {
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                cluster.running().stream()
+                    .allMatch(
+                        node ->
+                            node.featureLevel() == FeatureLevel.NEWEST && node.ready().isYes()));
+  }
+
   /* For longer than a round, in which n1 would stop. */
   private static void awaitDifference(LocalCluster cluster, String pairs) {
     await()
@@ -191,6 +225,7 @@ final class DivergedReplicaTest {
             () -> {
               assertThat(cluster.running()).allMatch(node -> node.ready().isYes());
               assertThat(cluster.node("n1").cluster().diagnose().problems())
+                  .noneMatch(problem -> problem.contains("replace it"))
                   .first()
                   .asString()
                   .contains("different log entries", pairs, "copy their data directories");

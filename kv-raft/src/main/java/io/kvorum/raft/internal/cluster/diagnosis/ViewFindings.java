@@ -21,11 +21,23 @@ final class ViewFindings {
 
   static List<Finding> of(ClusterView view) {
     List<Finding> found = new ArrayList<>();
+    view.groups().forEach(group -> difference(view, group.name()).ifPresent(found::add));
+    String ifGone = found.isEmpty() ? "; if it is gone for good, replace it" : "";
     boolean hasLeader = view.groups().get(0).leader() != null;
-    view.nodes().forEach((node, address) -> ofNode(view, node, address, hasLeader, found));
+    view.nodes()
+        .forEach(
+            (node, address) -> {
+              if (!view.hasAnswered(node) && !view.catalog().content().containsDrained(node)) {
+                found.add(
+                    Topic.SILENT_NODE.finding(
+                        "%s does not answer at %s. Start it or check the network%s.",
+                        node, address, ifGone));
+              }
+              ofNode(view, node, hasLeader, found);
+            });
     boolean isExplained = !found.isEmpty();
     for (Layout.Group group : view.groups()) {
-      difference(view, group.name()).ifPresent(found::add);
+
       if (group.leader() == null) {
         found.add(
             Topic.NO_LEADER.finding(
@@ -77,14 +89,7 @@ final class ViewFindings {
   }
 
   private static void ofNode(
-      ClusterView view, String node, String address, boolean hasLeader, List<Finding> found) {
-    if (!view.hasAnswered(node) && !view.catalog().content().containsDrained(node)) {
-      found.add(
-          Topic.SILENT_NODE.finding(
-              "%s does not answer at %s. Start it or check the network; if it is gone for good,"
-                  + " replace it.",
-              node, address));
-    }
+      ClusterView view, String node, boolean hasLeader, List<Finding> found) {
     NodeStatusProto status = view.status(node);
     int before = found.size();
     new TreeMap<>(status.getGroupsMap())
