@@ -14,6 +14,7 @@ import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
+import java.util.Locale;
 import java.util.stream.IntStream;
 
 /**
@@ -38,7 +39,7 @@ final class CronTimes {
       times =
           ExecutionTime.forCron(
               new CronParser(CronDefinitionBuilder.instanceDefinitionFor(dialect))
-                  .parse(expression));
+                  .parse(forLibrary(expression)));
     } catch (RuntimeException e) {
       throw new InvalidArgumentException(
           "the cron expression \""
@@ -52,6 +53,22 @@ final class CronTimes {
         IntStream.range(0, 24)
             .mapToObj(first::withHour)
             .allMatch(time -> nextLocal(time.minusSeconds(1)).equals(time));
+  }
+
+  /** Rewrites or refuses the forms that the library reads differently from crontab and Spring. */
+  private static String forLibrary(String expression) {
+    String[] fields = expression.toUpperCase(Locale.ROOT).replace('?', '*').split(" ", -1);
+    if (fields.length != 5 && fields.length != 6) {
+      return expression.toLowerCase(Locale.ROOT); // a macro, or an error
+    }
+    String days = fields[fields.length - 3];
+    if (days.matches("(29|30|31)W") || (days.contains(",") && days.matches(".*[LW].*"))) {
+      throw new IllegalArgumentException("the day of the month " + days + " is not supported");
+    }
+    String weekdays = fields[fields.length - 1].replace("SUN-", "0-");
+    // Spring counts steps from Monday, and crontab from Sunday.
+    fields[fields.length - 1] = fields.length == 6 ? weekdays.replace("*/", "1/") : weekdays;
+    return String.join(" ", fields);
   }
 
   /* Walks through the periods in which the zone's offset is constant. */

@@ -47,7 +47,8 @@ public final class Schedule {
    * clocks repeat a matching time, only the first one counts. An expression that matches every hour
    * keeps its rhythm through both changes.
    *
-   * @throws InvalidArgumentException if the expression is malformed, or matches no date
+   * @throws InvalidArgumentException if the expression is malformed or matches no date. The day of
+   *     the month cannot have {@code L} or {@code W} in a list, or {@code W} after the 28th
    */
   public static Schedule cron(String expression, ZoneId zone) {
     String fields =

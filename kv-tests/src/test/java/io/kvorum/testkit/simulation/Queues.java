@@ -23,8 +23,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Producers, and workers that come and go. Handlers fail, and overrun their timeout. Every job that
- * was committed is completed exactly once, and those of an ordering key in order.
+ * Producers, and workers that come and go. Handlers fail, postpone, and overrun their timeout.
+ * Every job that was committed is completed exactly once, and those of an ordering key in order.
  */
 final class Queues implements Workload {
 
@@ -34,15 +34,17 @@ final class Queues implements Workload {
   private static final String PLAIN = "plain";
 
   private static final List<String> KINDS = List.of("a", "a", "b", UNORDERED, PLAIN);
+  private static final Set<String> WITHOUT_KEY = Set.of(UNORDERED, JobVerbs.BY_ID, JobVerbs.TICK);
   private static final int MAX_SHIFTS = 3;
 
   /** The workers are slow, and a backlog would only make the seed long. */
   private static final int MAX_JOBS = 400;
 
   /** The jobs of a kind are numbered in the order of their commits. */
-  private record Task(String kind, long number) {}
+  record Task(String kind, long number) {}
 
   private final Load load;
+  private final JobVerbs verbs;
   private final Map<String, WorkQueue<Task>> byCaller = new HashMap<>();
   private final Set<Long> plainRuns = new TreeSet<>();
   private int shifts;
@@ -50,6 +52,7 @@ final class Queues implements Workload {
 
   Queues(Load load) {
     this.load = load;
+    verbs = new JobVerbs(load);
   }
 
   @Override
@@ -74,6 +77,10 @@ final class Queues implements Workload {
       }
       workers.close(Duration.ofSeconds(load.oneOf(0, 3)));
       shifts--;
+      return;
+    }
+    if (load.random.nextBoolean()) {
+      verbs.act(session, queue);
       return;
     }
     if (attempts++ > MAX_JOBS) {
@@ -103,9 +110,14 @@ final class Queues implements Workload {
       }
       if (load.random.nextInt(10) == 0) {
         throw new IOException("the handler fails");
+      } else if (load.random.nextInt(10) == 0) {
+        job.postpone(Duration.ofMillis(load.oneOf(0, 300)));
+        return;
       }
     }
-    if (task.kind().equals(PLAIN)) {
+    if (!KINDS.contains(task.kind())) {
+      verbs.complete(session, job);
+    } else if (task.kind().equals(PLAIN)) {
       plainRuns.add(task.number());
     } else {
       job.complete(
@@ -120,6 +132,7 @@ final class Queues implements Workload {
     }
     byCaller.remove(session.name());
     WorkQueue<Task> queue = open(session);
+    queue.removeRecurring(JobVerbs.TICK);
     try (Workers unused = queue.work(4, job -> handle(session, job))) {
       long end = load.kernel.nanos() + 120 * SECOND;
       for (var left = queue.statistics();
@@ -132,6 +145,7 @@ final class Queues implements Workload {
         load.kernel.sleep(500 * MILLI);
       }
     }
+    verbs.judge(session);
     for (String kind : KINDS) {
       long sent = sent(session.kv()).getOrDefault(kind, 0L);
       Stream<Long> completed =
@@ -154,7 +168,7 @@ final class Queues implements Workload {
     if (queue == null) {
       WorkQueue.Builder<Task> builder =
           WorkQueue.builder("work", Task.class)
-              .orderedBy(task -> task.kind().equals(UNORDERED) ? null : task.kind())
+              .orderedBy(task -> WITHOUT_KEY.contains(task.kind()) ? null : task.kind())
               .maxAttempts(load.oneOf(2, 20))
               .backoff(Duration.ofMillis(50), Duration.ofSeconds(1))
               .lease(Duration.ofSeconds(load.oneOf(1, 5)))
