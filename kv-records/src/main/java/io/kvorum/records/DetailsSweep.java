@@ -7,6 +7,7 @@ import static io.kvorum.records.QueueStore.JOB;
 
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvPage;
+import io.kvorum.records.internal.Description;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -89,6 +90,11 @@ final class DetailsSweep {
           orphans.subList(from, Math.min(orphans.size(), from + QueueStore.BATCH));
       queue.kv.transact(
           tx -> {
+            byte[] schema = tx.get(Schema.key(queue.name));
+            if (schema == null
+                || Schema.describe(queue.name, schema).map(Description::isClosed).orElse(true)) {
+              return null; // an import or an undo may have written details before their jobs
+            }
             List<KeyValue> unchanged =
                 new ArrayList<>(tx.getAll(batch.stream().map(KeyValue::key).toList()));
             unchanged.retainAll(batch);

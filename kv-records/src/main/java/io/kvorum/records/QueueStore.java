@@ -122,7 +122,7 @@ final class QueueStore {
 
   /** Whether producers or workers have written under this name. */
   static boolean isInUse(Transaction tx, String name) {
-    return Stream.of(COUNT + JOB, WORKER)
+    return Stream.of(COUNT + JOB, WORKER, OCCURRENCE)
         .map(path -> KeyRange.prefix((name + "/" + path).getBytes(UTF_8)))
         .anyMatch(keys -> !tx.scan(keys, 1).isEmpty());
   }

@@ -29,6 +29,7 @@ final class RecurringJobs {
   /** An occurrence that is later than this stands for all that were missed since. */
   private static final long CATCH_UP_MILLIS = 60_000;
 
+  private static final long INCOMPLETE_MILLIS = 5_000;
   private static final String EVERY = "every ";
 
   /** The times of the next occurrence, and of the last one that was enqueued. */
@@ -142,7 +143,8 @@ final class RecurringJobs {
   long enqueueIfDue(Transaction tx, String name) {
     List<KeyValue> found = tx.getAll(keys(name));
     if (found.size() < 2) {
-      return Long.MAX_VALUE;
+      // An undo or an import may write the two keys in different commits.
+      return found.isEmpty() ? Long.MAX_VALUE : queue.nowMillis() + INCOMPLETE_MILLIS;
     }
     long due = Progress.parse(found.get(1).value()).nextMillis();
     long now = queue.nowMillis();
