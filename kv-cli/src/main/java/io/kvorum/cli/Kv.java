@@ -30,6 +30,7 @@ import io.kvorum.cli.member.PlacementCommand;
 import io.kvorum.cli.member.RaiseLevelCommand;
 import io.kvorum.cli.member.RemoveCommand;
 import io.kvorum.cli.member.ReplaceCommand;
+import io.kvorum.cli.queues.QueuesCommand;
 import io.kvorum.cli.recover.RecoverCommand;
 import io.kvorum.cli.replica.ForwardingHandler;
 import io.kvorum.cli.replica.ReplicaCommand;
@@ -81,6 +82,7 @@ import picocli.CommandLine.TypeConversionException;
       PutCommand.class,
       DeleteCommand.class,
       TablesCommand.class,
+      QueuesCommand.class,
       ExportCommand.class,
       ImportCommand.class,
       BackupCommand.class,

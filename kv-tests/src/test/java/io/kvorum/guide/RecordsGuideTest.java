@@ -8,12 +8,16 @@ import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.records.JobState;
+import io.kvorum.records.QueuedJob;
+import io.kvorum.records.Schedule;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.time.LocalDate;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -151,6 +155,35 @@ class RecordsGuideTest {
     }
     assertThat(receipts.keys().stream()).containsExactly("o1");
     assertThat(charges.statistics().depth()).isOne();
+  }
+
+  @Test
+  void verbs() {
+    // guide: verbs
+    record Expiry(String order) {}
+    WorkQueue<Expiry> expiries = WorkQueue.builder("expiries", Expiry.class).open(kv);
+
+    expiries.enqueueIfAbsent("o1", new Expiry("o1"), Duration.ofHours(1)); // false if it exists
+    expiries.reschedule("o1", Duration.ofDays(1));
+    KvPage<QueuedJob<Expiry>> page = expiries.jobs(JobState.DELAYED, null, 50);
+    boolean inTime = kv.transact(tx -> expiries.in(tx).cancel("o1")); // with the payment
+    // guide ends
+    assertThat(page.items()).map(QueuedJob::id).containsExactly("o1");
+    assertThat(inTime).isTrue();
+  }
+
+  @Test
+  void recurring() {
+    // guide: recurring
+    record Report(String kind) {}
+    Schedule nightly = Schedule.cron("30 2 * * *", ZoneId.of("Europe/Berlin"));
+    WorkQueue<Report> reports =
+        WorkQueue.builder("reports", Report.class)
+            .recurring("sales", nightly, new Report("sales"))
+            .recurring("stock", Schedule.every(Duration.ofMinutes(5)), new Report("stock"))
+            .open(kv);
+    // guide ends
+    assertThat(reports.nextOccurrences()).containsOnlyKeys("sales", "stock");
   }
 
   @Test

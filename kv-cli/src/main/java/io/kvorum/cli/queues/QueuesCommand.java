@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.queues;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.KvPage;
+import io.kvorum.cli.data.KeySpaceOptions;
+import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.records.Catalogs;
+import io.kvorum.records.JobState;
+import io.kvorum.records.internal.Catalog;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Jobs;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code kv queues}, with the subcommands that only read. */
+@Command(
+    name = "queues",
+    mixinStandardHelpOptions = true,
+    description = "Lists work queues with their depth and age, or works on one queue.",
+    subcommands = {ResolveCommand.Retry.class, ResolveCommand.Discard.class},
+    footer = {"", "The depth excludes dead letters. The age is that of the oldest due job."})
+public final class QueuesCommand implements Callable<Integer> {
+
+  private static final int PAGE = 200;
+
+  @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
+
+  @Option(names = "--json", description = "print a line of JSON for each queue")
+  private boolean json;
+
+  @Spec private @Nullable CommandSpec spec;
+
+  @Override
+  public Integer call() {
+    Terminal terminal = Terminal.of(spec);
+    try (RunningMember cluster = keySpace.toRunning("kv queues")) {
+      Catalog catalog = Catalogs.of(cluster.kv());
+      List<Description> queues = catalog.list().stream().filter(Description::isQueue).toList();
+      for (Description queue : queues) {
+        Report.ofQueue(queue, catalog.queue(queue.name()).status()).print(terminal, json);
+      }
+      if (queues.isEmpty()) {
+        terminal.say("there are no queues");
+      }
+    }
+    return 0;
+  }
+
+  @Command(
+      name = "show",
+      mixinStandardHelpOptions = true,
+      description = "Shows a queue with its busy workers and recurring jobs, or one job.",
+      footer = {"", "Exit code: 0 done, 1 there is no such job or it failed, 2 invalid arguments."})
+  int show(
+      @Mixin QueueOptions options,
+      @Parameters(index = "1", arity = "0..1", paramLabel = "ID", description = "a job")
+          @Nullable String id) {
+    return options.run(
+        (cluster, queue, jobs) -> {
+          Report report;
+          if (id == null) {
+            report = Report.ofQueue(queue, jobs.status());
+            report.nest("workers", jobs.workers().stream().map(Report::ofWorker).toList());
+            report.nest("recurring", jobs.recurring().stream().map(Report::ofRecurring).toList());
+          } else {
+            report =
+                Report.ofJob(
+                    jobs.find(QueueOptions.id(id))
+                        .orElseThrow(
+                            () -> new KvException(queue + " has no job " + Shown.sentence(id))));
+          }
+          report.print(options.terminal(), options.json);
+          return 0;
+        });
+  }
+
+  @Command(
+      name = "jobs",
+      aliases = "list",
+      mixinStandardHelpOptions = true,
+      description = "Lists jobs, each with the causes of its last failure.",
+      footer = {"", "A job that changes during the listing may be missed or appear twice."})
+  int jobs(
+      @Mixin QueueOptions options,
+      @Option(
+              names = "--state",
+              paramLabel = "STATE",
+              split = ",",
+              description = "waiting, delayed, blocked, running or dead; default: all")
+          @Nullable Set<JobState> states,
+      @Option(
+              names = "--limit",
+              paramLabel = "N",
+              description = "at most N jobs of each state; default: all")
+          @Nullable Long limit) {
+    if (limit != null && limit < 1) {
+      throw new InvalidInputException("--limit is " + limit + "; it must be positive");
+    }
+    return options.run(
+        (cluster, queue, jobs) -> {
+          long printed = 0;
+          for (JobState state : states == null ? List.of(JobState.values()) : states) {
+            printed += print(options, jobs, state, limit == null ? Long.MAX_VALUE : limit);
+          }
+          if (printed == 0) {
+            options.terminal().say(queue + " has no such jobs");
+          }
+          return 0;
+        });
+  }
+
+  private static long print(QueueOptions options, Jobs jobs, JobState state, long limit) {
+    Terminal terminal = options.terminal();
+    long printed = 0;
+    for (String token = ""; token != null && printed < limit && terminal.isTaken(); ) {
+      KvPage<Jobs.Entry> page =
+          jobs.page(state.name(), token, (int) Math.min(PAGE, limit - printed));
+      page.items().forEach(job -> Report.ofJob(job).print(terminal, options.json));
+      printed += page.items().size();
+      token = page.next();
+    }
+    return printed;
+  }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.queues;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Jobs;
+import io.kvorum.records.internal.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+
+/** A queue or a job, as lines for people and as JSON. */
+record Report(List<String> lines, Map<String, Object> fields) {
+
+  void print(Terminal terminal, boolean json) {
+    (json ? List.of(Json.text(fields)) : lines)
+        .forEach(line -> terminal.print(Shown.sentence(line)));
+  }
+
+  static Report ofQueue(Description queue, Jobs.Status status) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("queue", queue.name());
+    fields.put("depth", status.depth());
+    fields.put("running", status.running());
+    fields.put("dead_letters", status.deadLetters());
+    fields.put("age_millis", status.age().toMillis());
+    fields.put("unattended", status.isUnattended());
+    fields.put("closed", queue.isClosed());
+    String age = Duration.ofSeconds(status.age().toSeconds()).toString().substring("PT".length());
+    String line =
+        queue.name()
+            + ": depth "
+            + status.depth()
+            + ", running "
+            + status.running()
+            + ", dead letters "
+            + status.deadLetters()
+            + ", age "
+            + age.toLowerCase(Locale.ROOT)
+            + (status.isUnattended() ? ", no workers" : "")
+            + (queue.isClosed() ? ", closed by kv undo" : "");
+    return new Report(new ArrayList<>(List.of(line)), fields);
+  }
+
+  static Report ofWorker(Jobs.Worker worker) {
+    String heartbeat = Objects.toString(worker.lastHeartbeat(), null);
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("id", worker.id());
+    fields.put("jobs", worker.jobs());
+    fields.put("last_heartbeat", heartbeat);
+    fields.put("alive", worker.isAlive());
+    return new Report(
+        List.of(
+            "worker "
+                + worker.id()
+                + ": jobs "
+                + worker.jobs()
+                + (worker.isAlive() ? "" : ", silent since " + heartbeat)),
+        fields);
+  }
+
+  static Report ofRecurring(Jobs.Recurring job) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("name", job.name());
+    fields.put("schedule", job.schedule());
+    fields.put("next", job.next().toString());
+    fields.put("payload", payload(job.json()));
+    return new Report(
+        List.of("recurring " + job.name() + ": " + job.schedule() + ", next at " + job.next()),
+        fields);
+  }
+
+  static Report ofJob(Jobs.Entry job) {
+    String state = job.state().toLowerCase(Locale.ROOT);
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("id", job.id());
+    fields.put("state", state);
+    fields.put("due_at", job.dueAt().toString());
+    fields.put("attempts", job.attempts());
+    fields.put("ordering_key", job.orderingKey());
+    fields.put("worker", job.worker());
+    fields.put("failed_at", Objects.toString(job.failedAt(), null));
+    fields.put("error", job.error());
+    fields.put("headers", job.headers());
+    fields.put("payload", payload(job.json()));
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        Shown.text(job.id())
+            + "  "
+            + state
+            + (job.failedAt() == null ? ", due " + job.dueAt() : " since " + job.failedAt())
+            + (job.attempts() == 0 ? "" : ", failed attempts " + job.attempts())
+            + "  "
+            + job.json());
+    if (job.error() != null) {
+      job.error().lines().forEach(line -> lines.add("    " + line));
+    }
+    return new Report(lines, fields);
+  }
+
+  /** Adds reports as an array of the JSON, and as indented lines. */
+  void nest(String field, List<Report> parts) {
+    fields.put(field, parts.stream().map(Report::fields).toList());
+    parts.forEach(part -> part.lines().forEach(line -> lines.add("  " + line)));
+  }
+
+  private static Object payload(String json) {
+    try {
+      return Json.parse(json.getBytes(UTF_8));
+    } catch (IllegalArgumentException damaged) {
+      return json;
+    }
+  }
+}
