@@ -3,11 +3,14 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.client.txn.KeySet;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.List;
@@ -79,9 +82,27 @@ final class GroupBackend implements TransactionBackend<GroupBackend.Snapshot, Op
       Snapshot start, OpenTransaction run, Deadline deadline) {
     return start.isConfirmed() && !run.hasReadAhead()
         ? CompletableFuture.completedFuture(Optional.empty())
-        : newest(deadline)
-            .thenApply(
-                newest -> Optional.of(newest).filter(next -> next.readTs() != start.readTs()));
+        : newest(deadline).thenCompose(newest -> rerunAt(newest, run, deadline));
+  }
+
+  /* Empty if the body would read the same in the newest snapshot. */
+  private CompletableFuture<Optional<Snapshot>> rerunAt(
+      Snapshot newest, OpenTransaction run, Deadline deadline) {
+    long from = run.snapshotTs();
+    if (newest.readTs() == from) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    } else if (!group.isLocal() || !run.canAdvanceTo(newest.readTs())) {
+      return CompletableFuture.completedFuture(Optional.of(newest));
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          StoreReader store = group.store(deadline);
+          boolean isSame =
+              KeySet.of(run.readSet()).isUnwritten(store, from, newest.readTs())
+                  && StateReads.twoPhases(store).holdingsTs() == 0; // no key was ever moved in
+          return isSame ? Optional.empty() : Optional.of(newest);
+        },
+        threads);
   }
 
   @Override

@@ -218,11 +218,13 @@ public final class OpenTransaction extends RunningTransaction {
   }
 
   /**
-   * Whether the body would have read the same at a later timestamp, if nothing has written its
-   * {@link #readSet}.
+   * Whether this run only reads, and would read the same at a later timestamp if no commit has
+   * written its {@link #readSet}.
    */
   public boolean canAdvanceTo(long ts) {
-    return !hasExposedTimestamp
+    return ts >= readTs
+        && isReadOnly()
+        && !hasExposedTimestamp
         && unfinishedScans == 0
         && storeKeys.isEmpty()
         && !hasStoreScans

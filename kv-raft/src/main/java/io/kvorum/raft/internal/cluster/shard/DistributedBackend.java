@@ -5,11 +5,11 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.Committer;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.TransactionBackend;
 import io.kvorum.raft.internal.client.txn.DistributedTransaction;
+import io.kvorum.raft.internal.client.txn.KeySet;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -24,7 +24,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 
 /*
  * Implementation notes. A body reads each group at the timestamp that is the newest there when it
@@ -154,6 +153,9 @@ final class DistributedBackend
   public CompletableFuture<Optional<Start>> confirm(
       Start start, DistributedTransaction run, Deadline deadline) {
     return newest(start, run, deadline)
+        .thenCompose(
+            newest ->
+                readsTheSame(run, start, newest, deadline).thenApply(yes -> yes ? start : newest))
         .thenComposeAsync( // it may ask other nodes
             newest -> {
               if (!newest.equals(start)) {
@@ -171,6 +173,31 @@ final class DistributedBackend
                     : CompletableFuture.failedFuture(error));
   }
 
+  /* Whether the commit records prove that another run, at the newest timestamps, would read the same. */
+  private CompletableFuture<Boolean> readsTheSame(
+      DistributedTransaction run, Start start, Start newest, Deadline deadline) {
+    CompletableFuture<Boolean> all =
+        CompletableFuture.completedFuture(!newest.equals(start) && !run.isMistaken());
+    for (Map.Entry<String, OpenTransaction> each : run.parts().entrySet()) {
+      OpenTransaction part = each.getValue();
+      long ts = newest.timestamps().getOrDefault(each.getKey(), -1L);
+      all =
+          all.thenCompose(
+              soFar ->
+                  soFar && part.canAdvanceTo(ts)
+                      ? shards
+                          .snapshots()
+                          .areUnchanged(
+                              shards.get(each.getKey()),
+                              KeySet.of(part.readSet()),
+                              part.snapshotTs(),
+                              ts,
+                              deadline)
+                      : CompletableFuture.completedFuture(false));
+    }
+    return all;
+  }
+
   private CompletableFuture<Start> newest(
       Start start, DistributedTransaction run, Deadline deadline) {
     RouteTable table = start.table();
@@ -180,7 +207,7 @@ final class DistributedBackend
       return cut(deadline);
     }
     KeySet read =
-        KeySet.of(run.parts().values().stream().flatMap(DistributedBackend::keysRead).toList());
+        KeySet.of(run.parts().values().stream().flatMap(part -> part.readSet().stream()).toList());
     if (start.confirmed().containsAll(read)) {
       return CompletableFuture.completedFuture(start);
     }
@@ -202,7 +229,7 @@ final class DistributedBackend
   private CompletableFuture<Start> newestOfOne(
       Start start, DistributedTransaction run, String group, KeySet read, Deadline deadline) {
     Shard shard = shards.get(group);
-    long readTs = Objects.requireNonNull(run.parts().get(group)).readTimestamp();
+    long readTs = Objects.requireNonNull(run.parts().get(group)).snapshotTs();
     boolean wasNewest = run.snapshots().isConfirmed(group) && !run.hasReadAhead();
     return shard
         .timestamps()
@@ -228,23 +255,18 @@ final class DistributedBackend
         .thenApply(ts -> new Start(shards.table(), ts));
   }
 
-  private static Stream<KeyRange> keysRead(OpenTransaction part) {
-    TransactionRequest read = part.request();
-    return Stream.concat(read.readRanges().stream(), read.readKeys().stream().map(KeyRange::only));
-  }
-
   /* Whether each group did hold the keys that were read there. */
   private boolean isHeld(DistributedTransaction run, Deadline deadline) {
     return run.parts().entrySet().stream()
         .allMatch(
             part -> {
               Shard shard = shards.get(part.getKey());
-              List<KeyRange> read = keysRead(part.getValue()).toList();
+              List<KeyRange> read = part.getValue().readSet();
               return read.isEmpty()
                   || shard
                       .held()
                       .areReadable(
-                          read, part.getValue().readTimestamp(), shard.access().store(deadline));
+                          read, part.getValue().snapshotTs(), shard.access().store(deadline));
             });
   }
 

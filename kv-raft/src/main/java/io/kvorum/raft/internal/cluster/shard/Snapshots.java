@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.shard;
 
-import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.interpret.RecordedCommit;
 import io.kvorum.raft.internal.client.BarrierCalls;
+import io.kvorum.raft.internal.client.txn.KeySet;
 import io.kvorum.raft.internal.group.read.SharedRounds;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
@@ -65,11 +64,6 @@ final class Snapshots {
 
   /** How often a round validates before it holds up writers, and how often while it does. */
   private static final int ATTEMPTS = 3;
-
-  /** More commit records than these count as a change. */
-  private static final int MAX_PAGES = 16;
-
-  private static final int PAGE_RECORDS = 64;
 
   private final Shards shards;
   private final @Nullable TimestampSource nodes;
@@ -171,39 +165,10 @@ final class Snapshots {
     return CompletableFuture.supplyAsync(
         () -> {
           StoreReader store = shard.access().store(deadline);
-          return !mayHaveChanged(store, keys, from, to)
-              && store.minRetainedTs() <= from // afterwards: no record was trimmed
+          return keys.isUnwritten(store, from, to)
               && shard.held().areReadable(keys.ranges(), from, store);
         },
         shard.access().isLocal() ? shards.threads().readers() : shards.threads().background());
-  }
-
-  private static boolean mayHaveChanged(StoreReader store, KeySet keys, long from, long to) {
-    long position = from;
-    for (int pages = 0; pages < MAX_PAGES; pages++) {
-      RecordedCommit.Page page = RecordedCommit.above(store, position, PAGE_RECORDS);
-      for (RecordedCommit commit : page.commits()) {
-        position = commit.commitTs();
-        if (position > to) {
-          return false;
-        } else if (commit.changes().stream().map(Snapshots::keysOf).anyMatch(keys::overlaps)) {
-          return true;
-        }
-      }
-      if (page.isLast()) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private static KeyRange keysOf(RecordedCommit.Change change) {
-    if (change instanceof RecordedCommit.Change.Put put) {
-      return KeyRange.only(put.key());
-    } else if (change instanceof RecordedCommit.Change.Deleted deleted) {
-      return KeyRange.only(deleted.key());
-    }
-    return KeyRange.prefix(((RecordedCommit.Change.PrefixDeleted) change).prefix());
   }
 
   /* Takes a step in all groups at once. */

@@ -11,6 +11,7 @@ import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.Routing;
 import io.kvorum.raft.internal.client.TransactionBackend;
+import io.kvorum.raft.internal.client.txn.KeySet;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.store.ArgumentChecks;

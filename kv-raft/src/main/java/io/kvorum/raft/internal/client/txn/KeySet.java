@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.cluster.shard;
+package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Routes;
+import io.kvorum.api.StoreReader;
+import io.kvorum.fsm.interpret.RecordedCommit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -21,15 +23,20 @@ import java.util.stream.Stream;
  *
  * @param ranges in the order of their keys; none is empty, and no two touch
  */
-record KeySet(List<KeyRange> ranges) {
+public record KeySet(List<KeyRange> ranges) {
 
-  static final KeySet NONE = new KeySet(List.of());
-  static final KeySet ALL = new KeySet(List.of(KeyRange.all()));
+  public static final KeySet NONE = new KeySet(List.of());
+  public static final KeySet ALL = new KeySet(List.of(KeyRange.all()));
 
   private static final byte[] FIRST_KEY = {};
 
+  /** More commit records than these count as a change. */
+  private static final int MAX_PAGES = 16;
+
+  private static final int PAGE_RECORDS = 64;
+
   /** The keys that lie in any of these ranges. */
-  static KeySet of(Collection<KeyRange> ranges) {
+  public static KeySet of(Collection<KeyRange> ranges) {
     List<KeyRange> sorted = new ArrayList<>(ranges);
     sorted.removeIf(KeyRange::isEmpty);
     sorted.sort(Comparator.comparing(KeySet::startOf, Arrays::compareUnsigned));
@@ -51,19 +58,19 @@ record KeySet(List<KeyRange> ranges) {
     return start == null ? FIRST_KEY : start;
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return ranges.isEmpty();
   }
 
-  KeySet and(KeySet other) {
+  public KeySet and(KeySet other) {
     return of(Stream.concat(ranges.stream(), other.ranges.stream()).toList());
   }
 
-  boolean containsAll(KeySet other) {
+  public boolean containsAll(KeySet other) {
     return and(other).equals(this);
   }
 
-  boolean overlaps(KeyRange range) {
+  public boolean overlaps(KeyRange range) {
     int found =
         Collections.binarySearch(
             ranges, range, Comparator.comparing(KeySet::startOf, Arrays::compareUnsigned));
@@ -72,8 +79,45 @@ record KeySet(List<KeyRange> ranges) {
         .anyMatch(near -> !near.intersection(range).isEmpty());
   }
 
+  /**
+   * Whether a store's commit records prove that no commit above {@code from} and up to {@code to}
+   * has written these keys. They show neither expiries nor keys that were moved in.
+   */
+  public boolean isUnwritten(StoreReader store, long from, long to) {
+    return !mayHaveChanged(store, from, to)
+        && store.minRetainedTs() <= from; // afterwards: no record was trimmed
+  }
+
+  private boolean mayHaveChanged(StoreReader store, long from, long to) {
+    long position = from;
+    for (int pages = 0; pages < MAX_PAGES; pages++) {
+      RecordedCommit.Page page = RecordedCommit.above(store, position, PAGE_RECORDS);
+      for (RecordedCommit commit : page.commits()) {
+        position = commit.commitTs();
+        if (position > to) {
+          return false;
+        } else if (commit.changes().stream().map(KeySet::keysOf).anyMatch(this::overlaps)) {
+          return true;
+        }
+      }
+      if (page.isLast()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static KeyRange keysOf(RecordedCommit.Change change) {
+    if (change instanceof RecordedCommit.Change.Put put) {
+      return KeyRange.only(put.key());
+    } else if (change instanceof RecordedCommit.Change.Deleted deleted) {
+      return KeyRange.only(deleted.key());
+    }
+    return KeyRange.prefix(((RecordedCommit.Change.PrefixDeleted) change).prefix());
+  }
+
   /** The keys of each group that holds some, by its name. */
-  SortedMap<String, KeySet> byGroup(Routes routes) {
+  public SortedMap<String, KeySet> byGroup(Routes routes) {
     Map<String, List<KeyRange>> parts = new HashMap<>();
     for (KeyRange range : ranges) {
       for (Routes.Part part : routes.parts(range)) {
@@ -86,7 +130,7 @@ record KeySet(List<KeyRange> ranges) {
   }
 
   /** All keys of the groups that hold some of these. */
-  KeySet wholeGroups(Routes routes) {
+  public KeySet wholeGroups(Routes routes) {
     Set<String> groups = byGroup(routes).keySet();
     return of(
         routes.parts(KeyRange.all()).stream()

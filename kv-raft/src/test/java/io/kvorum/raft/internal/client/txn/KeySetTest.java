@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.cluster.shard;
+package io.kvorum.raft.internal.client.txn;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
