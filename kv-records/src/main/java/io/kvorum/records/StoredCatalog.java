@@ -131,6 +131,12 @@ record StoredCatalog(ReplicatedKv kv, ReadOptions options) implements Catalog {
   }
 
   @Override
+  public Rows rows(KeyValue schema) {
+    return new StoredRows(
+        kv, options, Schema.parse(nameOf(schema.key()).orElseThrow(), schema.value()));
+  }
+
+  @Override
   public long check(String table, Defect.Listener listener) {
     Schema schema = table(table).checkOpen();
     return new IndexCheck(kv, schema, schema::reread, false, listener).run();

@@ -306,6 +306,21 @@ final class StoredRows implements Rows {
       return values;
     }
 
+    @Override
+    public List<KeyValue> indexEntries() {
+      return schema.indexes.values().stream()
+          .filter(Index::isReady)
+          .flatMap(
+              index -> Stream.ofNullable(RowStore.entryOf(schema, index, key(), entry.value())))
+          .map(own -> new KeyValue(own.key(), key()))
+          .toList();
+    }
+
+    @Override
+    public int bytes() {
+      return entry.value().length;
+    }
+
     /** The stored tree, once it is known to fit the schema. */
     Map<String, Object> tree() {
       return Json.object(

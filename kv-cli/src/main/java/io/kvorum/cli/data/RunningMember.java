@@ -204,7 +204,7 @@ public final class RunningMember implements KeySpace {
    * The longest value that the member accepts. If the member does not report its limit, the highest
    * limit that any replica can have.
    */
-  int maxValueBytes() {
+  public int maxValueBytes() {
     return maxValueBytes;
   }
 

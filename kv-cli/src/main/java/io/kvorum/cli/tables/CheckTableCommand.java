@@ -2,6 +2,7 @@
 package io.kvorum.cli.tables;
 
 import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.records.Catalogs;
 import io.kvorum.records.internal.Catalog;

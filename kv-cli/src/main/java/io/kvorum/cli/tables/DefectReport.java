@@ -2,6 +2,7 @@
 package io.kvorum.cli.tables;
 
 import io.kvorum.api.KvException;
+import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;

@@ -3,6 +3,7 @@ package io.kvorum.cli.tables;
 
 import io.kvorum.api.Commit;
 import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.data.Written;
 import io.kvorum.records.internal.Rows;
 import java.util.Optional;

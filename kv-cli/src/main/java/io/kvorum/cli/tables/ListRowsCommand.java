@@ -6,6 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvPage;
 import io.kvorum.cli.data.MomentOptions;
+import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;

@@ -3,6 +3,7 @@ package io.kvorum.cli.tables;
 
 import io.kvorum.api.Commit;
 import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.data.Written;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;

@@ -4,6 +4,7 @@ package io.kvorum.cli.tables;
 import io.kvorum.api.KeyRange;
 import io.kvorum.cli.data.AuditedRun;
 import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.data.TableOptions;
 import io.kvorum.records.Catalogs;
 import io.kvorum.records.internal.Rows;
 import java.util.concurrent.Callable;

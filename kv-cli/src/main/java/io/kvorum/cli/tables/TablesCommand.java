@@ -5,6 +5,8 @@ import io.kvorum.cli.data.KeySpaceOptions;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
+import io.kvorum.cli.transfer.ExportRowsCommand;
+import io.kvorum.cli.transfer.ImportRowsCommand;
 import io.kvorum.raft.internal.cluster.admin.PrefixSize;
 import io.kvorum.raft.internal.cluster.diagnosis.Amounts;
 import io.kvorum.records.Catalogs;
@@ -34,6 +36,8 @@ import picocli.CommandLine.Spec;
       ListRowsCommand.class,
       PutRowCommand.class,
       DeleteRowCommand.class,
+      ExportRowsCommand.class,
+      ImportRowsCommand.class,
       CheckTableCommand.class,
       RepairTableCommand.class
     },

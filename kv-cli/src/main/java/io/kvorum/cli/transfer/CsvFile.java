@@ -94,7 +94,7 @@ final class CsvFile {
   }
 
   /* The row as a header. That of a file that was appended may follow a byte-order mark. */
-  private static List<String> names(CsvRows.Row row) {
+  static List<String> names(CsvRows.Row row) {
     return row.cells().stream()
         .map(CsvRows.Cell::text)
         .map(text -> text.startsWith(MARK) ? text.substring(1).replace("\"", "") : text)
@@ -183,7 +183,19 @@ final class CsvFile {
     return row.place().bytes(column.field(), text);
   }
 
-  /** Writes entries; every cell is quoted, so that no spreadsheet trims or splits one. */
+  /** Quotes every cell, so that no spreadsheet trims or splits one. */
+  static CSVPrinter printer(Writer out, char separator) throws IOException {
+    return new CSVPrinter(
+        out,
+        CSVFormat.DEFAULT
+            .builder()
+            .setDelimiter(separator)
+            .setQuoteMode(QuoteMode.ALL)
+            .setRecordSeparator('\n')
+            .get());
+  }
+
+  /** Writes entries. */
   static final class Output implements EntryOutput {
 
     private final CSVPrinter out;
@@ -193,14 +205,7 @@ final class CsvFile {
 
     Output(Writer out, char separator, ByteForm keys, ByteForm values, boolean withExpiries)
         throws IOException {
-      CSVFormat format =
-          CSVFormat.DEFAULT
-              .builder()
-              .setDelimiter(separator)
-              .setQuoteMode(QuoteMode.ALL)
-              .setRecordSeparator('\n')
-              .get();
-      this.out = new CSVPrinter(out, format);
+      this.out = printer(out, separator);
       this.key = new Field(true, keys);
       this.value = new Field(false, values);
       this.withExpiries = withExpiries;

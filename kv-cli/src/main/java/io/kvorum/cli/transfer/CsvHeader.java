@@ -45,33 +45,45 @@ record CsvHeader(
   /** The column of the keys, or that of the values. */
   record Column(int index, Field field) {}
 
+  /** A line that names columns, whatever they mean. */
+  record Line(Place place, char separator, List<String> names, boolean isQuoted) {}
+
   /** Reads up to the end of the header. */
   static CsvHeader read(BufferedReader in, Reading reading) throws IOException {
+    return locate(in, reading.file(), reading.notices(), CsvHeader::isOne)
+        .map(line -> of(line.place(), line.separator(), line.names(), line.isQuoted()))
+        .orElseThrow(() -> missing(reading));
+  }
+
+  /** Reads up to the end of the first line whose cells pass a test. */
+  static Optional<Line> locate(
+      BufferedReader in, String file, Notices notices, Predicate<List<String>> isHeader)
+      throws IOException {
     List<String> lines = firstLines(in);
     String begun = ""; // lines above, if they end within a cell
     for (int number = 1; number <= lines.size(); number++) {
       String line = lines.get(number - 1);
       String text = begun + line;
-      Optional<CsvHeader> header = find(reading.at(number), text);
+      Optional<Line> header = find(new Place(file, number), text, isHeader);
       if (header.isEmpty() && !begun.isEmpty()) {
         text = line; // a title may have a single quotation mark
-        header = find(reading.at(number), text);
+        header = find(new Place(file, number), text, isHeader);
       }
       if (header.isPresent()) {
         long titles = number - text.lines().count();
         for (int i = 1; i <= number; i++) {
           if (in.readLine().chars().anyMatch(Character::isLetterOrDigit) && i <= titles) {
-            reading.notices().add(reading.at(i), TITLE);
+            notices.add(new Place(file, i), TITLE);
           }
         }
-        return header.get();
+        return header;
       }
       if (number == 1 && InputText.isUndecoded(line)) {
         break;
       }
       begun = endsWithinCell(begun + line) ? begun + line + '\n' : "";
     }
-    throw missing(reading);
+    return Optional.empty();
   }
 
   /** That of a sheet, whose cells are as exact as quoted ones. */
@@ -118,13 +130,14 @@ record CsvHeader(
     return text.chars().filter(each -> each == '"').count() % 2 == 1;
   }
 
-  private static Optional<CsvHeader> find(Place place, String text) throws IOException {
+  private static Optional<Line> find(Place place, String text, Predicate<List<String>> isHeader)
+      throws IOException {
     for (char separator : SEPARATORS) {
       List<CsvRows.Cell> cells = cells(place, text, separator);
       List<String> names = cells.stream().map(CsvRows.Cell::text).toList();
-      if (isOne(names)) {
+      if (isHeader.test(names)) {
         return Optional.of(
-            of(place, separator, names, cells.stream().allMatch(CsvRows.Cell::isQuoted)));
+            new Line(place, separator, names, cells.stream().allMatch(CsvRows.Cell::isQuoted)));
       }
     }
     return Optional.empty();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
@@ -13,8 +15,7 @@ import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
-import java.nio.charset.Charset;
-import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -38,26 +39,14 @@ import picocli.CommandLine.Spec;
           + " 2030-01-31T12:00:00Z. It also reads the output of etcdctl get -w json, and one"
           + " object like {\"k\":\"v\"}.",
       "All input is checked before the first entry is written. What is trimmed, merged or left out"
-          + " is reported.",
+          + " is reported. For rows of a table, use kv tables import.",
       "Exit code: 0 all is written, 1 it failed, 2 the file cannot be used."
     })
 public final class ImportCommand implements Callable<Integer> {
 
-  private static final String STDIN = "-";
-
   @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
 
-  @Option(
-      names = "--format",
-      paramLabel = "FORMAT",
-      description = "json, csv, tsv or xlsx; by default the content tells")
-  private @Nullable FileFormat format;
-
-  @Option(
-      names = "--charset",
-      paramLabel = "NAME",
-      description = "how the file is encoded, if it is neither UTF-8 nor UTF-16")
-  private @Nullable Charset charset;
+  @Mixin private SourceOptions input = new SourceOptions();
 
   @Option(
       names = "--keep-existing",
@@ -76,14 +65,19 @@ public final class ImportCommand implements Callable<Integer> {
   public Integer call() {
     Terminal terminal = Terminal.of(spec);
     int maxValueBytes = keySpace.maxValueBytes();
-    try (Source source = Source.open(file.equals(STDIN) ? null : Path.of(file), charset, format)) {
-      write(source, check(source, maxValueBytes, terminal), maxValueBytes, terminal);
+    try (Source source = input.open(file);
+        KeySpace to = keySpace.toWrite()) {
+      RecordsGuard guard = new RecordsGuard(to);
+      byte[] prefix = check(source, guard, maxValueBytes, terminal);
+      guard.finish(
+          visitor -> source.read("checking tables", maxValueBytes, new Notices(), visitor));
+      write(source, to, guard, prefix, maxValueBytes);
     }
     return 0;
   }
 
   /* Returns the prefix of all keys. */
-  private byte[] check(Source source, int maxValueBytes, Terminal terminal) {
+  private byte[] check(Source source, RecordsGuard guard, int maxValueBytes, Terminal terminal) {
     Notices notices = new Notices();
     SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST, keepExisting);
     long[] entries = {0};
@@ -98,6 +92,7 @@ public final class ImportCommand implements Callable<Integer> {
                   ? entry.key()
                   : Written.commonPrefix(List.of(prefix[0], entry.key()));
           seen.add(entry.key(), place);
+          guard.add(entry, place);
         });
     notices.sentences(source.name()).forEach(terminal::say);
     if (entries[0] == 0 && source.isFile()) {
@@ -106,40 +101,50 @@ public final class ImportCommand implements Callable<Integer> {
     return prefix[0];
   }
 
-  private void write(Source source, byte[] prefix, int maxValueBytes, Terminal terminal) {
-    try (KeySpace to = keySpace.toWrite()) {
-      Loading loading = new Loading(to, keepExisting);
-      long before = to.timestamp(KeyRange.prefix(prefix));
-      boolean mayOverwrite =
-          !keepExisting && before != 0 && !to.kv().scan(KeyRange.prefix(prefix), 1).isEmpty();
-      AuditEvent event =
-          AuditEvent.of("import", Origin.here()).with("file", source.name()).with("prefix", prefix);
-      try (AuditedRun audit = new AuditedRun(to, event, before)) {
-        source.read("importing", maxValueBytes, new Notices(), loading);
-        loading.finish();
-        audit.done(loading.written(), loading.lastCommitTs());
-      } catch (InvalidInputException | InvalidArgumentException | KvException e) {
-        throw new KvException(
-            e.getMessage() + " (" + loading.settle() + " entries before it were written)", e);
-      }
-      if (loading.expired() > 0) {
-        terminal.say(loading.expired() + " entries were left out, because they have expired");
-      }
-      if (loading.kept() > 0) {
-        terminal.say(loading.kept() + " entries were left out, because their keys have values");
-      }
-      if (mayOverwrite && loading.written() > 0) {
-        terminal.say(
-            "existing values may have been overwritten; to see or revert that, run kv undo with --timestamp "
-                + before
-                + " --until "
-                + loading.lastCommitTs());
-      }
-      if (json) {
-        terminal.print(new JsonObject().put("entries", loading.written()).toString());
-      } else {
-        terminal.say("imported " + loading.written() + " entries");
-      }
+  private void write(
+      Source source, KeySpace to, RecordsGuard guard, byte[] prefix, int maxValueBytes) {
+    Terminal terminal = Terminal.of(spec);
+    Loading loading = new Loading(to, keepExisting);
+    long before = to.timestamp(KeyRange.prefix(prefix));
+    boolean mayOverwrite =
+        !keepExisting && before != 0 && !to.kv().scan(KeyRange.prefix(prefix), 1).isEmpty();
+    AuditEvent event =
+        AuditEvent.of("import", Origin.here()).with("file", source.name()).with("prefix", prefix);
+    try (AuditedRun audit = new AuditedRun(to, event, before)) {
+      guard.write(
+          visitor -> source.read("importing", maxValueBytes, new Notices(), visitor), loading);
+      audit.done(loading.written(), loading.lastCommitTs());
+    } catch (InvalidInputException | InvalidArgumentException | KvException e) {
+      throw new KvException(
+          e.getMessage() + " (" + loading.settle() + " entries before it were written)", e);
     }
+    if (loading.expired() > 0) {
+      terminal.say(loading.expired() + " entries were left out, because they have expired");
+    }
+    if (loading.kept() > 0) {
+      terminal.say(loading.kept() + " entries were left out, because their keys have values");
+    }
+    if (mayOverwrite && loading.written() > 0) {
+      terminal.say(
+          "existing values may have been overwritten; to see or revert that, run kv undo with "
+              + undoOptions(prefix, before, loading.lastCommitTs()));
+    }
+    if (json) {
+      terminal.print(new JsonObject().put("entries", loading.written()).toString());
+    } else {
+      terminal.say("imported " + loading.written() + " entries");
+    }
+  }
+
+  /** The options of {@code kv undo} that revert an import, in a form that any shell passes on. */
+  static String undoOptions(byte[] prefix, long before, long last) {
+    String text = new String(prefix, UTF_8);
+    return "--timestamp "
+        + before
+        + " --until "
+        + last
+        + (text.matches("[\\w/.:-]*")
+            ? " --prefix=" + text
+            : " --keys=hex --prefix=" + HexFormat.of().formatHex(prefix));
   }
 }

@@ -68,12 +68,12 @@ final class JsonLines {
     this.reading = reading;
   }
 
-  private static JsonParser parser(BufferedReader in, Reading reading) throws IOException {
+  private static JsonParser parser(BufferedReader in, int maxValueBytes) throws IOException {
     return JsonFactory.builder()
         .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES) // the names of a map would stay
         .streamReadConstraints(
             StreamReadConstraints.builder()
-                .maxStringLength(2 * reading.maxValueBytes() + ROOM_BESIDE)
+                .maxStringLength(2 * maxValueBytes + ROOM_BESIDE)
                 .maxNameLength(ROOM_BESIDE)
                 .build())
         .build()
@@ -83,7 +83,7 @@ final class JsonLines {
   /** Judges a file by its first object. */
   static Shape shape(BufferedReader in, Reading reading) throws IOException {
     Shape shape = Shape.ENTRIES;
-    try (JsonParser parser = parser(in, reading)) {
+    try (JsonParser parser = parser(in, reading.maxValueBytes())) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         return shape;
       }
@@ -112,16 +112,34 @@ final class JsonLines {
    * @throws io.kvorum.cli.entries.InvalidInputException naming the line that is wrong
    */
   static void read(BufferedReader in, Shape shape, Reading reading) throws IOException {
-    try (JsonParser parser = parser(in, reading)) {
-      JsonLines file = new JsonLines(parser, reading);
+    parse(
+        in,
+        reading.file(),
+        reading.maxValueBytes(),
+        parser -> new JsonLines(parser, reading).read(shape));
+  }
+
+  interface Visitor {
+    void visit(JsonParser parser) throws IOException;
+  }
+
+  /** Lends a parser, and names the line of its failure. */
+  static void parse(BufferedReader in, String file, int maxValueBytes, Visitor visitor)
+      throws IOException {
+    try (JsonParser parser = parser(in, maxValueBytes)) {
       try {
-        file.read(shape);
+        visitor.visit(parser);
       } catch (StreamConstraintsException e) {
-        throw file.place().refused("this is too long, or nested too deeply; " + reading.limit());
+        throw place(file, parser)
+            .refused("this is too long, or nested too deeply; " + Reading.limit(maxValueBytes));
       } catch (JsonProcessingException e) {
-        throw file.place().refused("this is no JSON: " + Shown.json(why(e)));
+        throw place(file, parser).refused("this is no JSON: " + Shown.json(why(e)));
       }
     }
+  }
+
+  static Place place(String file, JsonParser parser) {
+    return new Place(file, parser.currentTokenLocation().getLineNr());
   }
 
   private void read(Shape shape) throws IOException {
@@ -143,7 +161,7 @@ final class JsonLines {
   }
 
   private Place place() {
-    return reading.at(parser.currentTokenLocation().getLineNr());
+    return place(reading.file(), parser);
   }
 
   private void list(boolean ofEtcd) throws IOException {

@@ -58,10 +58,16 @@ final class Notices {
   }
 
   List<String> sentences(String file) {
+    return sentences(file, "keys and values");
+  }
+
+  /**
+   * @param read names the content that is not dropped
+   */
+  List<String> sentences(String file, String read) {
     List<String> all = new ArrayList<>();
     if (!dropped.isEmpty()) {
-      all.add(
-          file + ": only keys and values are read, not " + Shown.text(String.join(", ", dropped)));
+      all.add(file + ": only " + read + " are read, not " + Shown.text(String.join(", ", dropped)));
     }
     kinds.forEach((what, lines) -> all.add(file + ", " + lines + ": " + what));
     return all;

@@ -26,18 +26,22 @@ record Place(String file, long line) {
           .toFormatter(Locale.ROOT)
           .withResolverStyle(ResolverStyle.STRICT);
 
+  static final String UNDECODED =
+      "has bytes that are not UTF-8; save the file as UTF-8, or say how it is encoded:"
+          + " --charset windows-1252, for example";
+
   InvalidInputException refused(String why) {
-    return new InvalidInputException(file + ", line " + line + ": " + why);
+    return new InvalidInputException(describe(why));
+  }
+
+  String describe(String what) {
+    return file + ", line " + line + ": " + what;
   }
 
   /** The bytes that a text stands for. */
   byte[] bytes(Field field, String text) {
     if (InputText.isUndecoded(text)) {
-      throw refused(
-          "the "
-              + field.name()
-              + " has bytes that are not UTF-8; save the file as UTF-8, or say how it is encoded:"
-              + " --charset windows-1252, for example");
+      throw refused("the " + field.name() + " " + UNDECODED);
     }
     try {
       return field.form().read(text);

@@ -4,6 +4,9 @@ package io.kvorum.cli.transfer;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.internal.LockKeys;
+import io.kvorum.cli.text.Progress;
+import java.io.BufferedReader;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,7 +15,24 @@ import org.jspecify.annotations.Nullable;
  * @param file its name, for messages
  * @param maxValueBytes of the group that gets the entries
  */
-record Reading(String file, int maxValueBytes, Notices notices, EntryVisitor visitor) {
+record Reading(String file, int maxValueBytes, Notices notices, EntryVisitor visitor)
+    implements Source.Content {
+
+  @Override
+  public void readCsv(BufferedReader text) throws IOException {
+    CsvFile.read(text, this);
+  }
+
+  @Override
+  public void readJson(Source.Text text) throws IOException {
+    JsonLines.Shape shape = JsonLines.shape(text.open(), this);
+    JsonLines.read(text.open(), shape, this);
+  }
+
+  @Override
+  public void readWorkbook(XlsxArchive archive, Progress progress) throws IOException {
+    XlsxFile.read(archive, this, progress);
+  }
 
   Place at(long line) {
     return new Place(file, line);
@@ -46,6 +66,10 @@ record Reading(String file, int maxValueBytes, Notices notices, EntryVisitor vis
 
   /** For messages. */
   String limit() {
+    return limit(maxValueBytes);
+  }
+
+  static String limit(int maxValueBytes) {
     return "a value may have " + maxValueBytes + " bytes (maxValueBytes)";
   }
 }

@@ -70,7 +70,7 @@ final class SharedStrings implements Closeable {
     return read(texts, start, (int) (bounds.getLong() - start)).asCharBuffer().toString();
   }
 
-  private static ByteBuffer read(FileChannel file, long start, int length) throws IOException {
+  static ByteBuffer read(FileChannel file, long start, int length) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(length);
     while (bytes.hasRemaining()) {
       if (file.read(bytes, start + bytes.position()) < 0) {

@@ -4,6 +4,7 @@ package io.kvorum.cli.transfer;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -24,6 +25,8 @@ final class SheetRows implements Closeable {
     /** In a format that shows its digits and nothing else. */
     WHOLE_NUMBER("a number"),
     NUMBER("a number or a date"),
+    /** A number of days in the format of a date or time, or ISO 8601. */
+    DATE("a number or a date"),
     BOOLEAN("a truth value"),
     FORMULA("a formula"),
     ERROR("an error");
@@ -44,7 +47,15 @@ final class SheetRows implements Closeable {
    * @param number from 1
    * @param cells those that are not empty, from left to right; at least one
    */
-  record Row(int number, boolean isHidden, List<Cell> cells) {}
+  record Row(int number, boolean isHidden, List<Cell> cells) {
+    /** At least so many texts. A sheet knows no difference between an empty cell and none. */
+    List<String> texts(int columns) {
+      String[] texts = new String[Math.max(columns, cells.get(cells.size() - 1).column() + 1)];
+      Arrays.fill(texts, "");
+      cells.forEach(cell -> texts[cell.column()] = cell.text());
+      return List.of(texts);
+    }
+  }
 
   /** Cells that are shown as one. Only the first of them has a value. */
   record Merged(int firstColumn, int firstRow, int lastColumn, int lastRow) {}
@@ -52,13 +63,15 @@ final class SheetRows implements Closeable {
   private final XmlPart xml;
   private final SharedStrings strings;
   private final BitSet plainStyles;
+  private final BitSet dateStyles;
   private int lastRow;
   private boolean isBehindRows;
 
-  SheetRows(XmlPart xml, SharedStrings strings, BitSet plainStyles) {
+  SheetRows(XmlPart xml, SharedStrings strings, BitSet plainStyles, BitSet dateStyles) {
     this.xml = xml;
     this.strings = strings;
     this.plainStyles = plainStyles;
+    this.dateStyles = dateStyles;
   }
 
   /** The next row that is not empty; null at the end. */
@@ -144,12 +157,12 @@ final class SheetRows implements Closeable {
       case "inlineStr", "str" -> new Cell(column, Kind.TEXT, text);
       case "b" -> new Cell(column, Kind.BOOLEAN, text);
       case "e" -> new Cell(column, Kind.ERROR, text);
-      case "d" -> new Cell(column, Kind.NUMBER, text);
+      case "d" -> new Cell(column, Kind.DATE, text);
       case "n", "" -> {
         Matcher whole = WHOLE.matcher(text);
         yield plainStyles.get(style) && whole.matches()
             ? new Cell(column, Kind.WHOLE_NUMBER, whole.group(1))
-            : new Cell(column, Kind.NUMBER, text);
+            : new Cell(column, dateStyles.get(style) ? Kind.DATE : Kind.NUMBER, text);
       }
       default -> throw xml.damaged("has a cell of an unknown type in row " + lastRow);
     };

@@ -2,6 +2,7 @@
 package io.kvorum.cli.transfer;
 
 import io.kvorum.api.DiskError;
+import io.kvorum.api.KvException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.InputText;
 import io.kvorum.cli.text.Progress;
@@ -19,12 +20,26 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file with entries, which can be read again and again. Standard input and pipes are copied into
- * a temporary file for that. One thread.
+ * A file with entries or rows, which can be read again and again. Standard input and pipes are
+ * copied into a temporary file for that. One thread.
  */
 final class Source implements AutoCloseable {
 
   private static final int LOOK_CHARS = 1 << 14;
+
+  /** Reads a file in the format that was found. */
+  interface Content {
+    void readCsv(BufferedReader text) throws IOException;
+
+    void readJson(Text text) throws IOException;
+
+    void readWorkbook(XlsxArchive archive, Progress progress) throws IOException;
+  }
+
+  /** Opens the text at its start. */
+  interface Text {
+    BufferedReader open() throws IOException;
+  }
 
   private final String name;
   private final FileChannel content;
@@ -80,6 +95,15 @@ final class Source implements AutoCloseable {
         StandardOpenOption.DELETE_ON_CLOSE);
   }
 
+  static KvException noTemporaryFile(IOException e) {
+    return new KvException(
+        "a temporary file in "
+            + System.getProperty("java.io.tmpdir")
+            + " cannot be used: "
+            + DiskError.reason(e),
+        e);
+  }
+
   private static FileChannel copy(InputStream in) throws IOException {
     FileChannel copy = temporaryFile();
     try {
@@ -112,7 +136,10 @@ final class Source implements AutoCloseable {
    * @throws InvalidInputException if it cannot be read, or naming the line that is wrong
    */
   void read(String task, int maxValueBytes, Notices notices, EntryVisitor visitor) {
-    Reading reading = new Reading(name, maxValueBytes, notices, visitor);
+    read(task, new Reading(name, maxValueBytes, notices, visitor));
+  }
+
+  void read(String task, Content reading) {
     try {
       if (format == null ? XlsxFile.isOne(new FromStart(count -> {})) : format == FileFormat.XLSX) {
         readWorkbook(task, reading);
@@ -124,22 +151,21 @@ final class Source implements AutoCloseable {
     }
   }
 
-  private void readWorkbook(String task, Reading reading) throws IOException {
+  private void readWorkbook(String task, Content reading) throws IOException {
     XlsxFile.checkKind(name, new FromStart(count -> {}));
     try (Progress progress = new Progress(task, "rows", -1);
         XlsxArchive archive = XlsxArchive.open(name, new FromStart(count -> {}))) {
-      XlsxFile.read(archive, reading, progress);
+      reading.readWorkbook(archive, progress);
     }
   }
 
-  private void readText(String task, Reading reading) throws IOException {
+  private void readText(String task, Content reading) throws IOException {
     try (Progress progress = new Progress(task, "bytes", content.size())) {
       BufferedReader text = text(progress);
       if (isJson(text)) {
-        JsonLines.Shape shape = JsonLines.shape(text, reading);
-        JsonLines.read(text(progress), shape, reading);
+        reading.readJson(() -> text(progress));
       } else {
-        CsvFile.read(text, reading);
+        reading.readCsv(text);
       }
     }
   }

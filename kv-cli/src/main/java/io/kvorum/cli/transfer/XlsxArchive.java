@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
@@ -35,6 +37,12 @@ final class XlsxArchive implements Closeable {
   /** By how many times its length an archive may unpack to more. An export stays below 230. */
   private static final int MAX_GROWTH = 300;
 
+  /** The ids of the built-in formats for dates and times. */
+  private static final Pattern DATE_ID = Pattern.compile("1[4-9]|2[0-27-9]|3[0-6]|4[5-7]|5[0-8]");
+
+  /** Literal text, colours and currencies in a format. */
+  private static final Pattern LITERAL = Pattern.compile("\"[^\"]*\"|\\[[^\\[\\]]*]|[\\\\_*].");
+
   /** A worksheet, and the name of its part. */
   record Sheet(String name, String part) {}
 
@@ -47,6 +55,9 @@ final class XlsxArchive implements Closeable {
 
   /** The styles that show a number as it is. */
   private final BitSet plainStyles = new BitSet();
+
+  private final BitSet dateStyles = new BitSet();
+  private boolean countsFrom1904;
 
   /** What further parts may still unpack to. */
   private long roomBytes;
@@ -98,7 +109,9 @@ final class XlsxArchive implements Closeable {
     Map<String, Relation> relations = relations(workbook);
     try (XmlPart xml = part(workbook, SMALL_BYTES)) {
       while (xml.next()) {
-        if (xml.is("sheet")) {
+        if (xml.is("workbookPr")) {
+          countsFrom1904 |= List.of("1", "true").contains(xml.attribute("date1904"));
+        } else if (xml.is("sheet")) {
           Relation sheet = relations.get(xml.attribute("id"));
           if (sheet == null) {
             throw xml.damaged("names a sheet that is missing");
@@ -156,16 +169,21 @@ final class XlsxArchive implements Closeable {
 
   private void loadStyles(String name) throws IOException {
     Set<String> plain = new HashSet<>(List.of("", "0", "49")); // none, General and Text
+    Set<String> dates = new HashSet<>();
     try (XmlPart xml = part(name, SMALL_BYTES)) {
       while (xml.next()) {
         if (xml.is("numFmt")) {
           String code = xml.attribute("formatCode");
           if (code.equalsIgnoreCase("General") || code.equals("@")) {
             plain.add(xml.attribute("numFmtId"));
+          } else if (LITERAL.matcher(code).replaceAll("").matches("(?is).*[ymdhs].*")) {
+            dates.add(xml.attribute("numFmtId"));
           }
         } else if (xml.is("cellXfs")) {
           for (int list = xml.depth(), style = 0; xml.nextChild(list); style++) {
-            plainStyles.set(style, plain.contains(xml.attribute("numFmtId")));
+            String id = xml.attribute("numFmtId");
+            plainStyles.set(style, plain.contains(id));
+            dateStyles.set(style, dates.contains(id) || DATE_ID.matcher(id).matches());
           }
         }
       }
@@ -191,12 +209,21 @@ final class XlsxArchive implements Closeable {
     return new XmlPart(file, zip, entry);
   }
 
+  String file() {
+    return file;
+  }
+
+  /** The date that the number 0 stands for. */
+  LocalDate epoch() {
+    return countsFrom1904 ? LocalDate.of(1904, 1, 1) : LocalDate.of(1899, 12, 30);
+  }
+
   List<Sheet> sheets() {
     return sheets;
   }
 
   SheetRows rows(Sheet sheet) throws IOException {
-    return new SheetRows(part(sheet.part(), roomBytes), strings, plainStyles);
+    return new SheetRows(part(sheet.part(), roomBytes), strings, plainStyles, dateStyles);
   }
 
   @Override

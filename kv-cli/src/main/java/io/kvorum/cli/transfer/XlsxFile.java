@@ -4,11 +4,8 @@ package io.kvorum.cli.transfer;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.ByteForm;
 import io.kvorum.cli.text.Progress;
-import io.kvorum.cli.text.Shown;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,12 +23,12 @@ final class XlsxFile implements CsvFile.Rows {
   /** The container of an encrypted workbook, and of the format before .xlsx. */
   private static final String COMPOUND_FILE = "d0cf11e0";
 
-  private final SheetRows rows;
+  private final SheetBody rows;
   private final CsvHeader header;
   private final Reading reading;
   private final Progress progress;
 
-  private XlsxFile(SheetRows rows, CsvHeader header, Reading reading, Progress progress) {
+  private XlsxFile(SheetBody rows, CsvHeader header, Reading reading, Progress progress) {
     this.rows = rows;
     this.header = header;
     this.reading = reading;
@@ -63,66 +60,21 @@ final class XlsxFile implements CsvFile.Rows {
    * @throws InvalidInputException naming the line that is wrong
    */
   static void read(XlsxArchive archive, Reading reading, Progress progress) throws IOException {
-    String found = null;
-    for (XlsxArchive.Sheet sheet : archive.sheets()) {
-      try (SheetRows rows = archive.rows(sheet)) {
-        List<Place> titles = new ArrayList<>();
-        CsvHeader header = header(rows, reading, titles);
-        if (header == null) {
-          if (!titles.isEmpty()) {
-            reading.notices().drop("the sheet " + sheet.name());
-          }
-        } else if (found != null) {
-          throw new InvalidInputException(
-              reading.file()
-                  + ": the sheets "
-                  + Shown.text(found)
-                  + " and "
-                  + Shown.text(sheet.name())
-                  + " both have the columns key and value; leave one");
-        } else {
-          found = sheet.name();
-          titles.forEach(title -> reading.notices().add(title, CsvHeader.TITLE));
-          CsvFile.read(header, new XlsxFile(rows, header, reading, progress), reading);
-        }
-      }
-    }
-    if (found == null) {
+    SheetBody.Visitor entries =
+        body -> {
+          CsvHeader header = CsvHeader.ofSheet(body.header(), body.names());
+          CsvFile.read(header, new XlsxFile(body, header, reading, progress), reading);
+        };
+    if (!SheetBody.find(
+        archive, reading.notices(), CsvHeader::isOne, "the columns key and value", entries)) {
       throw CsvHeader.missing(reading);
     }
   }
 
-  /* Null if the sheet has none. */
-  private static @Nullable CsvHeader header(SheetRows rows, Reading reading, List<Place> titles)
-      throws IOException {
-    while (titles.size() < CsvHeader.MAX_LINES) {
-      SheetRows.Row row = rows.next();
-      if (row == null) {
-        break;
-      }
-      List<String> names = texts(row, 0);
-      if (CsvHeader.isOne(names)) {
-        return CsvHeader.ofSheet(reading.at(row.number()), names);
-      }
-      titles.add(reading.at(row.number()));
-    }
-    return null;
-  }
-
-  /* A sheet knows no difference between an empty cell and none. */
-  private static List<String> texts(SheetRows.Row row, int columns) {
-    int last = row.cells().get(row.cells().size() - 1).column();
-    String[] texts = new String[Math.max(columns, last + 1)];
-    Arrays.fill(texts, "");
-    row.cells().forEach(cell -> texts[cell.column()] = cell.text());
-    return List.of(texts);
-  }
-
   @Override
   public CsvRows.@Nullable Row next() throws IOException {
-    SheetRows.Row row = rows.next();
+    SheetRows.Row row = rows.next(header::reads);
     if (row == null) {
-      checkMerged();
       return null;
     }
     progress.reached(row.number());
@@ -132,12 +84,11 @@ final class XlsxFile implements CsvFile.Rows {
         checkTyped(cell, place);
       }
     }
-    if (row.isHidden()) {
-      reading.notices().add(place, "hidden in the sheet, and imported all the same");
-    }
+
+    rows.noteIfHidden(row);
     return new CsvRows.Row(
         place,
-        texts(row, header.names().size()).stream()
+        row.texts(header.names().size()).stream()
             .map(text -> new CsvRows.Cell(text, true, false))
             .toList());
   }
@@ -159,21 +110,5 @@ final class XlsxFile implements CsvFile.Rows {
     reading
         .notices()
         .add(place, "took the digits of a number; only a cell of the format Text keeps 007 or +1");
-  }
-
-  private void checkMerged() throws IOException {
-    for (SheetRows.Merged merged = rows.nextMerged(); merged != null; merged = rows.nextMerged()) {
-      int first = merged.firstColumn() + (merged.firstRow() == merged.lastRow() ? 1 : 0);
-      for (int column : List.of(header.key().index(), header.value().index(), header.expiry())) {
-        if (merged.lastRow() > header.line() && first <= column && column <= merged.lastColumn()) {
-          throw reading
-              .at(merged.firstRow())
-              .refused(
-                  "cells of the column "
-                      + SheetRows.letters(column)
-                      + " are merged with others; unmerge them, and fill each");
-        }
-      }
-    }
   }
 }

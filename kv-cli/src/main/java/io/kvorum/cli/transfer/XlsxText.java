@@ -13,7 +13,7 @@ final class XlsxText {
 
   /** What may begin an escape, in LibreOffice with fewer digits too, and what XML cannot hold. */
   private static final Pattern TO_ESCAPE =
-      Pattern.compile("_(?=[xX]\\p{XDigit})|[\\x00-\\x08\\x0B-\\x1F\\uFFFE]");
+      Pattern.compile("_(?=[xX]\\p{XDigit})|[\\x00-\\x08\\x0B-\\x1F\\uFFFE\\uFFFF]");
 
   /** LibreOffice turns CR LF into LF, and saves escapes that overlap wrongly. */
   private static final Pattern FRAGILE = Pattern.compile("\\r|_x\\p{XDigit}{4}");

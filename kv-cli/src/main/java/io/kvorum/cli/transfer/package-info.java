@@ -25,6 +25,11 @@
  * apostrophes. An export gives all cells the format Text. An import knows a workbook by its first
  * bytes. It takes text, and as a key or value of text also whole numbers of up to 15 digits in the
  * format General or Text. It refuses other numbers, dates, booleans, formulas and merged cells.
+ *
+ * <p>{@code kv tables export} and {@code import} use the same formats for rows, with one column for
+ * each field. An empty cell is null. A record, list or map is JSON, and a string is a {@link
+ * io.kvorum.cli.transfer.TextCell}. An import reads the file once into an {@link
+ * io.kvorum.cli.transfer.ImportPlan}, and writes that only if it has no errors.
  */
 @NullMarked
 package io.kvorum.cli.transfer;

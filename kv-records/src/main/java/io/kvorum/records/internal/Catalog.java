@@ -59,6 +59,9 @@ public interface Catalog {
    */
   Rows rows(String table);
 
+  /** The rows of the table whose schema this entry is, as in a file. Reads nothing. */
+  Rows rows(KeyValue schema);
+
   /**
    * The jobs of a queue. A closed queue can be read.
    *

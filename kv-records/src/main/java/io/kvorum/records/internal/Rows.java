@@ -38,6 +38,12 @@ public interface Rows {
 
     /** The values that no other row may have. A damaged row has none. */
     List<UniqueValue> uniqueValues();
+
+    /** The entries that the ready indexes must have for this row. A damaged row needs none. */
+    List<KeyValue> indexEntries();
+
+    /** The length of the stored value. */
+    int bytes();
   }
 
   /**

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.cli.tables;
+package io.kvorum.cli.data;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
@@ -8,8 +8,6 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.cli.data.KeySpaceOptions;
-import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
@@ -30,30 +28,30 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** The arguments that all commands for one table share. */
-final class TableOptions {
+public final class TableOptions {
 
   @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
 
   @Parameters(index = "0", paramLabel = "TABLE", description = "the name of the table")
-  String name = "";
+  public String name = "";
 
   @Option(names = "--json", description = "print lines of JSON")
-  boolean json;
+  public boolean json;
 
   @Spec(Spec.Target.MIXEE)
   private @Nullable CommandSpec command;
 
   /** The work of a command; returns the exit code. */
-  interface Action {
+  public interface Action {
     int run(RunningMember cluster, Rows table);
   }
 
-  int run(Action action) {
+  public int run(Action action) {
     return run(OptionalLong.empty(), action);
   }
 
   /** Connects, and runs an action on the table as it is now, or as it was at a moment. */
-  int run(OptionalLong moment, Action action) {
+  public int run(OptionalLong moment, Action action) {
     try (RunningMember cluster = keySpace.toRunning("kv tables")) {
       Catalog catalog = Catalogs.of(cluster.kv());
       if (moment.isPresent()) {
@@ -82,24 +80,32 @@ final class TableOptions {
     }
   }
 
-  Terminal terminal() {
+  /** Refuses a table whose rows an undo is rewriting. */
+  public static void checkOpen(Rows table) {
+    if (table.description().isClosed()) {
+      throw new KvException(
+          table.description() + " is closed by kv undo; if that was interrupted, run it again");
+    }
+  }
+
+  public Terminal terminal() {
     return Terminal.of(command);
   }
 
   /** Says that a row does not exist, and returns the exit code. */
-  int absent(String key) {
+  public int absent(String key) {
     terminal().say("table " + name + " has no row " + Shown.text(key));
     return 1;
   }
 
   /** An audit line with the prefix that {@code kv undo} needs. */
-  static AuditEvent event(String action, Rows table) {
+  public static AuditEvent event(String action, Rows table) {
     return AuditEvent.of(action, Origin.here())
         .with("prefix", requireNonNull(table.description().keys().start()));
   }
 
   /** A field's value for a terminal: a string without quotes, and anything else as JSON. */
-  static String shown(@Nullable Object value) {
+  public static String shown(@Nullable Object value) {
     return value instanceof String text ? Shown.text(text) : Shown.json(Json.text(value));
   }
 }
