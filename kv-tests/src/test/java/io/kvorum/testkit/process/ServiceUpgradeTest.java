@@ -136,9 +136,9 @@ final class ServiceUpgradeTest {
 
     void open() {
       process.awaitReady();
-      await().atMost(PATIENCE).until(() -> ask("IS-READY").equals("true"));
+      await().atMost(PATIENCE).until(() -> ask("IS-READY"), "yes"::equals);
       assertThat(ask("OPEN " + run).contains("kv-records-" + PREVIOUS)).isEqualTo(isOlder);
-      await().atMost(PATIENCE).until(() -> Integer.parseInt(ask("SHOP count")) > 5);
+      await().atMost(PATIENCE).until(() -> Integer.parseInt(ask("SHOP count")) > 2);
     }
 
     void stopOrders() {

@@ -4,6 +4,7 @@ package io.kvorum.testkit.process;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
+import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
@@ -60,6 +61,7 @@ public final class ShopReplica {
 
   private void order(ReplicatedKv kv, String run) {
     while (isOrdering) {
+      long begun = System.nanoTime();
       Order order = new Order(run + "/" + acknowledged.get(), run, 0);
       kv.transact(
           tx -> {
@@ -68,7 +70,8 @@ public final class ShopReplica {
           });
       Objects.requireNonNull(orders.get(order.id()), order.id());
       acknowledged.incrementAndGet();
-      LockSupport.parkNanos(Duration.ofMillis(200).toNanos());
+      // The pause grows on a busy machine, so that a starting JVM gets processor time.
+      LockSupport.parkNanos(Duration.ofMillis(200).toNanos() + 2 * (System.nanoTime() - begun));
     }
   }
 
@@ -89,6 +92,10 @@ public final class ShopReplica {
       }
       default -> throw new IllegalArgumentException(question);
     };
+  }
+
+  private static String readiness(HealthAnswer answer) {
+    return answer.isYes() ? "yes" : answer.toString();
   }
 
   public static void main(String[] arguments) throws IOException {
@@ -115,7 +122,7 @@ public final class ShopReplica {
     AtomicReference<ShopReplica> shop = new AtomicReference<>();
     Map<String, ReplicaConversation.Question> questions =
         Map.of(
-            "IS-READY", (node, nothing) -> "" + node.ready().isYes(),
+            "IS-READY", (node, nothing) -> readiness(node.ready()),
             "OPEN",
                 (node, run) -> {
                   node.keepClusterBackups(bucket.path(), Duration.ofDays(1));
