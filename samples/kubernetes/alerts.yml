@@ -46,3 +46,22 @@ groups:
       - alert: KvorumCertificateEnds
         expr: kvorum_certificate_remaining_seconds < 14 * 86400
         annotations: {summary: "Renew the certificate. No restart is needed."}
+      # Tables and queues. Every instance reports the same values, and the windows bridge failed reads.
+      - alert: KvorumDeadLetters
+        expr: max by (namespace, job, queue) (max_over_time(kvorum_queue_dead_letters[3m])) > 0
+        annotations: {summary: "Jobs have used up their attempts. Retry or discard them with kv queues."}
+      - alert: KvorumJobsOverdue
+        expr: max by (namespace, job, queue) (max_over_time(kvorum_queue_age_seconds[3m])) > 900
+        annotations: {summary: "A job has been due for 15 minutes. Its workers are slow, failing or missing."}
+      - alert: KvorumQueueWithoutWorkers
+        expr: max by (namespace, job) (max_over_time(kvorum_records_problems{kind="no_workers"}[3m])) > 0
+        for: 10m
+        annotations: {summary: "Jobs are due, and no worker runs. kv status names the queue."}
+      - alert: KvorumTableClosed
+        expr: max by (namespace, job) (max_over_time(kvorum_records_problems{kind="closed"}[3m])) > 0
+        for: 10m
+        annotations: {summary: "An unfinished kv undo keeps a table or queue closed. kv status says how to continue."}
+      - alert: KvorumIndexBuildStopped
+        expr: max by (namespace, job) (max_over_time(kvorum_records_problems{kind="stalled_index"}[3m])) > 0
+        for: 10m
+        annotations: {summary: "An index build makes no progress. kv status names the index."}

@@ -82,3 +82,28 @@ tests:
           - {labels: '{job="old"}', value: 1}
           - {labels: '{job="never"}', value: 1}
           - {labels: '{job="gone"}', value: 1}
+  - name: the tables and queues of shop fail after 20 minutes, and those of staging only briefly
+    interval: 1m
+    input_series:
+      - {series: kvorum_backup_age_seconds, values: 1+0x41}
+      - {series: 'kvorum_queue_dead_letters{namespace="shop",queue="mails",pod="a"}', values: 0+0x20 1+0x20}
+      - {series: 'kvorum_queue_dead_letters{namespace="shop",queue="mails",pod="b"}', values: 0+0x20 1+0x20}
+      - {series: 'kvorum_queue_dead_letters{namespace="staging",queue="mails"}', values: 0+0x41}
+      - {series: 'kvorum_queue_age_seconds{namespace="shop",queue="mails"}', values: 0+0x20 60+60x20}
+      - {series: 'kvorum_queue_age_seconds{namespace="staging",queue="mails"}', values: 0+0x30 60+60x10}
+      - {series: 'kvorum_records_problems{namespace="shop",kind="no_workers"}', values: 0+0x20 1+0x14 NaN 1+0x4}
+      - {series: 'kvorum_records_problems{namespace="staging",kind="no_workers"}', values: 0+0x35 1+0x5}
+      - {series: 'kvorum_records_problems{namespace="shop",kind="closed"}', values: 0+0x20 1+0x14 NaN 1+0x4}
+      - {series: 'kvorum_records_problems{namespace="staging",kind="closed"}', values: 0+0x35 1+0x5}
+      - {series: 'kvorum_records_problems{namespace="shop",kind="stalled_index"}', values: 0+0x20 1+0x14 NaN 1+0x4}
+      - {series: 'kvorum_records_problems{namespace="staging",kind="stalled_index"}', values: 0+0x35 1+0x5}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 20m, exp_samples: []}
+      - expr: count by (alertname, namespace, queue) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="KvorumDeadLetters",namespace="shop",queue="mails"}', value: 1}
+          - {labels: '{alertname="KvorumJobsOverdue",namespace="shop",queue="mails"}', value: 1}
+          - {labels: '{alertname="KvorumQueueWithoutWorkers",namespace="shop"}', value: 1}
+          - {labels: '{alertname="KvorumTableClosed",namespace="shop"}', value: 1}
+          - {labels: '{alertname="KvorumIndexBuildStopped",namespace="shop"}', value: 1}

@@ -8,9 +8,11 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.raft.KvNode;
+import io.kvorum.records.WorkQueue;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,6 +32,8 @@ class DashboardTest {
   /* Only with TLS. */
   private static final String CERTIFICATE = "kvorum_certificate_remaining_seconds";
 
+  record Mail(String to) {}
+
   @TempDir Path dir;
 
   @Test
@@ -42,12 +46,25 @@ class DashboardTest {
     asked.remove(CERTIFICATE);
     Set<String> there = metrics();
     assertThat(there).containsAll(asked);
+    String alerts = Files.readString(Path.of("../samples/kubernetes/alerts.yml"));
+    assertThat(METRIC.matcher(alerts.replace(CERTIFICATE, "")).results())
+        .allSatisfy(found -> assertThat(there).contains(found.group()));
     assertThat(there)
         .allSatisfy(
             metric -> {
               String family = metric.replaceAll("_(bucket|count|sum|max)$", "");
               assertThat(asked).anyMatch(shown -> shown.startsWith(family));
             });
+  }
+
+  @Test
+  void clustersInDifferentNamespacesAreNeverMerged() throws Exception {
+    assertThat(expressions())
+        .allSatisfy(
+            expression ->
+                assertThat(expression)
+                    .contains("namespace=~\"$namespace\"")
+                    .doesNotContainPattern("\\b(by|on|sum|max) ?\\((?!namespace)"));
   }
 
   private static List<String> expressions() throws Exception {
@@ -66,6 +83,8 @@ class DashboardTest {
     try (KvNode node = KvNode.open(dir.resolve("n1"))) {
       node.awaitLeader(Duration.ofSeconds(30));
       new KvorumMetrics(node).bindTo(registry);
+      new RecordsMetrics(node.kv()).bindTo(registry);
+      new QueueMetrics(WorkQueue.builder("mails", Mail.class).open(node.kv())).bindTo(registry);
       node.kv().put(key, key);
       node.kv().get(key);
       await().until(() -> registry.scrape().contains("kvorum_writes_seconds_bucket"));

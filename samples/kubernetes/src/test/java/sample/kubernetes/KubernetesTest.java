@@ -92,7 +92,7 @@ class KubernetesTest {
                 .contains("cluster: notes-1", ", zone a,", ", zone b,", ", zone c,"));
     eventually(() -> assertThat(bucket.keys(namespace)).anyMatch(key -> key.endsWith("/BACKUP")));
     List<String> names =
-        Pattern.compile("kvorum_\\w+")
+        Pattern.compile("kvorum_(?!queue_|records_)\\w+") // this service has no kv-records
             .matcher(Files.readString(SAMPLE.resolve("alerts.yml")))
             .results()
             .map(name -> "\n" + name.group() + "{")
