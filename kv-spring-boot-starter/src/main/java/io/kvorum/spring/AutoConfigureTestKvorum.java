@@ -25,5 +25,9 @@ import org.springframework.context.annotation.Import;
 @Documented
 @Inherited
 @Import(ThrowawayReplica.class)
-@ImportAutoConfiguration({KvorumAutoConfiguration.class, KvorumLockAutoConfiguration.class})
+@ImportAutoConfiguration({
+  KvorumAutoConfiguration.class,
+  KvorumLockAutoConfiguration.class,
+  KvorumRecordsAutoConfiguration.class
+})
 public @interface AutoConfigureTestKvorum {}

@@ -6,6 +6,7 @@ import io.kvorum.metrics.KvorumMetrics;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.observation.ObservationRegistry;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -125,6 +126,20 @@ public class KvorumAutoConfiguration {
       } catch (BindException e) {
         return true;
       }
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(ObservationRegistry.class)
+  @Conditional(TrainingRun.IsOff.class)
+  static class Observations {
+
+    @Bean
+    TransactionObservations kvorumTransactionObservations(
+        ObjectProvider<ObservationRegistry> registries,
+        ObjectProvider<KvNode> nodes,
+        ObjectProvider<KvorumClient> clients) {
+      return new TransactionObservations(registries, nodes, clients);
     }
   }
 

@@ -69,9 +69,15 @@ final class KvorumBoot3HealthAutoConfiguration {
       return indicator(() -> ask(nodes, KvNode::live, () -> ProbeMembers.CLIENT_LIVES), "DOWN");
     }
 
-    static Object kvorumReady(ObjectProvider<KvNode> nodes, ObjectProvider<KvorumClient> clients) {
+    static Object kvorumReady(
+        ObjectProvider<KvNode> nodes,
+        ObjectProvider<KvorumClient> clients,
+        ObjectProvider<RecordsStatus> records) {
       return indicator(
-          () -> ask(nodes, KvNode::ready, () -> clients.getObject().ready()), "OUT_OF_SERVICE");
+          () ->
+              RecordsStatus.of(records)
+                  .ready(ask(nodes, KvNode::ready, () -> clients.getObject().ready())),
+          "OUT_OF_SERVICE");
     }
 
     /* The node is looked up only at a health check, because a training run starts no node. */

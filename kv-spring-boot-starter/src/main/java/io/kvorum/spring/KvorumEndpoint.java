@@ -40,45 +40,52 @@ final class KvorumEndpoint {
 
   private final ObjectProvider<KvNode> nodes;
   private final ObjectProvider<KvorumClient> clients;
+  private final RecordsStatus records;
 
-  KvorumEndpoint(ObjectProvider<KvNode> nodes, ObjectProvider<KvorumClient> clients) {
+  KvorumEndpoint(
+      ObjectProvider<KvNode> nodes, ObjectProvider<KvorumClient> clients, RecordsStatus records) {
     this.nodes = nodes;
     this.clients = clients;
+    this.records = records;
   }
 
   @ReadOperation
   Map<String, Object> status() {
     Map<String, Object> status = new LinkedHashMap<>();
     KvNode node = nodes.getIfAvailable();
-    HealthAnswer ready = node == null ? clients.getObject().ready() : node.ready();
-    addDiagnosis(status, node);
+    HealthAnswer ready = records.ready(node == null ? clients.getObject().ready() : node.ready());
+    List<String> problems = new ArrayList<>();
+    status.put("problems", problems);
+    addDiagnosis(status, problems, node);
+    records.unopened().get().forEach(reason -> problems.add("In this instance, " + reason + "."));
+    problems.addAll(records.ofWorkers().get());
     status.put("ready", ready.isYes());
     status.put("reason", ready.reason());
     try {
       if (node == null) {
         status.put("cluster", clients.getObject().cluster());
-        addLocks(status, clients.getObject().kv().withTimeout(PATIENCE));
       } else {
         status.put("cluster", node.statistics().cluster());
         status.put("id", node.id());
         addCluster(status, node.cluster().status());
-        addLocks(status, node.kv().withTimeout(PATIENCE));
       }
+      ReplicatedKv kv = (node == null ? clients.getObject().kv() : node.kv()).withTimeout(PATIENCE);
+      addLocks(status, kv);
+      problems.addAll(records.ofStore().apply(kv));
     } catch (KvException e) {
       status.put("incomplete", String.valueOf(e.getMessage()));
     }
     return status;
   }
 
-  private void addDiagnosis(Map<String, Object> status, @Nullable KvNode node) {
+  private void addDiagnosis(
+      Map<String, Object> status, List<String> problems, @Nullable KvNode node) {
     try {
       Diagnosis found = node == null ? clients.getObject().diagnose() : node.cluster().diagnose();
-      status.put("problems", found.problems());
+      problems.addAll(found.problems());
       status.putAll(found.facts());
     } catch (KvException e) {
-      status.put(
-          "problems",
-          List.of("No node tells what is wrong: " + e.getMessage() + ". Check that nodes run."));
+      problems.add("No node tells what is wrong: " + e.getMessage() + ". Check that nodes run.");
     }
   }
 

@@ -19,7 +19,9 @@ final class KvorumEndpointAutoConfiguration {
   @Bean
   @ConditionalOnAvailableEndpoint
   KvorumEndpoint kvorumEndpoint(
-      ObjectProvider<KvNode> nodes, ObjectProvider<KvorumClient> clients) {
-    return new KvorumEndpoint(nodes, clients);
+      ObjectProvider<KvNode> nodes,
+      ObjectProvider<KvorumClient> clients,
+      ObjectProvider<RecordsStatus> records) {
+    return new KvorumEndpoint(nodes, clients, RecordsStatus.of(records));
   }
 }

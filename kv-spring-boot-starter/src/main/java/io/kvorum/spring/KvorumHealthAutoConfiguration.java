@@ -42,11 +42,15 @@ public class KvorumHealthAutoConfiguration {
     return () -> health(node.getObject().live(), Status.DOWN);
   }
 
-  /** Whether requests can be sent to this node, see {@link KvNode#ready}. */
+  /**
+   * Whether the node is {@linkplain KvNode#ready ready}, and all table and queue beans are open.
+   */
   @Bean(ProbeMembers.READY)
   @ConditionalOnBean(KvNode.class)
-  public HealthIndicator kvorumReady(ObjectProvider<KvNode> node) {
-    return () -> health(node.getObject().ready(), Status.OUT_OF_SERVICE);
+  public HealthIndicator kvorumReady(
+      ObjectProvider<KvNode> node, ObjectProvider<RecordsStatus> records) {
+    return () ->
+        health(RecordsStatus.of(records).ready(node.getObject().ready()), Status.OUT_OF_SERVICE);
   }
 
   @Bean(ProbeMembers.LIVE)
@@ -57,8 +61,8 @@ public class KvorumHealthAutoConfiguration {
 
   @Bean(ProbeMembers.READY)
   @ConditionalOnMissingBean(KvNode.class)
-  HealthIndicator clientReady(KvorumClient client) {
-    return () -> health(client.ready(), Status.OUT_OF_SERVICE);
+  HealthIndicator clientReady(KvorumClient client, ObjectProvider<RecordsStatus> records) {
+    return () -> health(RecordsStatus.of(records).ready(client.ready()), Status.OUT_OF_SERVICE);
   }
 
   private static Health health(HealthAnswer answer, Status otherwise) {

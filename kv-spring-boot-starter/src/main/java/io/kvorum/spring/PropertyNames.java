@@ -72,6 +72,8 @@ final class PropertyNames {
           "backup.s3.ca",
           "backup.s3.encryption-key",
           "backup.s3.commit-interval",
+          "jobs.enabled",
+          "jobs.grace-period",
           "session.save-mode",
           "session.flush-mode");
 

@@ -42,6 +42,8 @@ final class ThrowawayReplica implements ImportSelector {
             "in-flight.size",
             "outcome-time-to-live",
             "upload-time-to-live",
+            WorkerLifecycle.ENABLED,
+            WorkerLifecycle.GRACE_PERIOD,
             KvorumLockAutoConfiguration.TIME_TO_LIVE,
             KvorumLockAutoConfiguration.JOB_TIME_TO_LIVE,
             KvorumSessionAutoConfiguration.SAVE_MODE,

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Marks a method of a singleton bean that runs the jobs of a {@link io.kvorum.records.WorkQueue}
+ * bean. The method returns void, and takes either the {@link io.kvorum.records.Job} or its payload.
+ * A return completes the job, and an exception fails the attempt.
+ *
+ * <p>The workers start when the application is ready, which is after its runners, and all table and
+ * queue beans are open. At shutdown all workers stop claiming at once, before any other bean stops.
+ * Running jobs then share the time in {@code kvorum.jobs.grace-period}.
+ *
+ * <p>The method is called through the bean's proxy, so its advice applies. Startup fails if the
+ * method fits no queue, if a queue has two handlers, or if the method is asynchronous.
+ *
+ * @since 0.6
+ */
+@Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
+@Retention(RetentionPolicy.RUNTIME)
+@Documented
+public @interface JobHandler {
+
+  /**
+   * The name of the queue, not of its bean. It may contain property placeholders. By default, the
+   * only queue with the method's payload type.
+   */
+  String queue() default "";
+
+  /** How many jobs run at once in this process, from 1 to 1,024. */
+  int threads() default 4;
+}

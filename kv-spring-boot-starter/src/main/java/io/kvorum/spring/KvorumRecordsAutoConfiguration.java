@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.metrics.QueueMetrics;
+import io.kvorum.metrics.RecordsMetrics;
+import io.kvorum.records.Catalogs;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.records.internal.Findings;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.observation.ObservationRegistry;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+
+/** Gives the tables and queues of a service their workers, health, meters and traces. */
+@AutoConfiguration(after = KvorumAutoConfiguration.class)
+@ConditionalOnClass(WorkQueue.class)
+@ConditionalOnBean(KvorumBinding.class)
+final class KvorumRecordsAutoConfiguration {
+
+  @Bean
+  static RecordBeans kvorumRecordBeans(ConfigurableListableBeanFactory beans) {
+    return new RecordBeans(beans);
+  }
+
+  /** Takes the properties so that they are bound before the binding's values are read. */
+  @Bean
+  WorkerLifecycle kvorumWorkers(
+      ConfigurableApplicationContext context,
+      RecordBeans beans,
+      ObjectProvider<JobObservations> observations,
+      KvorumBinding binding,
+      KvorumProperties bound) {
+    return new WorkerLifecycle(context, beans, observations.getIfAvailable(), binding.values());
+  }
+
+  @Bean
+  RecordsStatus kvorumRecordsStatus(RecordBeans beans, WorkerLifecycle workers) {
+    return new RecordsStatus(
+        beans::unopened,
+        workers::problems,
+        kv -> new Findings(Catalogs.of(kv)).find().stream().map(Findings.Finding::text).toList());
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(ObservationRegistry.class)
+  static class Observations {
+
+    @Bean
+    static JobObservations kvorumJobObservations(ObjectProvider<ObservationRegistry> registries) {
+      return new JobObservations(registries);
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(MeterBinder.class)
+  @Conditional(TrainingRun.IsOff.class)
+  static class Metrics {
+
+    /** Leaves out a queue for which the service has its own {@link QueueMetrics}. */
+    @Bean
+    MeterBinder kvorumQueueMetrics(RecordBeans beans) {
+      return registry ->
+          beans.onEachQueue(
+              queue -> {
+                if (registry.find("kvorum.queue.depth").tag("queue", queue.name()).gauge()
+                    == null) {
+                  new QueueMetrics(queue).bindTo(registry);
+                }
+              });
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    @ConditionalOnSingleCandidate(ReplicatedKv.class)
+    RecordsMetrics kvorumRecordsMetrics(ReplicatedKv kv) {
+      return new RecordsMetrics(kv);
+    }
+  }
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import io.kvorum.api.UnavailableException;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/**
+ * The singleton tables, queues and workers that Spring has created so far. Asking the bean factory
+ * instead would create the lazy ones, which may wait for the cluster. Thread-safe.
+ */
+final class RecordBeans implements BeanPostProcessor {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RecordBeans.class);
+
+  private final ConfigurableListableBeanFactory beans;
+  private final List<Table<?, ?>> tables = new CopyOnWriteArrayList<>();
+  private final List<WorkQueue<?>> queues = new CopyOnWriteArrayList<>();
+  private final Map<String, Workers> workers = new ConcurrentSkipListMap<>();
+
+  /** Guarded by this. */
+  private final List<Consumer<WorkQueue<?>>> queueListeners = new ArrayList<>();
+
+  RecordBeans(ConfigurableListableBeanFactory beans) {
+    this.beans = beans;
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    if (bean instanceof Table<?, ?> table && isSingleton(name)) {
+      tables.add(table);
+    } else if (bean instanceof WorkQueue<?> queue && isSingleton(name)) {
+      add(queue);
+    } else if (bean instanceof Workers plain && isSingleton(name)) {
+      workers.put(name, plain);
+      LOG.warn(
+          "The Workers bean \"{}\" runs jobs before the application is ready, when event listeners"
+              + " and other beans may not work yet. Use a @JobHandler method instead.",
+          name);
+    }
+    return bean;
+  }
+
+  private boolean isSingleton(String name) {
+    return beans.containsBeanDefinition(name) && beans.getMergedBeanDefinition(name).isSingleton();
+  }
+
+  private synchronized void add(WorkQueue<?> queue) {
+    queues.add(queue);
+    queueListeners.forEach(listener -> listener.accept(queue));
+  }
+
+  /** Passes on each present queue, and each later one. */
+  synchronized void onEachQueue(Consumer<WorkQueue<?>> listener) {
+    queueListeners.add(listener);
+    queues.forEach(listener);
+  }
+
+  /** By the names of their beans. */
+  Map<String, Workers> workers() {
+    return workers;
+  }
+
+  /** The reason of each table and queue that is not open. Never blocks. */
+  List<String> unopened() {
+    List<Consumer<Duration>> waits = new ArrayList<>();
+    tables.forEach(table -> waits.add(table::awaitOpen));
+    queues.forEach(queue -> waits.add(queue::awaitOpen));
+    List<String> reasons = new ArrayList<>();
+    for (Consumer<Duration> wait : waits) {
+      try {
+        wait.accept(Duration.ZERO);
+      } catch (UnavailableException e) {
+        reasons.add(String.valueOf(e.getMessage()));
+      }
+    }
+    return reasons;
+  }
+}

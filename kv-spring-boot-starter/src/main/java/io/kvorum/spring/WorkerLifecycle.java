@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.records.Workers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.context.event.ContextStartedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+
+/** Starts and stops the workers of a service, as {@link JobHandler} promises. Thread-safe. */
+final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycle {
+
+  /*
+   * A lifecycle phase alone would be too late for the shutdown. Spring's executors reject tasks from
+   * the ContextClosedEvent on, and the highest phase is the default of all other beans. The phase
+   * serves a context that is stopped and started again, as a cached context of a test is.
+   */
+
+  static final String ENABLED = "jobs.enabled";
+  static final String GRACE_PERIOD = "jobs.grace-period";
+
+  private static final long POLL_MILLIS = 50;
+
+  private final ConfigurableApplicationContext context;
+  private final RecordBeans beans;
+  private final @Nullable JobObservations observations;
+  private final boolean isEnabled;
+  private final Duration grace;
+
+  // Guarded by this.
+  private final IdentityHashMap<HandlerMethod, Workers> started = new IdentityHashMap<>();
+  private List<HandlerMethod> handlers = List.of();
+  private boolean isReady;
+  private boolean isRunning;
+
+  WorkerLifecycle(
+      ConfigurableApplicationContext context,
+      RecordBeans beans,
+      @Nullable JobObservations observations,
+      PropertyValues values) {
+    this.context = context;
+    this.beans = beans;
+    this.observations = observations;
+    isEnabled =
+        Objects.requireNonNullElse(values.of(ENABLED, Boolean.class, "true and false"), true);
+    grace = Objects.requireNonNullElse(values.duration(GRACE_PERIOD), Duration.ofSeconds(30));
+    if (grace.isNegative() || grace.compareTo(Duration.ofDays(1)) > 0) {
+      throw new InvalidArgumentException(
+          PropertyNames.full(GRACE_PERIOD) + " must be between 0 and 24 hours");
+    }
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    List<HandlerMethod> found = HandlerMethod.findAll(context.getBeanFactory());
+    synchronized (this) {
+      handlers = found;
+    }
+  }
+
+  /* It follows the ApplicationReadyEvent, so the service's listeners for that event have run. */
+  @EventListener
+  void onReadiness(AvailabilityChangeEvent<?> event) {
+    if (event.getState() == ReadinessState.ACCEPTING_TRAFFIC && isOwn(event)) {
+      becomeReady();
+    }
+  }
+
+  /* A context that no SpringApplication runs has no later event. */
+  @EventListener
+  void onRefreshed(ContextRefreshedEvent event) {
+    if (isOwn(event) && !context.containsLocalBean("springApplicationArguments")) {
+      becomeReady();
+    }
+  }
+
+  /* Not in start(), where other beans of the same phase may still be stopped. */
+  @EventListener
+  void onRestarted(ContextStartedEvent event) {
+    if (isOwn(event)) {
+      startInBackground();
+    }
+  }
+
+  @EventListener
+  @Order(Ordered.HIGHEST_PRECEDENCE)
+  void onClosed(ContextClosedEvent event) {
+    if (isOwn(event)) {
+      stopTogetherWith(beans.workers().values());
+    }
+  }
+
+  /* The events of a child context, such as that of the management server, arrive here too. */
+  private boolean isOwn(ApplicationEvent event) {
+    return event.getSource().equals(context);
+  }
+
+  @Override
+  public synchronized void start() {
+    isRunning = true;
+  }
+
+  @Override
+  public void stop() {
+    stopTogetherWith(List.of());
+  }
+
+  @Override
+  public synchronized boolean isRunning() {
+    return isRunning;
+  }
+
+  /** One sentence for each set of workers that cannot run jobs at the moment. */
+  synchronized List<String> problems() {
+    Map<String, Workers> all = new TreeMap<>(beans.workers());
+    started.forEach((handler, workers) -> all.put(handler.queue().name(), workers));
+    List<String> problems = new ArrayList<>();
+    all.forEach(
+        (name, workers) ->
+            workers
+                .failure()
+                .ifPresent(
+                    e ->
+                        problems.add(
+                            "The workers \""
+                                + name
+                                + "\" of this instance are failing: "
+                                + e
+                                + ". Check its log.")));
+    return problems;
+  }
+
+  private synchronized void becomeReady() {
+    isReady = true;
+    startInBackground();
+  }
+
+  private synchronized void startInBackground() {
+    if (isReady && isEnabled && !handlers.isEmpty() && !tryToStart()) {
+      Thread thread = new Thread(this::startWhenOpen, "kvorum-start-workers");
+      thread.setDaemon(false); // like the workers, it keeps a service without a web server alive
+      thread.start();
+    }
+  }
+
+  private void startWhenOpen() {
+    try {
+      while (!tryToStart()) {
+        Thread.sleep(POLL_MILLIS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** False while a table or queue is not open: a job that used it would lose an attempt. */
+  private synchronized boolean tryToStart() {
+    if (isRunning) {
+      if (!beans.unopened().isEmpty()) {
+        return false;
+      }
+      handlers.forEach(handler -> started.computeIfAbsent(handler, this::work));
+    }
+    return true;
+  }
+
+  private Workers work(HandlerMethod handler) {
+    JobObservations observed = observations;
+    return observed == null
+        ? handler.queue().work(handler.threads(), handler::invoke)
+        : handler.queue().work(handler.threads(), job -> observed.invoke(handler, job));
+  }
+
+  private void stopTogetherWith(Collection<Workers> others) {
+    List<Workers> all = new ArrayList<>(others);
+    synchronized (this) {
+      isRunning = false;
+      all.addAll(started.values());
+    }
+    all.forEach(workers -> workers.stop(grace));
+    all.forEach(workers -> workers.close(grace)); // the first deadline stays
+    synchronized (this) {
+      started.values().removeAll(all); // only now, so that a concurrent stop waits too
+    }
+  }
+}

@@ -1,0 +1,344 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.records.Job;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
+import io.kvorum.testkit.ThrowawayGroup;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Scope;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.scheduling.annotation.Async;
+
+/** When the handlers of a service run, and which handlers are refused. */
+@Timeout(180)
+class JobHandlerTest {
+
+  record Mail(int number) {}
+
+  record Report(int number) {}
+
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final AtomicInteger TESTS = new AtomicInteger();
+  private static ThrowawayGroup group;
+
+  private final int test = TESTS.incrementAndGet();
+  private final WorkQueue<Mail> mails = queue("mails", Mail.class);
+  private final WorkQueue<Report> reports = queue("reports", Report.class);
+
+  @BeforeAll
+  static void startStore() {
+    group = ThrowawayGroup.start(1, builder -> builder.requestTimeout(PATIENCE));
+  }
+
+  @AfterAll
+  static void closeStore() {
+    group.close();
+  }
+
+  private <J extends Record> WorkQueue<J> queue(String name, Class<J> type) {
+    return WorkQueue.builder(name + test, type).maxAttempts(1).open(group.node().kv());
+  }
+
+  @ImportAutoConfiguration({KvorumAutoConfiguration.class, KvorumRecordsAutoConfiguration.class})
+  static class Starter {}
+
+  private void addBeans(GenericApplicationContext context) {
+    context.getBeanFactory().registerSingleton("node", group.node());
+    context.registerBean("mails", WorkQueue.class, () -> mails);
+    context.registerBean("reports", WorkQueue.class, () -> reports);
+  }
+
+  private ConfigurableApplicationContext start(Class<?> service, String... arguments) {
+    SpringApplication application = new SpringApplication(service, Starter.class);
+    application.setWebApplicationType(WebApplicationType.NONE);
+    application.addInitializers(context -> addBeans((GenericApplicationContext) context));
+    return application.run(arguments);
+  }
+
+  private static boolean hasWorkers(WorkQueue<?> queue) {
+    return Thread.getAllStackTraces().keySet().stream()
+        .anyMatch(thread -> thread.getName().equals("kvorum-queue-" + queue.name()));
+  }
+
+  private static void awaitEmpty(WorkQueue<?> queue) {
+    await().atMost(PATIENCE).until(() -> queue.statistics().depth() == 0);
+  }
+
+  static class Relay {
+    final Set<Mail> heard = ConcurrentHashMap.newKeySet();
+    private final ApplicationEventPublisher events;
+
+    Relay(ApplicationEventPublisher events) {
+      this.events = events;
+    }
+
+    @JobHandler
+    void publish(Mail mail) {
+      events.publishEvent(mail);
+    }
+
+    @EventListener
+    void hear(Mail mail) {
+      heard.add(mail);
+    }
+
+    @EventListener
+    void lastStepOfTheStart(ApplicationReadyEvent event) {
+      assertThat(hasWorkers(event.getApplicationContext().getBean("mails", WorkQueue.class)))
+          .isFalse();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBacklogWaitsUntilTheApplicationIsReady(boolean lazy) {
+    group
+        .node()
+        .kv()
+        .transact(
+            tx ->
+                IntStream.range(0, 100).mapToObj(i -> mails.in(tx).enqueue(new Mail(i))).toList());
+    try (var service = start(Relay.class, "--spring.main.lazy-initialization=" + lazy)) {
+      awaitEmpty(mails);
+      assertThat(service.getBean(Relay.class).heard).hasSize(100);
+    }
+  }
+
+  @Test
+  void workersFollowTheirOwnContextOnly() {
+    try (var service = new AnnotationConfigApplicationContext()) {
+      addBeans(service);
+      service.register(Relay.class, Starter.class);
+      service.refresh();
+      try (var child = new GenericApplicationContext(service)) {
+        child.refresh();
+      }
+      assertThat(hasWorkers(mails)).isTrue();
+      service.stop();
+      assertThat(hasWorkers(mails)).isFalse();
+      service.start();
+      assertThat(hasWorkers(mails)).isTrue();
+    }
+    assertThat(hasWorkers(mails)).isFalse();
+  }
+
+  @Test
+  void anInstanceCanRunWithoutWorkers() {
+    try (var unused = start(Relay.class, "--kvorum.jobs.enabled=false")) {
+      assertThat(hasWorkers(mails)).isFalse();
+    }
+  }
+
+  /** Has both kinds of workers, each with an idle thread. */
+  static class Busy {
+    final CountDownLatch begun = new CountDownLatch(2);
+    final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    final Semaphore mayEnd = new Semaphore(0);
+    final List<String> steps = new CopyOnWriteArrayList<>();
+
+    @JobHandler(threads = 2)
+    void send(Mail mail) throws InterruptedException {
+      run();
+    }
+
+    @Bean
+    Workers reporters(@Qualifier("reports") WorkQueue<?> reports) {
+      log.start(); // here, because each start of an application resets the logging
+      ((Logger) LoggerFactory.getLogger(RecordBeans.class)).addAppender(log);
+      return reports.work(2, job -> run());
+    }
+
+    private void run() throws InterruptedException {
+      begun.countDown();
+      mayEnd.acquire();
+      steps.add("job");
+    }
+
+    /** The first moment at which a bean can stop; Spring's executors do. */
+    @EventListener(ContextClosedEvent.class)
+    void stop() {
+      steps.add("stop");
+    }
+  }
+
+  @Test
+  void allWorkersStopClaimingAtOnceAndFinishBeforeOtherBeansStop() throws Exception {
+    mails.enqueue(new Mail(0));
+    reports.enqueue(new Report(0));
+    try (var service = start(Busy.class, "--kvorum.jobs.grace-period=2m")) {
+      Busy busy = service.getBean(Busy.class);
+      busy.begun.await();
+      Thread closing = new Thread(service::close);
+      closing.start();
+      await().atMost(PATIENCE).until(() -> closing.getState() == Thread.State.TIMED_WAITING);
+      mails.enqueue(new Mail(1));
+      reports.enqueue(new Report(1));
+      await()
+          .during(Duration.ofMillis(500))
+          .atMost(PATIENCE)
+          .until(() -> busy.mayEnd.getQueueLength() == 2);
+      busy.mayEnd.release(4);
+      closing.join();
+
+      assertThat(busy.steps).containsExactly("job", "job", "stop");
+      assertThat(List.of(mails, reports)).allMatch(queue -> queue.statistics().depth() == 1);
+      assertThat(busy.log.list)
+          .singleElement()
+          .asString()
+          .contains("WARN", "@JobHandler", "\"reporters\"");
+    }
+  }
+
+  @Test
+  void aJobThatOutlastsTheGracePeriodKeepsItsAttempt() throws Exception {
+    mails.enqueue(new Mail(0));
+    reports.enqueue(new Report(0));
+    try (var service = start(Busy.class, "--kvorum.jobs.grace-period=100ms")) {
+      service.getBean(Busy.class).begun.await();
+    }
+    for (WorkQueue<?> queue : List.of(mails, reports)) {
+      assertThat(queue.statistics().depth()).isOne();
+      assertThat(queue.statistics().running()).isZero();
+    }
+  }
+
+  abstract static class Generic<J> {
+    @JobHandler(queue = "${queue}")
+    void handle(Job<J> job) throws IOException {}
+  }
+
+  static class Advised extends Generic<Report> {
+    @Bean
+    static BeanPostProcessor advice() {
+      return new BeanPostProcessor() {
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String name) {
+          if (!(bean instanceof Advised)) {
+            return bean;
+          }
+          ProxyFactory proxy = new ProxyFactory(bean);
+          proxy.addAdvice(
+              (MethodInterceptor)
+                  call -> {
+                    throw new IOException("from the advice");
+                  });
+          return proxy.getProxy();
+        }
+      };
+    }
+  }
+
+  @Test
+  void aHandlerIsCalledThroughItsProxyAndADeadLetterShowsItsException() {
+    reports.enqueue(new Report(0));
+    try (var unused = start(Advised.class, "--queue=" + reports.name())) {
+      awaitEmpty(reports);
+    }
+    assertThat(reports.deadLetters().page(null, 1).items().get(0).error())
+        .startsWith("java.io.IOException: from the advice");
+  }
+
+  static class ReturnsFuture {
+    @JobHandler
+    Future<Mail> send(Mail mail) {
+      return CompletableFuture.completedFuture(mail);
+    }
+  }
+
+  static class Asynchronous {
+    @Async
+    @JobHandler
+    void send(Mail mail) {}
+  }
+
+  static class NoParameter {
+    @JobHandler
+    void send() {}
+  }
+
+  static class NoThreads {
+    @JobHandler(threads = 0)
+    void send(Mail mail) {}
+  }
+
+  static class AnyQueue {
+    @JobHandler
+    void send(Job<?> job) {}
+  }
+
+  static class Twice {
+    @JobHandler
+    void send(Mail mail) {}
+
+    @JobHandler
+    void archive(Mail mail) {}
+  }
+
+  @Scope("prototype")
+  static class Prototype {
+    @JobHandler
+    void send(Mail mail) {}
+  }
+
+  @Test
+  void anInvalidHandlerFailsTheStart() {
+    Map.of(
+            ReturnsFuture.class, "ReturnsFuture.send must return void",
+            Asynchronous.class, "neither @Async",
+            NoParameter.class, "must have one parameter",
+            NoThreads.class, "between 1 and 1024 threads",
+            AnyQueue.class, "set the attribute queue",
+            Twice.class, "handles the same queue as",
+            Prototype.class, "singleton",
+            Advised.class, "needs one WorkQueue bean of Report")
+        .forEach(
+            (service, message) ->
+                assertThatThrownBy(() -> start(service, "--queue=" + mails.name()))
+                    .isInstanceOf(InvalidArgumentException.class)
+                    .hasMessageContaining(message));
+    assertThatThrownBy(() -> start(Relay.class, "--kvorum.jobs.grace-period=-1s"))
+        .hasMessageContaining("kvorum.jobs.grace-period must be between");
+  }
+}
