@@ -4,9 +4,11 @@ package io.kvorum.guide;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -37,6 +39,16 @@ class GuideTest {
                       assertThat(block.source()).as("where this is from").isNotEmpty();
                       assertThat(block.code()).isEqualTo(GuideSnippets.code(block.source()));
                     }));
+  }
+
+  @Test
+  void theKotlinCodeIsThatOfItsSample() throws IOException {
+    String sample =
+        Files.readString(Path.of("../samples/kotlin/src/test/kotlin/sample/KotlinTest.kt"));
+    String page = Files.readString(Path.of("../docs/guide/kotlin.md"));
+    assertThat(Pattern.compile("(?s)```kotlin\n(.*?)```").matcher(page).results())
+        .isNotEmpty()
+        .allSatisfy(block -> assertThat(sample).contains(block.group(1)));
   }
 
   @Test

@@ -13,7 +13,8 @@ record Order(String id, String customer, List<Line> lines, Status status, Instan
     PLACED,
     PAID,
     DECLINED,
-    SHIPPED
+    SHIPPED,
+    CANCELLED
   }
 
   record Line(String sku, int count, BigDecimal price) {}

@@ -8,22 +8,28 @@ import io.kvorum.api.Transaction;
 import io.kvorum.records.Job;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
+import io.kvorum.spring.JobHandler;
 import java.math.BigDecimal;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.UUID;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.stereotype.Service;
 import sample.orders.Order.Status;
 
-/** The state of the service, and its rules. */
+/** The rules of the shop. */
 @Service
 class Shop {
 
   /** The job of collecting the money for an order. */
   record Charge(String order, BigDecimal amount) {}
+
+  /** The job of cancelling an unpaid order. It exists while the order is declined. */
+  record Deadline(String order) {}
 
   interface PaymentProvider {
     /** Returns false if declined. A repeated key must give the same answer, and charge nothing. */
@@ -38,27 +44,37 @@ class Shop {
   }
 
   private final ReplicatedKv kv;
+  private final PaymentProvider provider;
+  private final Duration payWithin;
   final Table<String, Customer> customers;
   final Table<String, Product> products;
   final Table<String, Order> orders;
   final Table<UUID, Payment> ledger;
   final WorkQueue<Charge> charges;
+  final WorkQueue<Deadline> deadlines;
   final WorkQueue<Order.Event> outbox;
 
-  Shop(ReplicatedKv kv) {
+  Shop(
+      ReplicatedKv kv,
+      Table<String, Customer> customers,
+      Table<String, Product> products,
+      Table<String, Order> orders,
+      Table<UUID, Payment> ledger,
+      WorkQueue<Charge> charges,
+      WorkQueue<Deadline> deadlines,
+      WorkQueue<Order.Event> outbox,
+      PaymentProvider provider,
+      @Value("${shop.pay-within}") Duration payWithin) {
     this.kv = kv;
-    customers =
-        Table.builder("customers", Customer.class, "id", String.class)
-            .uniqueIndex("email", "email")
-            .open(kv);
-    products = Table.builder("products", Product.class, "sku", String.class).open(kv);
-    orders =
-        Table.builder("orders", Order.class, "id", String.class)
-            .index("by-customer", "customer", "placedAt")
-            .open(kv);
-    ledger = Table.builder("ledger", Payment.class, "id", UUID.class).open(kv);
-    charges = WorkQueue.builder("charges", Charge.class).open(kv);
-    outbox = WorkQueue.builder("outbox", Order.Event.class).orderedBy(Order.Event::order).open(kv);
+    this.customers = customers;
+    this.products = products;
+    this.orders = orders;
+    this.ledger = ledger;
+    this.charges = charges;
+    this.deadlines = deadlines;
+    this.outbox = outbox;
+    this.provider = provider;
+    this.payWithin = payWithin;
   }
 
   /** The caller chooses the id, so it can repeat a request whose answer was lost. */
@@ -83,7 +99,8 @@ class Shop {
   }
 
   /** The provider may be called again after a crash. The ledger is written exactly once. */
-  void collect(Job<Charge> job, PaymentProvider provider) {
+  @JobHandler(threads = 8)
+  void collect(Job<Charge> job) {
     Charge charge = job.payload();
     boolean isPaid = provider.charge(job.id(), charge.amount());
     job.complete(
@@ -92,9 +109,38 @@ class Shop {
           if (isPaid) {
             ledger.in(tx).insert(new Payment(UUID.randomUUID(), order.id(), charge.amount()));
           } else {
-            order.lines().forEach(line -> take(tx, line.sku(), -line.count()));
+            Duration left = Duration.between(Instant.now(), order.placedAt().plus(payWithin));
+            deadlines.in(tx).enqueueIfAbsent(order.id(), new Deadline(order.id()), left);
           }
           save(tx, order.with(isPaid ? Status.PAID : Status.DECLINED));
+        });
+  }
+
+  /** Charges a declined order again. Either this call or the order's deadline wins, never both. */
+  Order pay(String id) {
+    return kv.transact(
+        tx -> {
+          Order order = found(orders.in(tx).get(id), id);
+          return switch (order.status()) {
+            case PLACED, PAID, SHIPPED -> order;
+            case DECLINED, CANCELLED -> {
+              if (!deadlines.in(tx).cancel(id)) {
+                throw new Refused("order " + id + " was not paid in time");
+              }
+              charges.in(tx).enqueue(new Charge(id, order.total()));
+              yield save(tx, order.with(Status.PLACED));
+            }
+          };
+        });
+  }
+
+  @JobHandler
+  void cancelUnpaid(Job<Deadline> job) {
+    job.complete(
+        tx -> {
+          Order order = orders.in(tx).get(job.payload().order());
+          order.lines().forEach(line -> take(tx, line.sku(), -line.count()));
+          save(tx, order.with(Status.CANCELLED));
         });
   }
 

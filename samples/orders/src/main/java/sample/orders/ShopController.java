@@ -3,6 +3,8 @@ package sample.orders;
 
 import io.kvorum.api.KvPage;
 import io.kvorum.records.DuplicateKeyException;
+import io.kvorum.records.JobState;
+import io.kvorum.records.QueuedJob;
 import java.math.BigDecimal;
 import java.util.Locale;
 import java.util.Map;
@@ -49,9 +51,16 @@ class ShopController {
 
   @PutMapping("/orders/{id}")
   Order place(@PathVariable String id, @RequestBody Cart cart) {
+    Assert.isTrue(id.matches("[\\w-]{1,64}"), "id must have 1 to 64 letters, digits or hyphens");
+    Assert.hasText(cart.customer(), "customer is required");
     Assert.notEmpty(cart.items(), "items are required");
     cart.items().values().forEach(n -> Assert.isTrue(n != null && n > 0, "count must be positive"));
     return shop.place(id, cart.customer(), cart.items());
+  }
+
+  @PutMapping("/orders/{id}/payment")
+  Order pay(@PathVariable String id) {
+    return shop.pay(id);
   }
 
   @PutMapping("/orders/{id}/shipment")
@@ -62,6 +71,11 @@ class ShopController {
   @GetMapping("/customers/{id}/orders")
   KvPage<Order> orders(@PathVariable String id, @RequestParam(required = false) String page) {
     return shop.ordersOf(id, page, 20);
+  }
+
+  @GetMapping("/deadlines")
+  KvPage<QueuedJob<Shop.Deadline>> deadlines(@RequestParam(required = false) String page) {
+    return shop.deadlines.jobs(JobState.DELAYED, page, 20);
   }
 
   @ExceptionHandler

@@ -11,6 +11,7 @@ import io.kvorum.api.KvListing;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
 import java.io.File;
 import java.io.IOException;
 import java.net.http.HttpResponse;
@@ -38,14 +39,16 @@ import org.junit.jupiter.api.io.TempDir;
 import sample.orders.Order.Status;
 
 /**
- * Three processes under load go through a deployment of a second version, a killed leader, a
- * rollback, and the deployment again. The second version gives orders a channel, with an index.
+ * Three processes under load go through a restart of each with a backlog, a deployment of a second
+ * version, a leader that is killed when a recurring job is due, a rollback, and the deployment
+ * again. The second version gives orders a channel, with an index.
  */
 @Tag("nightly")
 class DeploymentDrillTest {
 
   private static final int BUYERS = 3;
   private static final int STOCK = 1_000_000;
+  private static final String NO_WORKERS = "--kvorum.jobs.enabled=false";
   private static final Pattern EVENT =
       Pattern.compile("published Event\\[order=(.+), status=(\\w+)]");
 
@@ -71,27 +74,36 @@ class DeploymentDrillTest {
   private final Set<String> placed = ConcurrentHashMap.newKeySet();
   private final Set<String> placedByApp = ConcurrentHashMap.newKeySet();
   private final Set<String> shipped = ConcurrentHashMap.newKeySet();
+  private final Set<String> unpaid = ConcurrentHashMap.newKeySet();
   private final List<Future<?>> buyers = new ArrayList<>();
   private volatile boolean isOver;
   private Fleet fleet;
+  private Shop shop;
 
   @Test
   void nothingIsLostOrBookedTwice() throws Exception {
     String first = System.getProperty("java.class.path");
     String second = compileSecondVersion(first) + File.pathSeparator + first;
     ExecutorService threads = Executors.newCachedThreadPool();
-    try (Fleet started = new Fleet(folder)) {
+    try (Fleet started = new Fleet(folder);
+        KvorumClient client = KvorumClient.builder().seeds(started.seeds()).start()) {
       fleet = started;
       for (int instance : Fleet.ALL) {
-        fleet.start(instance, first);
+        fleet.start(instance, first, NO_WORKERS);
       }
       fleet.awaitReady();
+      ReplicatedKv kv = client.kv().withTimeout(Duration.ofMinutes(1));
+      shop = Shops.on(kv, (key, amount) -> false);
+      put("/products/gold", "{'price': 2000, 'stock': " + STOCK + "}"); // is always declined
       put("/products/tea", "{'price': 4.50, 'stock': " + STOCK + "}");
       IntStream.range(0, BUYERS).forEach(i -> buyers.add(threads.submit(() -> buy("c" + i))));
       awaitOrders();
 
+      restartEachWithABacklog(first);
       deploy(second);
-      int leader = fleet.killLeader();
+      int leader = fleet.leader();
+      Instant killedAt = sleepUntilACheckIsDue();
+      fleet.kill(leader);
       awaitOrders();
       fleet.start(leader, second);
       fleet.awaitReady();
@@ -106,9 +118,8 @@ class DeploymentDrillTest {
       for (Future<?> buyer : buyers) {
         buyer.get();
       }
-      try (KvorumClient client = KvorumClient.builder().seeds(fleet.seeds()).start()) {
-        check(client.kv().withTimeout(Duration.ofMinutes(1)));
-      }
+      check(kv);
+      checkReports(kv, killedAt);
     } finally {
       threads.shutdownNow();
     }
@@ -119,7 +130,7 @@ class DeploymentDrillTest {
     List<String> arguments =
         new ArrayList<>(
             List.of("-proc:none", "-parameters", "-cp", classPath, "-d", out.toString()));
-    for (String file : List.of("Order.java", "Shop.java")) {
+    for (String file : List.of("Order.java", "Shop.java", "Storage.java")) {
       String source = Files.readString(Path.of("src/main/java/sample/orders", file));
       for (Map.Entry<String, String> edit : EDITS.entrySet()) {
         source = source.replace(edit.getKey(), edit.getValue());
@@ -131,6 +142,29 @@ class DeploymentDrillTest {
         ToolProvider.getSystemJavaCompiler()
             .run(null, null, null, arguments.toArray(String[]::new)));
     return out;
+  }
+
+  /** Only the restarted instance has workers, so it meets the whole backlog while it starts. */
+  private void restartEachWithABacklog(String version) throws Exception {
+    for (int instance : Fleet.ALL) {
+      fleet.stop(instance);
+      awaitOrders();
+      assertTrue(shop.outbox.statistics().depth() >= 20 - BUYERS, "a backlog");
+      Set<String> waiting = Set.copyOf(placed);
+      fleet.start(instance, version);
+      Fleet.await("the backlog's events", () -> publishedEvents().keySet().containsAll(waiting));
+      fleet.stop(instance);
+      fleet.start(instance, version, NO_WORKERS);
+      fleet.awaitReady();
+    }
+  }
+
+  /** The occurrences of an interval count from the epoch. */
+  private static Instant sleepUntilACheckIsDue() throws InterruptedException {
+    long now = System.currentTimeMillis();
+    long left = Math.floorMod(-now, Fleet.CHECK_EVERY.toMillis());
+    Thread.sleep(left);
+    return Instant.ofEpochMilli(now + left);
   }
 
   private void deploy(String version) throws Exception {
@@ -159,8 +193,12 @@ class DeploymentDrillTest {
       if (i % 10 == 0) {
         put("/customers/" + customer, "{'email': '" + order + "@example.com'}");
       }
-      if (put("/orders/" + order, "{'customer': '" + customer + "', 'items': {'tea': 1}}")
-          .contains("\"app\"")) {
+      String item = i % 10 == 5 ? "gold" : "tea";
+      String answer =
+          put("/orders/" + order, "{'customer': '" + customer + "', 'items': {'" + item + "': 1}}");
+      if (item.equals("gold")) {
+        unpaid.add(order);
+      } else if (answer.contains("\"app\"")) {
         placedByApp.add(order);
       }
       placed.add(order);
@@ -183,9 +221,9 @@ class DeploymentDrillTest {
   }
 
   private void check(ReplicatedKv kv) throws Exception {
-    Shop shop = new Shop(kv);
-    Fleet.await("the charges", () -> shop.charges.statistics().depth() == 0);
-    Fleet.await("the outbox", () -> shop.outbox.statistics().depth() == 0);
+    for (WorkQueue<?> queue : List.of(shop.charges, shop.deadlines, shop.outbox)) {
+      awaitEmpty(queue);
+    }
     // Before the open below, which would build a missing index.
     assertEquals(2L * placed.size(), keys(kv, "orders/index/"));
     assertEquals(BUYERS, keys(kv, "customers/index/"));
@@ -199,13 +237,17 @@ class DeploymentDrillTest {
     assertEquals(all, ids(orders.entriesBy("by-channel")));
     assertEquals(all, ids(shop.orders.entriesBy("by-customer")));
     assertEquals(ids(shop.customers.entries()), ids(shop.customers.entriesBy("email")));
-    assertTrue(!shipped.isEmpty() && placedByApp.size() < placed.size(), "both versions ran");
+    assertTrue(
+        !shipped.isEmpty() && placedByApp.size() + unpaid.size() < placed.size(),
+        "both versions ran");
     assertTrue(ids(orders.entriesBy("by-channel").under("app")).containsAll(placedByApp));
     assertEquals(
         shipped, Set.copyOf(ids(orders.entriesBy("by-channel").under("app", Status.SHIPPED))));
+    List<String> paid = all.stream().filter(order -> !unpaid.contains(order)).toList();
     assertEquals(
-        all, shop.ledger.entries().stream().map(row -> row.getValue().order()).sorted().toList());
-    assertEquals(STOCK - placed.size(), shop.products.get("tea").stock());
+        paid, shop.ledger.entries().stream().map(row -> row.getValue().order()).sorted().toList());
+    assertEquals(STOCK, shop.products.get("gold").stock());
+    assertEquals(STOCK - paid.size(), shop.products.get("tea").stock());
 
     Map<String, List<Status>> events = publishedEvents();
     assertEquals(placed, events.keySet());
@@ -213,9 +255,27 @@ class DeploymentDrillTest {
     events.forEach(
         (order, statuses) ->
             assertEquals(
-                life.subList(0, shipped.contains(order) ? 3 : 2),
+                unpaid.contains(order)
+                    ? List.of(Status.PLACED, Status.DECLINED, Status.CANCELLED)
+                    : life.subList(0, shipped.contains(order) ? 3 : 2),
                 statuses.stream().distinct().toList(),
                 order));
+  }
+
+  /** A second job for one occurrence could not insert its report, and would stay in the queue. */
+  private static void checkReports(ReplicatedKv kv, Instant from) throws Exception {
+    Table<String, Inventory.Report> reports = new Storage().reports(kv);
+    Instant end = Instant.now();
+    for (Instant due = from; due.isBefore(end); due = due.plus(Fleet.CHECK_EVERY)) {
+      String id = "low-stock@" + due;
+      Fleet.await(id, () -> reports.get(id) != null);
+    }
+    awaitEmpty(new Storage().checks(kv, Fleet.CHECK_EVERY));
+  }
+
+  private static void awaitEmpty(WorkQueue<?> queue) throws Exception {
+    Fleet.await(queue.name(), () -> queue.statistics().depth() == 0);
+    assertEquals(0, queue.statistics().deadLetters(), queue.name());
   }
 
   private static Map<String, List<Status>> publishedEvents() throws IOException {

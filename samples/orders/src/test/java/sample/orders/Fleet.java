@@ -25,6 +25,7 @@ import java.util.stream.Collectors;
 final class Fleet implements AutoCloseable {
 
   static final List<Integer> ALL = List.of(0, 1, 2);
+  static final Duration CHECK_EVERY = Duration.ofSeconds(5);
 
   private static final Duration PATIENCE = Duration.ofMinutes(4);
   private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -40,7 +41,7 @@ final class Fleet implements AutoCloseable {
     }
   }
 
-  void start(int instance, String classPath) throws IOException {
+  void start(int instance, String classPath, String... properties) throws IOException {
     ProcessBuilder command =
         new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -54,7 +55,10 @@ final class Fleet implements AutoCloseable {
             "--kvorum.address=" + address(instance),
             "--kvorum.seeds=" + seeds(),
             "--logging.pattern.console=%d{yyyy-MM-dd'T'HH:mm:ss.SSSSSS,UTC} %level %msg%n",
+            "--shop.pay-within=10s",
+            "--shop.check-every=" + CHECK_EVERY,
             "--server.port=" + port(instance));
+    command.command().addAll(List.of(properties));
     command.directory(folder.toFile()).redirectErrorStream(true);
     command.redirectOutput(Redirect.appendTo(log(instance).toFile()));
     processes.put(instance, command.start());
@@ -76,8 +80,11 @@ final class Fleet implements AutoCloseable {
     assertTrue(processes.get(instance).waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS));
   }
 
-  /** Returns the instance that led. */
-  int killLeader() throws Exception {
+  void kill(int instance) throws InterruptedException {
+    processes.get(instance).destroyForcibly().waitFor();
+  }
+
+  int leader() throws Exception {
     AtomicInteger asked = new AtomicInteger();
     await(
         "a leader",
@@ -85,7 +92,6 @@ final class Fleet implements AutoCloseable {
             get(port(asked.incrementAndGet() % 3), "/actuator/health")
                 .body()
                 .contains("the replica leads"));
-    processes.get(asked.get() % 3).destroyForcibly().waitFor();
     return asked.get() % 3;
   }
 

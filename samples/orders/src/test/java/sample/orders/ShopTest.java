@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.testkit.KvorumTest;
 import java.math.BigDecimal;
@@ -28,9 +29,10 @@ import sample.orders.Order.Status;
 class ShopTest {
 
   private final Shop shop;
+  private volatile Shop.PaymentProvider provider = (key, amount) -> false;
 
   ShopTest(ReplicatedKv kv) {
-    shop = new Shop(kv.withTimeout(Duration.ofMinutes(1)));
+    shop = Shops.on(kv.withTimeout(Duration.ofMinutes(1)), (key, sum) -> provider.charge(key, sum));
     shop.customers.put(new Customer("ann", "ann@example.com", "Ann"));
     shop.products.put(new Product("tea", BigDecimal.TEN, 10));
   }
@@ -76,28 +78,49 @@ class ShopTest {
     place("declined", 5);
     assertThrows(Shop.Refused.class, () -> shop.ship("paid"));
     Set<String> keys = ConcurrentHashMap.newKeySet();
-    Shop.PaymentProvider provider =
+    provider =
         (key, amount) -> {
           if (keys.add(key)) {
             throw new IllegalStateException("no answer");
           }
           return amount.equals(BigDecimal.TEN);
         };
-    try (Workers workers = shop.charges.work(2, job -> shop.collect(job, provider))) {
-      Fleet.await("the charges", () -> shop.charges.statistics().depth() == 0);
-    }
+    drain(shop.charges, shop::collect);
     shop.ship("paid");
     List<Order.Event> events = new CopyOnWriteArrayList<>();
-    try (Workers workers = shop.outbox.work(4, job -> events.add(job.payload()))) {
-      Fleet.await("the events", () -> shop.outbox.statistics().depth() == 0);
-    }
+    drain(shop.outbox, job -> events.add(job.payload()));
 
     assertEquals(1, shop.ledger.entries().count());
-    assertEquals(9, shop.products.get("tea").stock());
+    assertEquals(4, shop.products.get("tea").stock());
     assertEquals(Status.DECLINED, shop.orders.get("declined").status());
     assertEquals(
         List.of(Status.PLACED, Status.PAID, Status.SHIPPED),
         events.stream().filter(e -> e.order().equals("paid")).map(Order.Event::status).toList());
+  }
+
+  @Test
+  void aDeclinedOrderIsCancelledUnlessItIsPaidInTime() throws Exception {
+    place("paid", 1);
+    place("unpaid", 5);
+    drain(shop.charges, shop::collect);
+    provider = (key, amount) -> true;
+    shop.pay("paid");
+    drain(shop.charges, shop::collect);
+
+    shop.deadlines.reschedule("unpaid", Duration.ZERO);
+    drain(shop.deadlines, shop::cancelUnpaid);
+
+    assertEquals(Status.PAID, shop.orders.get("paid").status());
+    assertEquals(Status.CANCELLED, shop.orders.get("unpaid").status());
+    assertEquals(9, shop.products.get("tea").stock());
+    assertThrows(Shop.Refused.class, () -> shop.pay("unpaid"));
+  }
+
+  private static <J extends Record> void drain(WorkQueue<J> queue, WorkQueue.Handler<J> handler)
+      throws Exception {
+    try (Workers workers = queue.work(4, handler)) {
+      Fleet.await(queue.name(), () -> queue.statistics().depth() == 0);
+    }
   }
 
   private Order place(String id, int count) {
