@@ -143,7 +143,7 @@ class BackupSettingsTest {
     server.start();
     try (var context = start(bucket(server.getAddress().getPort()))) {
       assertThat(request.join())
-          .matches("/backups/orders[/ ].*")
+          .matches("/backups[?]\\S*prefix=orders%2F.*")
           .contains("=ACCESS/", "/eu-west-1/");
       KvNode node = context.getBean(KvNode.class);
       assertThat(node.kv().put(KEY, KEY)).isNotNull();
