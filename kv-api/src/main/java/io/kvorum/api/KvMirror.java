@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.internal.StoreLifeCycle;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -127,6 +128,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
   private record Question(long timestamp, long nanos) {}
 
   KvMirror(KvMap<K, V> map, int limit) {
+    StackReserve.check();
     if (limit < 1) {
       throw new InvalidArgumentException("limit is " + limit + "; it must be positive");
     }
@@ -218,6 +220,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
    * @throws UnavailableException if it does not in time
    */
   public void await(long commitTs, Duration timeout) {
+    StackReserve.check();
     Preconditions.notNull(timeout, "timeout");
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeout.toMillis());
     long nudgeAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(NUDGE_MILLIS);
@@ -295,6 +298,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
    * Throws as a read does, and then adds nothing.
    */
   public void replayAndListen(Listener<K, V> listener) {
+    StackReserve.check();
     Preconditions.notNull(listener, "listener");
     synchronized (entries) {
       checkReadable();
@@ -341,6 +345,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
    * is another one.
    */
   public void moveTo(KvMap<K, V> other) {
+    StackReserve.check();
     Preconditions.notNull(other, "other");
     if (!other.format().range().equals(map.format().range())) {
       throw new InvalidArgumentException("the other map has another prefix");
@@ -361,6 +366,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
   /** Ends it. What it shows stays as it is, and its {@link #age} grows. */
   @Override
   public void close() {
+    StackReserve.check();
     synchronized (this) {
       isClosed = true;
       threads.leave(this);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.StackReserve;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
@@ -44,6 +45,7 @@ public final class Sequence {
    * transaction may call it; a run that does not commit leaves a gap.
    */
   public long next() {
+    StackReserve.check();
     CompletableFuture<Long> first;
     int offset;
     synchronized (lock) {

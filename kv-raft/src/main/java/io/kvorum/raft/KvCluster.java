@@ -4,6 +4,7 @@ package io.kvorum.raft;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
@@ -49,6 +50,7 @@ public final class KvCluster {
    * silent node.
    */
   public ClusterStatus status() {
+    StackReserve.check();
     return new ClusterStatus(services.poll());
   }
 
@@ -58,6 +60,7 @@ public final class KvCluster {
    * when a person asks, and use the metrics for alerts.
    */
   public Diagnosis diagnose() {
+    StackReserve.check();
     return services.diagnosis().find();
   }
 
@@ -66,6 +69,7 @@ public final class KvCluster {
    * the loop, as the leader of the first group. Never blocks.
    */
   public Optional<ClusterStatus> lastStatus() {
+    StackReserve.check();
     return reconciler.newest().map(ClusterStatus::new);
   }
 
@@ -82,6 +86,7 @@ public final class KvCluster {
    * </ul>
    */
   public SortedMap<String, Long> steps() {
+    StackReserve.check();
     return reconciler.counts();
   }
 
@@ -101,6 +106,7 @@ public final class KvCluster {
    *     one
    */
   public void createGroup(String name, Duration timeout) {
+    StackReserve.check();
     control.createGroup(name, timeout);
   }
 
@@ -115,12 +121,14 @@ public final class KvCluster {
    *     few other nodes run. The drain goes on
    */
   public void drain(String node, Duration timeout) {
+    StackReserve.check();
     ArgumentChecks.notNull(node, "node");
     control.drain(List.of(node), false, timeout, Origin.here());
   }
 
   /** Lets a drained node have replicas again. Does nothing for any other name. */
   public void undrain(String node) {
+    StackReserve.check();
     ArgumentChecks.notNull(node, "node");
     control.undrain(node);
   }
@@ -130,11 +138,13 @@ public final class KvCluster {
    * that is added or removed by hand meanwhile keeps its data.
    */
   public void pause() {
+    StackReserve.check();
     control.setPaused(true);
   }
 
   /** Ends a {@link #pause}. */
   public void resume() {
+    StackReserve.check();
     control.setPaused(false);
   }
 
@@ -143,6 +153,7 @@ public final class KvCluster {
    * 365 days, 5 minutes by default. A new leader of the first group counts from its election.
    */
   public void setRepairDelay(Duration delay) {
+    StackReserve.check();
     ArgumentChecks.notNull(delay, "delay");
     control.setRepairDelay(delay);
   }
@@ -154,6 +165,7 @@ public final class KvCluster {
    * @param zone 1 to 64 letters, digits, '-', '_' and '.'
    */
   public void setZone(String zone) {
+    StackReserve.check();
     ArgumentChecks.notNull(zone, "zone");
     control.setZone(services.replicas().first().context().id(), zone);
   }
@@ -170,6 +182,7 @@ public final class KvCluster {
    *     level may still rise
    */
   public void raiseFeatureLevel(int level, Duration timeout) {
+    StackReserve.check();
     services.raiseFeatureLevel(level, timeout);
   }
 }

@@ -6,6 +6,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupStatus;
@@ -51,11 +52,13 @@ public final class KvGroup {
    * {@link KvNode#kv()}.
    */
   public ReplicatedKv kv() {
+    StackReserve.check();
     return ReplicaAdmin.of(hosted).kv();
   }
 
   /** The id of the leader that this replica knows; empty while it knows none. */
   public Optional<String> leader() {
+    StackReserve.check();
     return hosted.leader();
   }
 
@@ -109,11 +112,13 @@ public final class KvGroup {
 
   /** As {@link KvNode#backupAge}, for this group. */
   public Optional<Duration> backupAge() {
+    StackReserve.check();
     return ReplicaAdmin.of(hosted).backups().age();
   }
 
   /** As {@link KvNode#backupStatus}, for the {@link #keepBackups} of this group alone. */
   public Optional<BackupStatus> backupStatus() {
+    StackReserve.check();
     return ReplicaAdmin.of(hosted).backups().status();
   }
 
@@ -176,6 +181,7 @@ public final class KvGroup {
 
   /** As {@link KvNode#isLeader}, for this group. */
   public boolean isLeader() {
+    StackReserve.check();
     return hosted.isLeader();
   }
 
@@ -269,6 +275,7 @@ public final class KvGroup {
 
   /** Throws if it could not be started. */
   Replica replica() {
+    StackReserve.check();
     return hosted.replica();
   }
 }

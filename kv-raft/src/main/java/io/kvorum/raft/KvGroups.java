@@ -14,6 +14,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
@@ -118,6 +119,7 @@ public final class KvGroups {
    * @throws StoreFailedException if its directory cannot be used
    */
   public KvGroup add(String name, String members) {
+    StackReserve.check();
     return handle(services.add(name, members));
   }
 
@@ -132,6 +134,7 @@ public final class KvGroups {
    * @throws StoreFailedException if its directory cannot be used
    */
   public KvGroup join(String name) {
+    StackReserve.check();
     return handle(services.join(name));
   }
 
@@ -141,12 +144,14 @@ public final class KvGroups {
    * @throws UnknownGroupException if it does not
    */
   public KvGroup get(String name) {
+    StackReserve.check();
     checkName(name);
     return handle(replicas.get(name));
   }
 
   /** All groups of this node but the first, by name. */
   public SortedMap<String, KvGroup> all() {
+    StackReserve.check();
     SortedMap<String, KvGroup> all = new TreeMap<>();
     replicas.further().forEach((name, hosted) -> all.put(name, handle(hosted)));
     return all;
@@ -165,6 +170,7 @@ public final class KvGroups {
    * @throws UnavailableException if the routes cannot be read now
    */
   public void remove(String name, boolean deleteData) {
+    StackReserve.check();
     checkName(name);
     services.reconciler().remove(name, deleteData);
   }
@@ -184,6 +190,7 @@ public final class KvGroups {
    *     a transaction or move still depends on this group; the message says which
    */
   public void retire(String name, Duration timeout) {
+    StackReserve.check();
     services.retire(name, timeout);
   }
 
@@ -205,6 +212,7 @@ public final class KvGroups {
    * @throws io.kvorum.api.StoreCorruptException if the backup is damaged; nothing was changed
    */
   public Commit restore(String name, Path source) {
+    StackReserve.check();
     return services.restore().run(name, source, Origin.here());
   }
 
@@ -219,6 +227,7 @@ public final class KvGroups {
    *     names
    */
   public void route(Routes routes) {
+    StackReserve.check();
     services.route(routes);
   }
 
@@ -238,6 +247,7 @@ public final class KvGroups {
    *     message says why
    */
   public void move(KeyRange keys, String group, Duration timeout) {
+    StackReserve.check();
     services.move(keys, group, timeout);
   }
 
@@ -253,6 +263,7 @@ public final class KvGroups {
    * @throws UnavailableException if there are no routes, or the first group does not answer
    */
   public void split(byte[] key) {
+    StackReserve.check();
     services.split(key);
   }
 
@@ -265,21 +276,25 @@ public final class KvGroups {
    *     the timeout; the rest is done, and what was begun goes on
    */
   public void balance(Duration timeout) {
+    StackReserve.check();
     services.balance(timeout);
   }
 
   /** The same routes with the leader of each group, in the order of the keys. */
   public List<RoutedRange> ranges() {
+    StackReserve.check();
     return sharding.ranges();
   }
 
   /** What is being moved, and what holds it up, as a sentence; empty if nothing is. */
   public String underWay() {
+    StackReserve.check();
     return sharding.underWay();
   }
 
   /** Which group holds which keys now; empty while there are no routes. */
   public Optional<Routes> routes() {
+    StackReserve.check();
     return sharding.routes();
   }
 
@@ -326,6 +341,7 @@ public final class KvGroups {
    */
   @Deprecated(since = "0.6")
   public ReplicatedKv sharded() {
+    StackReserve.check();
     return sharding.kv();
   }
 
@@ -344,6 +360,7 @@ public final class KvGroups {
    * @throws KvException if it cannot be written
    */
   public Instant backup(Path folder) {
+    StackReserve.check();
     return services.backup(folder);
   }
 
@@ -359,6 +376,7 @@ public final class KvGroups {
    */
   @Deprecated(since = "0.6")
   public GroupsBackup keepBackups(Path folder, Duration every) {
+    StackReserve.check();
     return services.keepBackups(folder, every);
   }
 

@@ -10,6 +10,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupStatus;
@@ -111,6 +112,7 @@ public final class KvNode implements AutoCloseable {
    * each has an order and a leader of its own. Most services need only {@link #kv()}.
    */
   public KvGroups groups() {
+    StackReserve.check();
     NodeServices services = lifecycle.node().extension();
     return groups.updateAndGet(
         known -> known != null && known.services() == services ? known : new KvGroups(services));
@@ -330,6 +332,7 @@ public final class KvNode implements AutoCloseable {
    * @param every time between two full backups, 1 minute or more
    */
   public ClusterBackup keepClusterBackups(Path folder, Duration every) {
+    StackReserve.check();
     return lifecycle.node().extension().keepClusterBackups(folder, every, null);
   }
 
@@ -339,6 +342,7 @@ public final class KvNode implements AutoCloseable {
    */
   public ClusterBackup keepClusterBackups(
       Path folder, Duration every, int keep, Duration olderThan) {
+    StackReserve.check();
     return lifecycle
         .node()
         .extension()
@@ -360,6 +364,7 @@ public final class KvNode implements AutoCloseable {
    * #keepBackups} and {@link KvGroups#keepBackups}. Empty while none runs. Never blocks.
    */
   public Optional<BackupStatus> backupStatus() {
+    StackReserve.check();
     return lifecycle.node().extension().backupStatus();
   }
 
@@ -393,6 +398,7 @@ public final class KvNode implements AutoCloseable {
    * appended.
    */
   public boolean isDiskLow() {
+    StackReserve.check();
     return lifecycle.node().context().reserve().isLow();
   }
 
@@ -464,6 +470,7 @@ public final class KvNode implements AutoCloseable {
    */
   @Override
   public void close() {
+    StackReserve.check();
     lifecycle.close();
   }
 

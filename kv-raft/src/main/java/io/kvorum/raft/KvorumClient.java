@@ -4,6 +4,7 @@ package io.kvorum.raft;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.internal.cluster.admin.ClientSettings;
 import io.kvorum.raft.internal.cluster.admin.RemoteCluster;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
@@ -67,6 +68,7 @@ public final class KvorumClient implements AutoCloseable {
    * and write. The call does not wait.
    */
   public ReplicatedKv kv() {
+    StackReserve.check();
     return remote.kv(null);
   }
 
@@ -78,6 +80,7 @@ public final class KvorumClient implements AutoCloseable {
    * @throws InvalidArgumentException if no group can have this name
    */
   public ReplicatedKv kv(String group) {
+    StackReserve.check();
     KvGroups.checkName(group);
     return remote.kv(group);
   }
@@ -93,6 +96,7 @@ public final class KvorumClient implements AutoCloseable {
    */
   @Deprecated(since = "0.6")
   public ReplicatedKv sharded() {
+    StackReserve.check();
     return remote.sharded();
   }
 
@@ -107,11 +111,13 @@ public final class KvorumClient implements AutoCloseable {
    * calls, and else every five seconds.
    */
   public HealthAnswer ready() {
+    StackReserve.check();
     return remote.ready();
   }
 
   /** The conflicts and retries of this client's transactions, in all its stores. */
   public NodeStatistics.Transactions transactions() {
+    StackReserve.check();
     return remote.observation().counts().transactions();
   }
 
@@ -119,11 +125,13 @@ public final class KvorumClient implements AutoCloseable {
    * How often leases of this client have lost locks, by the reasons of {@link KvNode#lostLeases}.
    */
   public SortedMap<String, Long> lostLeases() {
+    StackReserve.check();
     return remote.observation().lostLeases().counts();
   }
 
   /** As {@link KvNode#lockWaiters}, for the calls of this client. */
   public int lockWaiters() {
+    StackReserve.check();
     return remote.observation().counts().lockWaiters();
   }
 
@@ -134,17 +142,20 @@ public final class KvorumClient implements AutoCloseable {
    *     the request timeout
    */
   public Diagnosis diagnose() {
+    StackReserve.check();
     return remote.diagnose();
   }
 
   /** Passes the times of the calls of all its stores to an observer from now on. */
   public void addTimeObserver(TimeObserver observer) {
+    StackReserve.check();
     ArgumentChecks.notNull(observer, "observer");
     remote.observation().times().add(observer);
   }
 
   /** Removes an observer. Does nothing if it is not there. */
   public void removeTimeObserver(TimeObserver observer) {
+    StackReserve.check();
     ArgumentChecks.notNull(observer, "observer");
     remote.observation().times().remove(observer);
   }
@@ -156,6 +167,7 @@ public final class KvorumClient implements AutoCloseable {
    */
   @Override
   public void close() {
+    StackReserve.check();
     remote.close();
   }
 
@@ -264,6 +276,7 @@ public final class KvorumClient implements AutoCloseable {
      * alive.
      */
     public KvorumClient start() {
+      StackReserve.check();
       if (seeds.isEmpty()) {
         throw new InvalidArgumentException("seeds are missing: name one or more nodes, host:port");
       }

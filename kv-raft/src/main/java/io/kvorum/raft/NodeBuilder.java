@@ -7,6 +7,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.raft.internal.cluster.services.RestoredDirectory;
@@ -423,6 +424,7 @@ final class NodeBuilder
 
   @Override
   public Commit restore(Path source, long commitTs) {
+    StackReserve.check();
     ArgumentChecks.notNull(source, "source");
     environment.checkLibraries();
     return RestoredDirectory.fill(settings(), source, commitTs);
@@ -430,12 +432,14 @@ final class NodeBuilder
 
   @Override
   public void init() {
+    StackReserve.check();
     environment.checkLibraries();
     DataDirectory.init(settings());
   }
 
   @Override
   public KvNode start() {
+    StackReserve.check();
     GroupSettings settings = settings();
     MemberNames.check(settings);
     String id = settings.self().id();

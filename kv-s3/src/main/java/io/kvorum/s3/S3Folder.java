@@ -2,6 +2,7 @@
 package io.kvorum.s3;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.internal.net.tls.Authorities;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.net.URI;
@@ -75,6 +76,7 @@ public final class S3Folder implements AutoCloseable {
   /** Ends the use of the path. Close the node that writes there first. Idempotent. */
   @Override
   public void close() {
+    StackReserve.checkStep();
     path.bucket().close();
   }
 

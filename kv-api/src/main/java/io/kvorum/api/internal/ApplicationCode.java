@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal;
 
+import io.kvorum.api.KvException;
+import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -10,8 +13,8 @@ import org.slf4j.LoggerFactory;
  * about a node, even if it is an {@link Error}, so it must not travel up one of our stacks.
  *
  * <p>A function or codec that computes the result of a call fails that call, through the caller's
- * stack or future. All other application code runs through this class, whose methods never throw.
- * The methods of a throwable, such as {@code getMessage}, are application code too.
+ * stack or future. All other application code runs through this class. The methods of a throwable,
+ * such as {@code getMessage}, are application code too.
  */
 public final class ApplicationCode {
 
@@ -75,6 +78,23 @@ public final class ApplicationCode {
     if (failureOf(() -> log.warn(warning, failure)) != null) {
       failureOf(() -> log.warn("{}: {}", warning, describe(failure)));
     }
+  }
+
+  /**
+   * Wraps code whose failure is to complete a future. {@code CompletableFuture} calls the failure's
+   * {@code toString()}, and never completes if that throws. Such a failure is replaced.
+   */
+  public static <T extends @Nullable Object> Supplier<T> forFuture(Supplier<T> code) {
+    return () -> {
+      try {
+        return code.get();
+      } catch (Throwable e) {
+        if (failureOf(() -> Objects.requireNonNull(e.toString())) == null) {
+          throw e;
+        }
+        throw new KvException("the application threw " + e.getClass().getName(), e);
+      }
+    };
   }
 
   /** Returns the failure's {@code toString()}, or its class name if that throws. */

@@ -107,10 +107,13 @@ public final class AsyncCall<T extends @Nullable Object> extends CompletableFutu
     return this;
   }
 
+  /* A future keeps the failure of a dependent, unless that failure's toString throws. */
   private void runCallbacks(T value, @Nullable Throwable error) {
-    publish();
-    boolean unused =
-        error == null ? callbacks.complete(value) : callbacks.completeExceptionally(error);
+    ApplicationCode.runReportingUncaught(this::publish);
+    ApplicationCode.runReportingUncaught(
+        error == null
+            ? () -> callbacks.complete(value)
+            : () -> callbacks.completeExceptionally(error));
   }
 
   /* Completes this future if the answer has come. */
@@ -131,6 +134,7 @@ public final class AsyncCall<T extends @Nullable Object> extends CompletableFutu
 
   /* Publishes the answers that have come, and returns what to wait for next. */
   private CompletableFuture<?> advance() {
+    StackReserve.checkStep();
     if (earlier != null && !answer.isDone()) {
       CompletableFuture<?> next = earlier.advance();
       if (!earlier.isPublished()) {
@@ -199,6 +203,7 @@ public final class AsyncCall<T extends @Nullable Object> extends CompletableFutu
 
   @Override
   public boolean complete(T value) {
+    StackReserve.checkStep();
     boolean isFirst = answer.complete(value);
     publish();
     return isFirst;
@@ -206,6 +211,7 @@ public final class AsyncCall<T extends @Nullable Object> extends CompletableFutu
 
   @Override
   public boolean completeExceptionally(Throwable error) {
+    StackReserve.checkStep();
     boolean isFirst = answer.completeExceptionally(error);
     publish();
     return isFirst;
@@ -213,6 +219,7 @@ public final class AsyncCall<T extends @Nullable Object> extends CompletableFutu
 
   @Override
   public boolean cancel(boolean mayInterruptIfRunning) {
+    StackReserve.checkStep();
     boolean isCancelled = answer.cancel(mayInterruptIfRunning);
     publish();
     return isCancelled;

@@ -36,6 +36,7 @@ public final class RetryLoop implements BackgroundTask {
 
   /** Starts a loop that also ends when the store is closed. */
   public static BackgroundTask start(String name, ReplicatedKv kv, Attempt attempt) {
+    StackReserve.check();
     RetryLoop loop = new RetryLoop(name, kv, attempt);
     loop.thread.start();
     return loop;
@@ -89,6 +90,7 @@ public final class RetryLoop implements BackgroundTask {
 
   @Override
   public void close() {
+    StackReserve.check();
     isClosed = true;
     if (Thread.currentThread() == thread) {
       return;

@@ -29,7 +29,9 @@ public final class StackReserve {
    */
   static final int BYTES = 24 * 1024;
 
-  private static final MethodHandle PROBE = probe();
+  private static final MethodHandle CALL = probe(BYTES);
+  private static final MethodHandle STEP = probe(BYTES / 2);
+  private static final MethodHandle RELEASE = probe(BYTES / 6);
 
   /** No constant, so that the probe's check for null is not optimized away. */
   private static volatile byte[] argument = {};
@@ -38,8 +40,25 @@ public final class StackReserve {
 
   /** Throws StackOverflowError unless this thread's stack has room for a call. */
   public static void check() {
+    invoke(CALL);
+  }
+
+  /**
+   * For a short call that is also a step of other calls, such as a read of the store. It asks for
+   * less, so it passes inside a call that has passed {@link #check}.
+   */
+  public static void checkStep() {
+    invoke(STEP);
+  }
+
+  /** For closing what a step has opened. It asks for less again, so the step leaks nothing. */
+  public static void checkRelease() {
+    invoke(RELEASE);
+  }
+
+  private static void invoke(MethodHandle probe) {
     try {
-      int unused = (int) PROBE.invokeExact(argument);
+      int unused = (int) probe.invokeExact(argument);
     } catch (Error e) {
       throw e;
     } catch (Throwable e) {
@@ -47,9 +66,10 @@ public final class StackReserve {
     }
   }
 
-  private static MethodHandle probe() {
+  private static MethodHandle probe(int frameBytes) {
     try {
-      MethodHandles.Lookup defined = MethodHandles.lookup().defineHiddenClass(classFile(), true);
+      MethodHandles.Lookup defined =
+          MethodHandles.lookup().defineHiddenClass(classFile(frameBytes), true);
       return defined.findStatic(
           defined.lookupClass(), "length", MethodType.methodType(int.class, byte[].class));
     } catch (IOException | ReflectiveOperationException e) {
@@ -58,7 +78,7 @@ public final class StackReserve {
   }
 
   /* class StackProbe { static int length(byte[] array) { return array.length; } }, see JVMS 4.1. */
-  private static byte[] classFile() throws IOException {
+  private static byte[] classFile(int frameBytes) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
     String name = StackReserve.class.getPackageName().replace('.', '/') + "/StackProbe";
@@ -71,7 +91,7 @@ public final class StackReserve {
     shorts(out, 0, 6, 7, 0, 0); // flags, class, superclass, no interfaces, no fields
     shorts(out, 1, 0x0008, 3, 4); // one static method
     shorts(out, 1, 5, 0, 15); // its one attribute, of 15 bytes
-    shorts(out, 1, BYTES / Long.BYTES, 0, 3); // max_stack, max_locals, 3 bytes of code
+    shorts(out, 1, frameBytes / Long.BYTES, 0, 3); // max_stack, max_locals, 3 bytes of code
     out.write(new byte[] {0x2A, (byte) 0xBE, (byte) 0xAC}); // aload_0, arraylength, ireturn
     shorts(out, 0, 0, 0); // no handlers, no attributes of code or class
     return bytes.toByteArray();

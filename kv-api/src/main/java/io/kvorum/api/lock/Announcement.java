@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.lock;
 
+import io.kvorum.api.internal.StackReserve;
 import java.util.function.Function;
 
 /**
@@ -45,6 +46,7 @@ public final class Announcement<V> implements AutoCloseable {
    */
   @Override
   public synchronized void close() {
+    StackReserve.check();
     isClosed = true;
     AnnouncedKey last = entry;
     last.keeper.runAndAwait(last::close, last.left);

@@ -9,6 +9,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.api.internal.LockKeys.Seat;
 import io.kvorum.api.internal.LockKeys.SeatKey;
+import io.kvorum.api.internal.StackReserve;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -90,6 +91,7 @@ public final class HeldLock implements Guard, AutoCloseable {
    * add several listeners; a listener that blocks does not delay the others.
    */
   public void onLost(Runnable listener) {
+    StackReserve.check();
     if (listener == null) {
       throw new InvalidArgumentException("listener is null; it must not be");
     }
@@ -130,6 +132,7 @@ public final class HeldLock implements Guard, AutoCloseable {
    */
   @Override
   public void close() {
+    StackReserve.check();
     synchronized (this) {
       if (state == State.LOST || state == State.RELEASED) {
         return;

@@ -12,6 +12,7 @@ import io.kvorum.api.internal.LockKeys.Seat;
 import io.kvorum.api.internal.LockKeys.SeatKey;
 import io.kvorum.api.internal.LockKeys.Ticket;
 import io.kvorum.api.internal.RetryLoop;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.lock.Claim.Purpose;
 import io.kvorum.api.lock.Claim.Wish;
 import java.nio.ByteBuffer;
@@ -92,6 +93,7 @@ public final class Lease implements AutoCloseable {
    *     pause of the garbage collector or an election may cost the locks
    */
   public static Lease open(ReplicatedKv kv, Duration timeToLive) {
+    StackReserve.check();
     given(kv, "kv");
     given(timeToLive, "timeToLive");
     if (timeToLive.compareTo(SHORTEST) < 0 || timeToLive.compareTo(LONGEST) > 0) {
@@ -169,6 +171,7 @@ public final class Lease implements AutoCloseable {
    */
   public BackgroundTask runAsLeader(
       String election, String candidate, Duration pause, LeaderTask task) {
+    StackReserve.check();
     given(election, "election");
     given(candidate, "candidate");
     given(task, "task");
@@ -236,10 +239,12 @@ public final class Lease implements AutoCloseable {
    */
   @Override
   public void close() {
+    StackReserve.check();
     keeper.close();
   }
 
   private CompletableFuture<HeldLock> claim(Wish wish, Executor answers) {
+    StackReserve.check();
     given(wish.lock(), "name");
     if (wish.permits() < 1 || wish.permits() > MOST_PERMITS) {
       throw new InvalidArgumentException(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.memory;
 
+import io.kvorum.api.internal.StackReserve;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
@@ -15,6 +16,7 @@ final class CallGate {
   private volatile boolean closed;
 
   void enter() {
+    StackReserve.checkStep();
     lock.readLock().lock();
     if (closed) {
       lock.readLock().unlock();
@@ -35,6 +37,7 @@ final class CallGate {
 
   /** Refuses calls from now on; running calls go on. */
   void shut() {
+    StackReserve.checkStep();
     if (lock.getReadHoldCount() > 0) {
       throw new IllegalStateException("the store cannot be closed from inside one of its calls");
     }

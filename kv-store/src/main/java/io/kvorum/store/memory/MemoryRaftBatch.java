@@ -8,6 +8,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.ConflictCounters;
 import java.util.List;
@@ -213,6 +214,7 @@ final class MemoryRaftBatch implements RaftBatch, Handles.Handle {
 
   @Override
   public synchronized void close() {
+    StackReserve.checkRelease();
     if (!ended) {
       ended = true;
       release.accept(this);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.memory;
 
+import io.kvorum.api.internal.StackReserve;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,7 @@ final class WriterTurn {
 
   /** Waits for the turn; a thread that keeps it would wait for itself and is refused. */
   void take() {
+    StackReserve.check();
     if (Thread.currentThread().equals(keeper)) {
       throw new IllegalStateException(
           "this thread has a raft batch open, or is inside a restore; end that before any other"

@@ -163,7 +163,7 @@ final class Generations implements AutoCloseable {
     } catch (IOException e) {
       deleteQuietly(dir, e);
       throw FailStop.translate(dir, "building a generation", e);
-    } catch (RuntimeException | Error e) { // the caller's stream may throw anything
+    } catch (Throwable e) { // the caller's stream may throw anything
       if (!mayBeInForce) {
         deleteQuietly(dir, e);
       }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import io.kvorum.api.internal.StackReserve;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,6 +32,7 @@ final class Leases {
 
   /** Takes a lease. */
   void enter() {
+    StackReserve.checkStep();
     lock.readLock().lock();
     if (closed) {
       lock.readLock().unlock();
@@ -40,6 +42,7 @@ final class Leases {
 
   /** Takes a lease, unless the database is being closed or replaced; it may be closed already. */
   boolean tryEnter() {
+    StackReserve.checkStep();
     return lock.readLock().tryLock();
   }
 
@@ -71,6 +74,7 @@ final class Leases {
 
   /** Releases one object early; does nothing if it was released already. */
   void release(Pinned thing) {
+    StackReserve.checkRelease();
     lock.readLock().lock();
     try {
       if (pinned.remove(thing)) {

@@ -17,6 +17,7 @@ import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.ConflictCounters;
@@ -110,6 +111,7 @@ public final class RocksMvccStore implements CheckpointableStore {
       @Nullable BlockCache cache,
       Durability durability,
       Pace pace) {
+    StackReserve.check();
     // Both refuse before anything is made. The path first: where it is wrong the JDK has no
     // management beans either, which are asked for the memory.
     String unused = NativePath.of(directory);
@@ -553,6 +555,7 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   @Override
   public void compact(long minTs, Cancellation cancel) {
+    StackReserve.check();
     ArgumentChecks.timestamp(minTs, "minTs");
     ArgumentChecks.cancellation(cancel);
     live.checkNotWriting(); // another compaction may be waiting for this thread
@@ -593,6 +596,7 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   @Override
   public LogPosition checkpoint(Path dir) {
+    StackReserve.check();
     ArgumentChecks.notNull(dir, "dir");
     String unused = NativePath.of(dir);
     ArgumentChecks.newDirectory(dir);
@@ -619,6 +623,7 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   @Override
   public void close() {
+    StackReserve.checkStep();
     if (live.isReplacing() || compaction.isHeldByCurrentThread()) {
       throw new IllegalStateException("the store cannot be closed from inside one of its calls");
     }

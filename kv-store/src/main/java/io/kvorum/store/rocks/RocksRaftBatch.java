@@ -8,6 +8,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.ConflictCounters;
 import io.kvorum.store.codec.PrefixDelete;
@@ -289,6 +290,7 @@ final class RocksRaftBatch implements RaftBatch {
 
   @Override
   public void close() {
+    StackReserve.checkRelease();
     if (!ended) {
       checkThread();
       ended = true;

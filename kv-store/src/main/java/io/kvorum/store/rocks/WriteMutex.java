@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import io.kvorum.api.internal.StackReserve;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -39,6 +40,7 @@ final class WriteMutex {
    * @throws IllegalStateException if this thread has it already
    */
   void lock() {
+    StackReserve.check();
     checkNotHeld();
     boolean interrupted = false;
     try {

@@ -6,14 +6,23 @@ import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.Principal;
+import java.security.PrivateKey;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.function.UnaryOperator;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509TrustManager;
 
 /** An authority that certifies hosts for a test. */
@@ -30,6 +39,91 @@ public final class TestAuthority {
   public static TlsOptions forLoopback(Path folder) {
     TestAuthority authority = new TestAuthority("loopback");
     return authority.files(folder, authority.certify("127.0.0.1")).options().allowJoin("127.0.0.1");
+  }
+
+  /**
+   * As {@link #forLoopback}, with managers that run this code before they present a certificate, or
+   * check a client.
+   */
+  public static TlsOptions withManagers(Runnable inKeys, Runnable inTrust) {
+    TestAuthority authority = new TestAuthority("loopback");
+    return TlsOptions.managers(
+            new KeyManager[] {new OneKey(authority.certify("127.0.0.1"), inKeys)},
+            new TrustManager[] {new HookedTrust(authority.trust(), inTrust)})
+        .allowJoin("127.0.0.1");
+  }
+
+  private record HookedTrust(X509TrustManager trust, Runnable hook) implements X509TrustManager {
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type)
+        throws CertificateException {
+      hook.run();
+      trust.checkClientTrusted(chain, type);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type)
+        throws CertificateException {
+      trust.checkServerTrusted(chain, type);
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+      return trust.getAcceptedIssuers();
+    }
+  }
+
+  private static final class OneKey extends X509ExtendedKeyManager {
+    private static final String ALIAS = "key";
+
+    private final X509Bundle bundle;
+    private final Runnable hook;
+
+    OneKey(X509Bundle bundle, Runnable hook) {
+      this.bundle = bundle;
+      this.hook = hook;
+    }
+
+    @Override
+    public X509Certificate[] getCertificateChain(String alias) {
+      hook.run();
+      return bundle.getCertificatePath();
+    }
+
+    @Override
+    public PrivateKey getPrivateKey(String alias) {
+      return bundle.getKeyPair().getPrivate();
+    }
+
+    @Override
+    public String chooseClientAlias(String[] type, Principal[] issuers, Socket socket) {
+      return ALIAS;
+    }
+
+    @Override
+    public String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
+      return ALIAS;
+    }
+
+    @Override
+    public String chooseEngineClientAlias(String[] type, Principal[] issuers, SSLEngine engine) {
+      return ALIAS;
+    }
+
+    @Override
+    public String chooseEngineServerAlias(String type, Principal[] issuers, SSLEngine engine) {
+      return ALIAS;
+    }
+
+    @Override
+    public String[] getClientAliases(String type, Principal[] issuers) {
+      return new String[] {ALIAS};
+    }
+
+    @Override
+    public String[] getServerAliases(String type, Principal[] issuers) {
+      return new String[] {ALIAS};
+    }
   }
 
   private interface Making {

@@ -6,6 +6,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreLockedException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -374,6 +375,7 @@ public final class BackupArchiver extends ClusterBackup {
   /* A node that stands by has nothing to finish, so it waits for no slow request. */
   @Override
   public void close() {
+    StackReserve.checkStep();
     worker.stop();
     boolean unused = worker.awaitEnd(isKeeper() ? CLOSE_SECONDS : 1, TimeUnit.SECONDS);
     if (!hasPruningEnded(CLOSE_SECONDS)) {

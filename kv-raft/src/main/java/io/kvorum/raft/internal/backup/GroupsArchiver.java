@@ -7,6 +7,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -388,6 +389,7 @@ public final class GroupsArchiver extends GroupsBackup {
 
   @Override
   public void close() {
+    StackReserve.checkStep();
     closing.countDown();
     try {
       thread.join(TimeUnit.MINUTES.toMillis(1));

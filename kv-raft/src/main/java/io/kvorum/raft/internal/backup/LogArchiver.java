@@ -8,6 +8,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.wire.Blob;
@@ -456,6 +457,7 @@ public final class LogArchiver extends ContinuousBackup {
 
   @Override
   public void close() {
+    StackReserve.checkStep();
     if (BackupStorage.isBucket(folder)) {
       closeWhileBucketAnswers();
     } else {

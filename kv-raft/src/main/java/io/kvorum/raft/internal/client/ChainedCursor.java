@@ -32,6 +32,7 @@ final class ChainedCursor implements MvccCursor, FetchingCursor {
 
   @Override
   public boolean next() {
+
     while (!open().next()) {
       if (cursors.size() == 1) {
         return false;

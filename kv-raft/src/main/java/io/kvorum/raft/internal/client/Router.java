@@ -10,7 +10,6 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.SkippedTime;
-import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.internal.client.txn.StoreId;
 import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.read.TimestampSource;
@@ -64,7 +63,7 @@ public final class Router implements TimestampSource {
       CallThreads threads,
       Observation observation,
       SkippedTime skipped) {
-    StackReserve.check(); // initializes the class, which must not fail on a full stack
+
     this.owner = owner;
     this.group = group;
     this.scheduler = scheduler;

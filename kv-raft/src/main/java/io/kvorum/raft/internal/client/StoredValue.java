@@ -5,6 +5,7 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.TryLaterException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.fsm.interpret.UploadChecksum;
 import io.kvorum.fsm.wire.UploadState;
 import io.kvorum.raft.internal.group.blob.BlobReaders;
@@ -89,6 +90,7 @@ final class StoredValue extends LargeValue {
     if (taken == whole.length()) {
       return false;
     }
+    StackReserve.check();
     try {
       if (!records.next()) {
         throw corrupt("ends after " + taken + " of " + whole.length() + " bytes");
@@ -131,6 +133,7 @@ final class StoredValue extends LargeValue {
 
   @Override
   public void close() {
+    StackReserve.checkStep();
     closed = true;
     chunk = NOTHING;
     at = 0;

@@ -5,6 +5,7 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.raft.internal.client.txn.RunningBody;
 import io.kvorum.raft.internal.client.txn.RunningTransaction;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
@@ -15,6 +16,7 @@ import io.kvorum.raft.internal.runtime.UserCode;
 import io.kvorum.store.ArgumentChecks;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,9 +90,10 @@ final class Transactions {
 
   private <T extends @Nullable Object> CompletableFuture<T> end(
       TransactionCall.Run<?, ?, T> last, Deadline deadline) {
+    Supplier<T> end = ApplicationCode.forFuture(last.end());
     return last.transaction().hasListener()
-        ? CompletableFuture.supplyAsync(last.end(), router.threads().users(deadline))
-        : CompletableFuture.completedFuture(last.end().get());
+        ? CompletableFuture.supplyAsync(end, router.threads().users(deadline))
+        : CompletableFuture.completedFuture(end.get());
   }
 
   /**

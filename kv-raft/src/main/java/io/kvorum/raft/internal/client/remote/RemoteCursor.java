@@ -9,6 +9,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.FetchingCursor;
 import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
@@ -159,6 +160,7 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
 
   @Override
   public boolean next() {
+    StackReserve.checkStep();
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
@@ -224,6 +226,7 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
 
   @Override
   public void close() {
+    StackReserve.checkStep();
     closed = true;
     page.clear();
     current = null;

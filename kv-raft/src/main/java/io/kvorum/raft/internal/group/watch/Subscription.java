@@ -5,6 +5,7 @@ import io.kvorum.api.CommitEvent;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WatchSubscriber;
 import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.List;
@@ -107,6 +108,7 @@ final class Subscription implements Flow.Subscription, Runnable {
 
   @Override
   public void request(long n) {
+    StackReserve.checkStep();
     if (n <= 0) {
       end(new IllegalArgumentException("request(" + n + "): ask for 1 or more (rule 3.9)"));
       return;
@@ -117,6 +119,7 @@ final class Subscription implements Flow.Subscription, Runnable {
 
   @Override
   public void cancel() {
+    StackReserve.checkStep();
     cancelled = true;
     wake();
   }

@@ -5,6 +5,7 @@ import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.UserThreads;
 import java.time.Duration;
@@ -78,6 +79,7 @@ public class Subscriptions {
       long afterTs,
       LongFunction<Walk> walkAfter,
       ProgressTimer progress) {
+    StackReserve.check();
     if (subscriber instanceof SpreadingWatch watch) {
       subscribe(watch.subscriber(), afterTs, watch.walks(walkAfter, progress), progress);
     } else if (afterTs == 0) {

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.net.tls;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -40,6 +41,8 @@ public final class Tls {
   private final Supplier<Optional<String>> problem;
   private final SslContext server;
   private final SslContext client;
+  private final RateLimitedLog warnings = new RateLimitedLog(LOG);
+  private volatile List<X509Certificate> lastChain = List.of();
 
   // guarded by this
   private Optional<String> seen = Optional.empty();
@@ -105,7 +108,7 @@ public final class Tls {
 
   /** When the certificate in force, or one of its intermediate certificates, expires. */
   public Instant expires() {
-    return source.get().chain().stream()
+    return chain().stream()
         .map(certificate -> certificate.getNotAfter().toInstant())
         .min(Instant::compareTo)
         .orElse(Instant.MAX);
@@ -134,7 +137,7 @@ public final class Tls {
   }
 
   private void warnOfExpiry(Instant now) {
-    List<X509Certificate> chain = source.get().chain();
+    List<X509Certificate> chain = chain();
     Instant end = expires();
     if (!chain.isEmpty() && now.isAfter(end.minus(notice(chain.get(0)))) && isDue(now)) {
       warned = now;
@@ -145,6 +148,15 @@ public final class Tls {
                   + " no restart is needed",
           end);
     }
+  }
+
+  /* The application's key manager may throw. Then the last known certificate counts. */
+  private List<X509Certificate> chain() {
+    Throwable failure = ApplicationCode.failureOf(() -> lastChain = source.get().chain());
+    if (failure != null) {
+      warnings.say("the TLS key manager failed: " + ApplicationCode.describe(failure));
+    }
+    return lastChain;
   }
 
   private boolean isDue(Instant now) {
