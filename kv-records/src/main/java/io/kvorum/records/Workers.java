@@ -339,10 +339,9 @@ public final class Workers implements AutoCloseable {
   private void dispatch() {
     try {
       while (!locked(this::hasStopped)) {
-        try {
-          step();
-        } catch (RuntimeException | Error e) {
-          backOff(e);
+        Throwable thrown = ApplicationCode.failureOf(this::step); // it calls the queue's clock
+        if (thrown != null) {
+          backOff(thrown);
         }
       }
     } catch (Error e) {
@@ -464,7 +463,7 @@ public final class Workers implements AutoCloseable {
                 queue.settle(tx, round.settlements());
                 return new Committed(hadRecord, jobs);
               });
-    } catch (RuntimeException | Error e) {
+    } catch (Throwable e) {
       locked(() -> round.claims().values().forEach(claim -> ended.add(Settlement.release(claim))));
       backlog.putBack(round.claims().keySet());
       throw e;
@@ -501,9 +500,15 @@ public final class Workers implements AutoCloseable {
   private void backOff(Throwable why) {
     failure = why;
     if (failuresInARow++ == 0) {
-      LOG.warn("queue {}: the workers cannot use the store, and will try again", queue.name, why);
+      ApplicationCode.warn(
+          LOG,
+          "queue " + queue.name + ": the workers cannot use the store, and will try again",
+          why);
     } else {
-      LOG.debug("queue {}: the workers still cannot use the store", queue.name, why);
+      LOG.debug(
+          "queue {}: the workers still cannot use the store: {}",
+          queue.name,
+          ApplicationCode.describe(why));
     }
     long pause = TimeUnit.MILLISECONDS.toNanos(15L << Math.min(failuresInARow, 6));
     long end = System.nanoTime() + Math.min(pause, leaseNanos / 6);

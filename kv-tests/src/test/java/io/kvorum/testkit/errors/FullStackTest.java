@@ -62,6 +62,7 @@ final class FullStackTest {
           "TlsOptions",
           "Update",
           "UpdateResult",
+          "WatchSubscriber",
           "WorkQueue.DeadLetter",
           "WorkQueue.Statistics");
 

@@ -289,6 +289,8 @@ final class LiveObjects implements AutoCloseable {
       return 1_000L * numbers.incrementAndGet();
     } else if (type.isEnum()) {
       return type.getEnumConstants()[0];
+    } else if (generic.endsWith("extends R>")) {
+      return List.of(ROW);
     } else if (type == List.class || type == Collection.class) {
       return generic.contains("Mutation")
           ? List.of(Mutation.put(KEY, KEY))

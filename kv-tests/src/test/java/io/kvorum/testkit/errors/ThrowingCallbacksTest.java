@@ -29,6 +29,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -283,6 +284,27 @@ final class ThrowingCallbacksTest {
     attached.complete(true);
     await().atMost(PATIENCE).until(thrower::hasThrown);
     objects.assertServing();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Kind.class)
+  void workersOutliveAFailureOfTheirClock(Kind kind) {
+    Thrower thrower = new Thrower(null);
+    WorkQueue<LiveObjects.Row> queue =
+        WorkQueue.builder("clocked", LiveObjects.Row.class)
+            .clock(
+                () -> {
+                  thrower.run();
+                  return Instant.now();
+                })
+            .open(objects.node.kv());
+    CompletableFuture<Object> handled = new CompletableFuture<>();
+    try (Workers workers = queue.work(1, handled::complete)) {
+      thrower.throwDuring(kind, () -> {});
+      queue.enqueue(LiveObjects.ROW);
+      assertThat(handled).succeedsWithin(PATIENCE);
+      assertThat(workers.lostThreads()).isZero();
+    }
   }
 
   @Test
