@@ -10,6 +10,8 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.records.Catalogs;
+import io.kvorum.records.internal.Description;
 import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -66,6 +68,11 @@ public interface KeySpace extends AutoCloseable {
 
   /** The store behind {@link #write}. */
   ReplicatedKv kv();
+
+  /** The tables and queues that own any of these keys; see {@link #write}. */
+  default List<Description> owners(List<byte[]> keys) {
+    return Catalogs.of(kv()).owners(keys);
+  }
 
   /** Has the node log an action of this command; see {@link #write}. */
   void audit(AuditEvent event);

@@ -20,6 +20,8 @@ import io.kvorum.raft.internal.cluster.admin.RemoteCluster;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.records.Catalogs;
+import io.kvorum.records.internal.Description;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -139,6 +141,16 @@ public final class RunningMember implements KeySpace {
   @Override
   public long timestamp(KeyRange range) {
     return isOfOldRelease ? 0 : KeySpace.super.timestamp(range);
+  }
+
+  /* If the named group is part of a sharded store, another group may hold the schema. */
+  @Override
+  public List<Description> owners(List<byte[]> keys) {
+    if (isOfOldRelease) {
+      return List.of();
+    }
+    boolean isPart = group != null && Omissions.lacksKeys(records(), KeyRange.all());
+    return Catalogs.of(isPart ? cluster.sharded() : kv()).owners(keys);
   }
 
   @Override

@@ -2,7 +2,6 @@
 package io.kvorum.cli.data;
 
 import io.kvorum.api.Commit;
-import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.OutcomeUnknownException;
@@ -41,20 +40,7 @@ public final class Written {
   /* A write of single keys would bypass the indexes of a table, or the counters of a queue. */
   private static void checkUnowned(KeySpace keys, String action, List<Mutation> mutations) {
     Catalog catalog = Catalogs.of(keys.kv());
-    List<Description> owners = new ArrayList<>();
-    for (String name :
-        mutations.stream()
-            .flatMap(each -> catalog.nameOf(each.key()).stream())
-            .distinct()
-            .toList()) {
-      keys.forEach(
-          KeyRange.only(catalog.schemaKey(name)),
-          false,
-          (entry, expireAt) -> {
-            catalog.describe(entry).ifPresent(owners::add);
-            return false;
-          });
-    }
+    List<Description> owners = keys.owners(mutations.stream().map(Mutation::key).toList());
     if (!owners.isEmpty()) {
       Description owner = owners.get(0);
       throw new InvalidInputException(

@@ -4,7 +4,6 @@ package io.kvorum.cli.transfer;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.CodecException;
-import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
@@ -74,11 +73,7 @@ final class RecordsGuard {
 
   private void refuseExisting() {
     List<byte[]> schemas = pending.keySet().stream().map(catalog::schemaKey).toList();
-    // Release 0.2, which reports no timestamp, has no tables.
-    List<Description> owners =
-        schemas.isEmpty() || to.timestamp(KeyRange.only(schemas.get(0))) == 0
-            ? List.of()
-            : catalog.owners(schemas);
+    List<Description> owners = to.owners(schemas);
     if (!owners.isEmpty()) {
       Description owner = owners.get(0);
       throw requireNonNull(pending.get(owner.name()))
@@ -187,7 +182,7 @@ final class RecordsGuard {
     loading.finish();
     // A service may have created one of them before the first key arrived.
     for (Description created :
-        catalog.owners(wholes.keySet().stream().map(catalog::schemaKey).toList())) {
+        to.owners(wholes.keySet().stream().map(catalog::schemaKey).toList())) {
       if (!created.isQueue()) {
         throw new KvException(
             "a service has created "

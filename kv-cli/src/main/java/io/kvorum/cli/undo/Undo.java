@@ -6,6 +6,7 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.records.internal.Catalog;
+import io.kvorum.records.internal.Defect;
 import io.kvorum.records.internal.Description;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,7 +16,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** One undo of a prefix: first {@link #plan}, then perhaps {@link #write}. One thread. */
 final class Undo implements AutoCloseable {
@@ -119,15 +119,15 @@ final class Undo implements AutoCloseable {
     for (TableUndo planned : changed) {
       Description table = planned.table();
       TableUndo undo = new TableUndo(catalog, table, comparison);
-      AtomicLong defects = new AtomicLong();
-      undo.write(
-          writer,
-          scratch.resolve("table"),
-          defect -> defects.addAndGet(defect.kind().isRepairable() ? 0 : 1));
+      Indexing indexing = new Indexing(table, terminal);
+      undo.write(writer, scratch.resolve("table"), indexing);
       unreverted += undo.unreverted();
-      if (defects.get() > 0) {
+      if (indexing.defects > 0) {
         terminal.say(
-            table + " has " + defects + " duplicate or damaged rows; kv tables repair lists them");
+            table
+                + " has "
+                + indexing.defects
+                + " duplicate or damaged rows; kv tables repair lists them");
       }
     }
     writer.write(plain, tx -> {}, false);
@@ -136,5 +136,31 @@ final class Undo implements AutoCloseable {
   @Override
   public void close() throws IOException {
     plain.close();
+  }
+
+  /** Follows the repair that ends the undo of a table. */
+  private static final class Indexing implements Defect.Listener {
+    private static final int KEYS_PER_LINE = 250_000;
+
+    private final Description table;
+    private final Terminal terminal;
+    long defects;
+
+    Indexing(Description table, Terminal terminal) {
+      this.table = table;
+      this.terminal = terminal;
+    }
+
+    @Override
+    public void found(Defect defect) {
+      defects += defect.kind().isRepairable() ? 0 : 1;
+    }
+
+    @Override
+    public void reached(long keys) {
+      if (keys % KEYS_PER_LINE == 0) {
+        terminal.say("updating the indexes of " + table + ": " + keys + " keys read");
+      }
+    }
   }
 }
