@@ -61,7 +61,7 @@ final class ViewFindings {
     return found;
   }
 
-  /* A replica that has stopped has a finding of its own. */
+  /* A replica that has stopped or is silent has a finding of its own. */
   private static Optional<Finding> difference(ClusterView view, String group) {
     SortedMap<String, Long> pairs = new TreeMap<>();
     for (String node : view.nodes().keySet()) {
@@ -70,7 +70,9 @@ final class ViewFindings {
           .getDiffersFromMap()
           .forEach(
               (other, index) -> {
-                if (!replica.hasFailure() && !view.replica(other, group).hasFailure()) {
+                if (!replica.hasFailure()
+                    && view.hasAnswered(other)
+                    && !view.replica(other, group).hasFailure()) {
                   pairs.merge(
                       String.join(" and ", new TreeSet<>(List.of(node, other))), index, Math::min);
                 }
