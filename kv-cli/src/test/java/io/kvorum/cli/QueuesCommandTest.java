@@ -187,7 +187,7 @@ class QueuesCommandTest {
           .contains("prefix=q/", "outcome=done", "until=");
       assertThat(audit.of("discard-jobs")).hasSize(4).first().asString().contains("jobs=m/1");
     }
-    assertThat(run(READER, 0, "--json")).contains("\"depth\":1,", "\"dead_letters\":0,");
+    assertThat(run(READER, 0, "list --json")).contains("\"depth\":1,", "\"dead_letters\":0,");
   }
 
   @Test

@@ -44,6 +44,16 @@ public final class QueuesCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    return list(keySpace, json);
+  }
+
+  @Command(
+      name = "list",
+      mixinStandardHelpOptions = true,
+      description = "Lists the queues; the default.")
+  int list(
+      @Mixin KeySpaceOptions keySpace,
+      @Option(names = "--json", description = "print a line of JSON for each queue") boolean json) {
     Terminal terminal = Terminal.of(spec);
     try (RunningMember cluster = keySpace.toRunning("kv queues")) {
       Catalog catalog = Catalogs.of(cluster.kv());
@@ -88,7 +98,6 @@ public final class QueuesCommand implements Callable<Integer> {
 
   @Command(
       name = "jobs",
-      aliases = "list",
       mixinStandardHelpOptions = true,
       description = "Lists jobs, each with the causes of its last failure.",
       footer = {"", "A job that changes during the listing may be missed or appear twice."})
