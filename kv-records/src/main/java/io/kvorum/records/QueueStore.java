@@ -25,6 +25,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The keys of a queue, and every transition of a job. Thread-safe.
@@ -36,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * its id contains its due time, or release 0.5 has enqueued it.
  */
 final class QueueStore {
+
+  private static final Logger LOG = LoggerFactory.getLogger(QueueStore.class);
 
   /** Jobs in one transaction. With the longest payloads, they still fit one write. */
   static final int BATCH = 128;
@@ -301,8 +305,15 @@ final class QueueStore {
   List<Claimed> claim(Transaction tx, Map<String, Claim> wanted, boolean holdsSuspect) {
     Map<Claim, Ticket> tickets = new LinkedHashMap<>();
     for (KeyValue found : getAll(tx, wanted.keySet().stream().map(this::key))) {
+      String path = path(found.key());
+      try {
+        tickets.put(requireNonNull(wanted.get(path)), Ticket.parse(found.value()));
+      } catch (NumberFormatException | IndexOutOfBoundsException damaged) {
+        // It stays, and shows in the age. A failed round would hold up all other jobs.
+        LOG.warn("queue {}: skipping the job at {}, whose ticket is damaged", name, path);
+        continue;
+      }
       tx.delete(found.key());
-      tickets.put(requireNonNull(wanted.get(path(found.key()))), Ticket.parse(found.value()));
     }
     Values found =
         new Values(
@@ -555,7 +566,15 @@ final class QueueStore {
   }
 
   JobDetails detailsOf(Ticket ticket, Values found) {
-    return JobDetails.parse(found.get(detailsKey(ticket)));
+    try {
+      return ticket.mayHaveDetails()
+          ? JobDetails.parse(found.get(detailsKey(ticket)))
+          : JobDetails.NONE;
+    } catch (IllegalArgumentException damaged) {
+      LOG.warn(
+          "queue {}: the details of job {} are damaged; its headers are lost", name, ticket.id());
+      return JobDetails.NONE;
+    }
   }
 
   private void putDetails(Transaction tx, byte[] ticketKey, Ticket ticket, JobDetails details) {

@@ -281,6 +281,15 @@ class JobVerbsTest {
   }
 
   @Test
+  void aDamagedJobStopsNoOther() throws Exception {
+    List.of("a", "b").forEach(id -> queue.enqueueIfAbsent(id, ANY));
+    kv.put(bytes("q/details/a"), bytes("{"));
+    kv.put(bytes("q/live/ready/000000000000x"), bytes("x"));
+    drain();
+    assertThat(ran).map(Job::id).containsExactly("a", "b");
+  }
+
+  @Test
   void aScheduleThatCannotBeReadStopsNoOther() throws Exception {
     List.of("bad", "good").forEach(name -> queue.putRecurring(name, Schedule.every(HOUR), ANY));
     kv.put(
