@@ -92,6 +92,7 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <jazzer.version>0.30.0</jazzer.version>                <!-- fuzz tests of the decoders -->
+    <selenium.version>4.53.0</selenium.version>            <!-- drives Chromium in the tests of kv console -->
     <archunit.version>1.5.0</archunit.version>
     <pkitesting.version>4.2.16.Final</pkitesting.version>  <!-- certificates for tests of TLS -->
     <kafka.version>3.9.1</kafka.version>                   <!-- a test runs Kafka Streams beside Kvorum -->
@@ -167,6 +168,7 @@
       <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version></dependency>
       <dependency><groupId>org.jline</groupId><artifactId>jline-reader</artifactId><version>${jline.version}</version></dependency>
       <dependency><groupId>org.apache.commons</groupId><artifactId>commons-csv</artifactId><version>${commons-csv.version}</version></dependency>
+      <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-remote-driver</artifactId><version>${selenium.version}</version></dependency>
       <dependency><groupId>org.dhatim</groupId><artifactId>fastexcel</artifactId><version>${fastexcel.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>

@@ -9,6 +9,7 @@ import io.kvorum.cli.backup.BackupsCommand;
 import io.kvorum.cli.backup.RestoreCommand;
 import io.kvorum.cli.chaos.ChaosCommand;
 import io.kvorum.cli.check.CheckCommand;
+import io.kvorum.cli.console.ConsoleCommand;
 import io.kvorum.cli.data.DeleteCommand;
 import io.kvorum.cli.data.GetCommand;
 import io.kvorum.cli.data.KeySpaceOptions;
@@ -93,6 +94,7 @@ import picocli.CommandLine.TypeConversionException;
       LocksCommand.class,
       StatusCommand.class,
       SizesCommand.class,
+      ConsoleCommand.class,
       ShellCommand.class,
       ReplicaCommand.class
     },

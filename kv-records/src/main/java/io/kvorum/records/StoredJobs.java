@@ -113,17 +113,23 @@ final class StoredJobs implements Jobs {
 
   @Override
   public boolean retry(Transaction tx, String id) {
-    return resolve(tx, id, true);
+    return open(tx).resolve(tx, id, true);
   }
 
   @Override
   public boolean discard(Transaction tx, String id) {
-    return resolve(tx, id, false);
+    return open(tx).resolve(tx, id, false);
   }
 
-  private boolean resolve(Transaction tx, String id, boolean runsAgain) {
-    schema.reread(tx.get(Schema.key(queue.name))); // refuses a queue that an undo has closed
-    return queue.resolve(tx, id, runsAgain);
+  @Override
+  public boolean cancel(Transaction tx, String id) {
+    return open(tx).cancel(tx, id);
+  }
+
+  /** Refuses a queue that an undo has closed. */
+  private QueueStore open(Transaction tx) {
+    schema.reread(tx.get(Schema.key(queue.name)));
+    return queue;
   }
 
   private JobReader snapshot() {

@@ -10,6 +10,7 @@ import io.kvorum.cli.entries.UnicodeNames;
 import io.kvorum.cli.folder.Cleanup;
 import io.kvorum.cli.folder.RunFolder;
 import io.kvorum.cli.replica.LogFile;
+import io.kvorum.cli.text.Terminal;
 import io.kvorum.store.SyncModes;
 import java.nio.file.Path;
 import java.util.List;
@@ -83,10 +84,15 @@ public final class DemoCommand implements Callable<Integer> {
       })
   private @Nullable Path dir;
 
+  @Option(
+      names = "--console",
+      description = "Instead, keep a cluster running under load, and serve kv console for it.")
+  private boolean console;
+
   @Spec private @Nullable CommandSpec spec;
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     if (replicas < 1 || replicas > MAX_REPLICAS || replicas % 2 == 0) {
       throw new InvalidInputException(
           "--replicas is "
@@ -97,6 +103,9 @@ public final class DemoCommand implements Callable<Integer> {
     if (groups < 1 || groups > MAX_GROUPS) {
       throw new InvalidInputException("--groups is " + groups + ", allowed are 1 to " + MAX_GROUPS);
     }
+    if (console && (groups > 1 || file != null)) {
+      throw new InvalidInputException("--console cannot be combined with --groups or --file");
+    }
     List<KeyValue> entries = file == null ? UnicodeNames.all() : EntryFile.read(file);
     StoreOptions options = StoreOptions.defaults();
     // Resolved here, before the log goes to a file, so that the user sees the warning about a bad
@@ -104,6 +113,15 @@ public final class DemoCommand implements Callable<Integer> {
     SyncMode mode =
         SyncModes.resolve(syncMode == null ? options : options.withFsmSyncMode(syncMode));
     RunFolder folder = RunFolder.open(dir, "kvorum-demo-");
+    if (console) {
+      LogFile.open(folder.path().resolve("demo.log"));
+      try (Cleanup cleanup = Cleanup.ofFolder(folder)) {
+        ConsoleDemo.run(folder.path(), replicas, mode, Terminal.of(spec));
+      } finally {
+        LogFile.close();
+      }
+      return 0;
+    }
     Found report = run(entries, folder, mode);
     report.lines().forEach(line -> spec().commandLine().getOut().println(line));
     spec().commandLine().getOut().flush();

@@ -7,24 +7,17 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.internal.LockKeys;
-import io.kvorum.api.internal.LockKeys.Seat;
 import io.kvorum.api.internal.LockKeys.SeatKey;
-import io.kvorum.api.internal.LockKeys.Ticket;
-import io.kvorum.api.internal.LockKeys.Waiter;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.data.KeySpaceOptions;
 import io.kvorum.cli.data.Written;
 import io.kvorum.cli.entries.InvalidInputException;
-import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -42,57 +35,6 @@ import picocli.CommandLine.Spec;
 public final class LocksCommand {
 
   @Spec private @Nullable CommandSpec spec;
-
-  /**
-   * A holder or a waiter.
-   *
-   * @param seat -1 for a waiter
-   * @param since the timestamp of a waiter's ticket, or of a holder's seat; 0 if it is unknown
-   */
-  private record Claim(String lock, int seat, long since, String holder) {
-
-    static @Nullable Claim of(KeyValue entry, long heldSince) {
-      byte[] value = entry.isLarge() ? null : entry.value();
-      SeatKey key = SeatKey.decode(entry.key());
-      Seat seat = Seat.decode(value);
-      if (key != null && seat != null && !seat.isFree()) {
-        return new Claim(key.lock(), key.number(), heldSince, seat.holder());
-      }
-      Ticket ticket = Ticket.decode(entry.key());
-      Waiter waiter = Waiter.decode(value);
-      return ticket == null || waiter == null
-          ? null
-          : new Claim(ticket.lock(), -1, ticket.since(), waiter.holder());
-    }
-
-    boolean holds() {
-      return seat >= 0;
-    }
-
-    private String time() {
-      return since == 0 ? "unknown" : Instant.ofEpochMilli(LogTime.millisOf(since)).toString();
-    }
-
-    /* Scripts match the plain line of a holder to its end. */
-    String lineWithSince() {
-      return line(false) + (holds() ? " since " + time() : "");
-    }
-
-    String line(boolean json) {
-      String time = time();
-      if (json) {
-        JsonObject line =
-            new JsonObject().put("lock", lock).put("state", holds() ? "holds" : "waits");
-        return (holds()
-                ? line.put("permit", seat).put("held_since", time)
-                : line.put("since", time))
-            .put("holder", holder)
-            .toString();
-      }
-      String state = holds() ? "holds permit " + seat : "waits since " + time;
-      return Shown.text(lock) + '\t' + (holder.isEmpty() ? "-" : Shown.text(holder)) + '\t' + state;
-    }
-  }
 
   @Command(
       name = "list",
@@ -113,8 +55,8 @@ public final class LocksCommand {
     String start = name(prefix);
     Terminal terminal = Terminal.of(spec);
     try (KeySpace from = keySpace.toRead()) {
-      List<Claim> claims = claims(from, LockKeys.ALL, start);
-      claims.sort(Comparator.comparing(Claim::lock).thenComparing(claim -> !claim.holds()));
+      List<LockClaim> claims = claims(from, LockKeys.ALL, start);
+      claims.sort(LockClaim.ORDER);
       claims.forEach(
           claim -> terminal.print(since && !json ? claim.lineWithSince() : claim.line(json)));
       if (claims.isEmpty()) {
@@ -143,7 +85,7 @@ public final class LocksCommand {
     String lock = name(shown);
     Terminal terminal = Terminal.of(spec);
     try (KeySpace store = keySpace.toWrite()) {
-      List<Claim> holders = claims(store, LockKeys.seats(lock), lock);
+      List<LockClaim> holders = claims(store, LockKeys.seats(lock), lock);
       holders.removeIf(holder -> permit != null && holder.seat() != permit);
       if (holders.isEmpty()) {
         terminal.say("\"" + Shown.text(lock) + "\" has no such holder in this group");
@@ -156,7 +98,7 @@ public final class LocksCommand {
       AuditEvent event =
           AuditEvent.of("release-lock", Origin.here())
               .with("lock", lock)
-              .with("holders", String.join(",", holders.stream().map(Claim::holder).toList()));
+              .with("holders", String.join(",", holders.stream().map(LockClaim::holder).toList()));
       Commit unused = Written.audited(store, event, deletes);
       holders.forEach(holder -> terminal.print("released: " + holder.line(false)));
       return 0;
@@ -171,25 +113,24 @@ public final class LocksCommand {
     }
   }
 
-  private static List<Claim> claims(KeySpace from, KeyRange keys, String prefix) {
-    List<Claim> claims = new ArrayList<>();
+  private static List<LockClaim> claims(KeySpace from, KeyRange keys, String prefix) {
+    List<LockClaim> claims = new ArrayList<>();
     from.forEach(
         keys,
         false,
         new KeySpace.Visitor() {
-          /* A seat with a time to live is written again at each renewal. */
+
           @Override
           public boolean visitAt(MvccCursor cursor, long expireAt) {
-            boolean isOfLease = expireAt == 0 || expireAt == -2;
-            return add(Claim.of(cursor.entry(), isOfLease ? cursor.commitTs() : 0));
+            return add(LockClaim.at(cursor, expireAt));
           }
 
           @Override
           public boolean visit(KeyValue entry, long expireAt) {
-            return add(Claim.of(entry, 0));
+            return add(LockClaim.of(entry, 0));
           }
 
-          private boolean add(@Nullable Claim claim) {
+          private boolean add(@Nullable LockClaim claim) {
             if (claim != null && claim.lock().startsWith(prefix)) {
               claims.add(claim);
             }

@@ -84,4 +84,6 @@ public interface Jobs {
   boolean retry(Transaction tx, String id);
 
   boolean discard(Transaction tx, String id);
+
+  boolean cancel(Transaction tx, String id);
 }

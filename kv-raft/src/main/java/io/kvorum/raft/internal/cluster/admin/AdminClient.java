@@ -309,6 +309,34 @@ public final class AdminClient implements AutoCloseable {
     return replica().status();
   }
 
+  /**
+   * The {@link #status} of the replica at an address.
+   *
+   * @param group null: the first group
+   */
+  public CompletableFuture<Map<String, String>> report(
+      String address, String cluster, @Nullable String group) {
+    PeerLinks links =
+        group == null
+            ? first.links
+            : first.links.inGroup(GroupSettings.groupId(cluster, group), Map::of);
+    return CallEffect.READS
+        .call(links, address, CallProto.newBuilder().setReport(true).build())
+        .thenApply(ResultProto::getFactsMap);
+  }
+
+  /** The additional groups that have a replica at an address. */
+  public CompletableFuture<Set<String>> additionalGroups(String address) {
+    return askStatus(address)
+        .thenApply(
+            answer ->
+                answer instanceof PeerAnswer.NodeStatus node
+                    ? node.status().getGroupsMap().keySet().stream()
+                        .filter(group -> !group.isEmpty())
+                        .collect(Collectors.toSet())
+                    : Set.of());
+  }
+
   /** That node's view of all nodes and groups, by name. */
   public Map<String, String> clusterStatus() {
     return new LinkedHashMap<>(

@@ -13,7 +13,7 @@ public final class Amounts {
   private Amounts() {}
 
   /** In the largest unit of which it has at least two, rounded down. */
-  static String time(Duration time) {
+  public static String time(Duration time) {
     if (time.toSeconds() < 2) {
       return time.toMillis() + " ms";
     } else if (time.toMinutes() < 2) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.replica;
 
+import io.kvorum.api.internal.KvorumJars;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.group.health.Health;
@@ -21,6 +22,10 @@ record ReplicaReport(
     Membership membership,
     Health health,
     GroupLevel level) {
+
+  private static final String VERSION =
+      KvorumJars.versionOf("io.kvorum", "kv-raft", ReplicaReport.class.getClassLoader())
+          .orElse("unknown");
 
   /** One line for each fact, by its name. */
   Map<String, String> lines() {
@@ -47,6 +52,8 @@ record ReplicaReport(
     lines.put("history", Objects.toString(context.directory().identity().history(), "none"));
     lines.put("disk_low", String.valueOf(context.reserve().isLow()));
     lines.put("failure", state.lifecycle().failure().map(String::valueOf).orElse("none"));
+    lines.put("disk_free_bytes", String.valueOf(context.reserve().freeBytes()));
+    lines.put("version", VERSION);
     return lines;
   }
 

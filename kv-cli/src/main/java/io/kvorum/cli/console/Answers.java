@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.console;
+
+import io.kvorum.api.KvPage;
+import io.kvorum.cli.text.Shown;
+import io.kvorum.records.internal.Json;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the JSON trees of answers, and keeps them small. */
+final class Answers {
+  /** The characters of a value in a list. */
+  static final int BRIEF = 160;
+
+  /** The characters of a value in a view of its own. */
+  static final int FULL = 16_384;
+
+  static final int LIST_ITEMS = 100;
+  private static final int PAGE_ITEMS = 50;
+  private static final int PAGE_BYTES = 1 << 20;
+
+  /** Reads a page of a listing. */
+  interface Pages<T> {
+    KvPage<T> read(@Nullable String token, int limit);
+  }
+
+  private Answers() {}
+
+  /** A JSON object whose fields can be added in a chain. */
+  static final class Fields extends LinkedHashMap<String, Object> {
+    Fields with(String name, @Nullable Object value) {
+      put(name, value instanceof Instant ? value.toString() : value);
+      return this;
+    }
+  }
+
+  static Fields object() {
+    return new Fields();
+  }
+
+  /** The first items of a list, and whether any are missing. */
+  static <T> Fields list(List<T> items, boolean isComplete, Function<T, ?> describe) {
+    return object()
+        .with("items", items.stream().limit(LIST_ITEMS).map(describe).toList())
+        .with("isCut", !isComplete || items.size() > LIST_ITEMS);
+  }
+
+  /**
+   * One page. The sizes of the items are not known in advance, so it is read in small steps, and
+   * ends early if they are large.
+   */
+  static <T> Fields page(
+      Query query, Pages<T> pages, ToLongFunction<T> size, Function<T, ?> describe) {
+    List<Object> items = new ArrayList<>();
+    String token = query.optional("page");
+    long bytes = 0;
+    do {
+      KvPage<T> step =
+          pages.read(token, Math.min(items.isEmpty() ? 1 : 7, PAGE_ITEMS - items.size()));
+      for (T item : step.items()) {
+        bytes += size.applyAsLong(item);
+        items.add(describe.apply(item));
+      }
+      token = step.next();
+    } while (token != null && items.size() < PAGE_ITEMS && bytes < PAGE_BYTES);
+    return object().with("items", items).with("next", token);
+  }
+
+  /** The start of a string, or of the JSON of another tree, with invisible characters escaped. */
+  static @Nullable String text(@Nullable Object value, int length) {
+    if (value == null) {
+      return null;
+    }
+    String text = value instanceof String string ? string : Json.text(value);
+    if (text.length() > length) {
+      text =
+          text.substring(0, Character.isLowSurrogate(text.charAt(length)) ? length - 1 : length)
+              + '\u2026';
+    }
+    return Shown.json(text);
+  }
+
+  /** The start of a key or value, as {@code kv scan} prints it. */
+  static String bytes(byte[] value, int length) {
+    if (value.length <= length) {
+      return Shown.bytes(value);
+    }
+    int end = length;
+    while (end > length - 3 && (value[end] & 0xC0) == 0x80) {
+      end--; // within a character of UTF-8
+    }
+    return Shown.bytes(Arrays.copyOf(value, end)) + '\u2026';
+  }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.console;
+
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.cli.data.RunningMember;
+import io.kvorum.raft.internal.cluster.admin.AdminClient;
+import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.records.Catalogs;
+import io.kvorum.records.internal.Catalog;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Findings;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
+
+/** The console's clients of the cluster. Thread-safe. */
+record Connection(RunningMember member, AdminClient admin) implements AutoCloseable {
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(4);
+  private static final Duration ADMIN_TIMEOUT = Duration.ofSeconds(45);
+
+  static Connection open(List<String> addresses, Dialling dialling) {
+    return new Connection(
+        RunningMember.reach(addresses, dialling, null),
+        new AdminClient(addresses, ADMIN_TIMEOUT, dialling, Scheduler.SYSTEM));
+  }
+
+  /** Has both clients learn the members, so that they outlive the nodes that the user has named. */
+  void discoverMembers() {
+    member.records();
+    admin.members();
+  }
+
+  ReplicatedKv kv() {
+    return member.kv().withTimeout(READ_TIMEOUT);
+  }
+
+  Catalog catalog() {
+    return Catalogs.of(kv());
+  }
+
+  /** Lists either the queues or the tables. */
+  Object list(boolean queues, Function<Description, ?> describe) {
+    Catalog.Search search = new Findings(catalog()).search();
+    return Answers.list(
+        search.found().stream().filter(each -> each.isQueue() == queues).toList(),
+        search.isComplete(),
+        describe);
+  }
+
+  @Override
+  public void close() {
+    try (member) {
+      admin.close();
+    }
+  }
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.console;
+
+import static io.kvorum.cli.console.Answers.BRIEF;
+import static io.kvorum.cli.console.Answers.FULL;
+import static io.kvorum.cli.console.Answers.object;
+import static io.kvorum.cli.console.Answers.text;
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.Transaction;
+import io.kvorum.cli.data.Written;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.raft.internal.cluster.diagnosis.Amounts;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.records.JobState;
+import io.kvorum.records.internal.Jobs;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Queues and jobs, and the only changes that the console can make. */
+record JobViews(Connection connection, boolean allowsChanges) {
+
+  private interface Change {
+    boolean apply(Jobs jobs, Transaction tx, String id);
+  }
+
+  Object queues() {
+    return connection.list(
+        true, queue -> status(queue.name(), connection.catalog().queue(queue.name())));
+  }
+
+  Object queue(Query query) {
+    Jobs jobs = open(query);
+    List<?> workers =
+        jobs.workers().stream()
+            .limit(Answers.LIST_ITEMS)
+            .map(
+                each ->
+                    object()
+                        .with("id", each.id())
+                        .with("jobs", each.jobs())
+                        .with("heartbeat", each.lastHeartbeat())
+                        .with("isAlive", each.isAlive()))
+            .toList();
+    List<?> recurring =
+        jobs.recurring().stream()
+            .limit(Answers.LIST_ITEMS)
+            .map(
+                each ->
+                    object()
+                        .with("name", each.name())
+                        .with("schedule", each.schedule())
+                        .with("next", each.next())
+                        .with("payload", text(each.json(), BRIEF)))
+            .toList();
+    return object()
+        .with("status", status(query.required("queue"), jobs))
+        .with("workers", workers)
+        .with("recurring", recurring);
+  }
+
+  Object jobs(Query query) {
+    Jobs jobs = open(query);
+    String state = query.required("state").toUpperCase(Locale.ROOT);
+    return Answers.page(
+        query,
+        (token, limit) -> jobs.page(state, token, limit),
+        job -> job.json().length(),
+        job -> describe(job, BRIEF));
+  }
+
+  @Nullable Object job(Query query) {
+    return open(query).find(query.required("id")).map(job -> describe(job, FULL)).orElse(null);
+  }
+
+  Map<String, ConsoleServer.Call> changes() {
+    return allowsChanges
+        ? Map.of(
+            "api/retry",
+            query -> change("retry-jobs", Jobs::retry, query),
+            "api/discard",
+            query -> change("discard-jobs", Jobs::discard, query),
+            "api/cancel",
+            query -> change("cancel-jobs", Jobs::cancel, query))
+        : Map.of();
+  }
+
+  private long change(String action, Change change, Query query) {
+    Jobs jobs = open(query);
+    String id = query.required("id");
+    KeyRange keys = connection.catalog().describe(query.required("queue")).orElseThrow().keys();
+    AuditEvent event =
+        AuditEvent.of(action, Origin.here())
+            .with("prefix", requireNonNull(keys.start()))
+            .with("jobs", id);
+    return Written.audited(
+            connection.member(),
+            event,
+            tx -> {
+              if (!change.apply(jobs, tx, id)) {
+                throw new InvalidInputException(
+                    "Nothing was changed: the job is gone, or in another state.");
+              }
+            })
+        .orElseThrow()
+        .timestamp();
+  }
+
+  private Jobs open(Query query) {
+    return connection.catalog().queue(query.required("queue"));
+  }
+
+  private static Object status(String name, Jobs jobs) {
+    Jobs.Status status = jobs.status();
+    return object()
+        .with("name", name)
+        .with("depth", status.depth())
+        .with("running", status.running())
+        .with("dead", status.deadLetters())
+        .with("age", Amounts.time(status.age()))
+        .with("workers", status.liveWorkers())
+        .with("isUnattended", status.isUnattended());
+  }
+
+  private Object describe(Jobs.Entry job, int length) {
+    List<String> actions =
+        switch (JobState.valueOf(job.state())) {
+          case DEAD -> List.of("retry", "discard");
+          case WAITING, DELAYED, BLOCKED -> List.of("cancel");
+          case RUNNING -> List.of();
+        };
+    return object()
+        .with("id", job.id())
+        .with("state", job.state().toLowerCase(Locale.ROOT))
+        .with("due", job.dueAt())
+        .with("attempts", job.attempts())
+        .with("payload", text(job.json(), length))
+        .with("error", job.error() == null ? null : text(job.error().replace("\t", "    "), length))
+        .with("worker", job.worker())
+        .with("orderingKey", text(job.orderingKey(), length))
+        .with("headers", job.headers().isEmpty() ? null : text(job.headers(), length))
+        .with("actions", allowsChanges ? actions : List.of());
+  }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.locks;
+
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.internal.LockKeys.Seat;
+import io.kvorum.api.internal.LockKeys.SeatKey;
+import io.kvorum.api.internal.LockKeys.Ticket;
+import io.kvorum.api.internal.LockKeys.Waiter;
+import io.kvorum.cli.text.JsonObject;
+import io.kvorum.cli.text.Shown;
+import io.kvorum.fsm.interpret.LogTime;
+import java.time.Instant;
+import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A holder or a waiter.
+ *
+ * @param seat -1 for a waiter
+ * @param since the timestamp of a waiter's ticket, or of a holder's seat; 0 if it is unknown
+ */
+public record LockClaim(String lock, int seat, long since, String holder) {
+
+  /** By lock, the holders first. */
+  public static final Comparator<LockClaim> ORDER =
+      Comparator.comparing(LockClaim::lock).thenComparing(claim -> !claim.holds());
+
+  /** The claim at a cursor; null if its entry is none. */
+  public static @Nullable LockClaim at(MvccCursor cursor, long expireAt) {
+    // A seat with a time to live is written again at each renewal.
+    boolean isOfLease = expireAt == 0 || expireAt == -2;
+    return of(cursor.entry(), isOfLease ? cursor.commitTs() : 0);
+  }
+
+  static @Nullable LockClaim of(KeyValue entry, long heldSince) {
+    byte[] value = entry.isLarge() ? null : entry.value();
+    SeatKey key = SeatKey.decode(entry.key());
+    Seat seat = Seat.decode(value);
+    if (key != null && seat != null && !seat.isFree()) {
+      return new LockClaim(key.lock(), key.number(), heldSince, seat.holder());
+    }
+    Ticket ticket = Ticket.decode(entry.key());
+    Waiter waiter = Waiter.decode(value);
+    return ticket == null || waiter == null
+        ? null
+        : new LockClaim(ticket.lock(), -1, ticket.since(), waiter.holder());
+  }
+
+  public boolean holds() {
+    return seat >= 0;
+  }
+
+  public String time() {
+    return since == 0 ? "unknown" : Instant.ofEpochMilli(LogTime.millisOf(since)).toString();
+  }
+
+  /* Scripts match the plain line of a holder to its end. */
+  String lineWithSince() {
+    return line(false) + (holds() ? " since " + time() : "");
+  }
+
+  String line(boolean json) {
+    String time = time();
+    if (json) {
+      JsonObject line =
+          new JsonObject().put("lock", lock).put("state", holds() ? "holds" : "waits");
+      return (holds() ? line.put("permit", seat).put("held_since", time) : line.put("since", time))
+          .put("holder", holder)
+          .toString();
+    }
+    String state = holds() ? "holds permit " + seat : "waits since " + time;
+    return Shown.text(lock) + '\t' + (holder.isEmpty() ? "-" : Shown.text(holder)) + '\t' + state;
+  }
+}

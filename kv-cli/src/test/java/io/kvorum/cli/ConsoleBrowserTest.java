@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.api.lock.HeldLock;
+import io.kvorum.api.lock.Lease;
+import io.kvorum.raft.KvGroups;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
+import io.kvorum.raft.TlsOptions;
+import io.kvorum.records.Schedule;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
+import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.process.Hosts;
+import io.kvorum.testkit.process.ProcessCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Every view of the console, in Chromium, against three real nodes. */
+@Tag("slow")
+@Timeout(900)
+final class ConsoleBrowserTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final String MARKUP = "<b>bold</b>";
+
+  record User(int id, String name, String city, long points) {}
+
+  record Mail(String to) {}
+
+  @TempDir Path folder;
+
+  private final List<Process> commands = new ArrayList<>();
+
+  @AfterEach
+  void endCommands() throws InterruptedException {
+    for (Process command : commands) {
+      command.destroy();
+      command.waitFor();
+    }
+  }
+
+  /** Starts the kv command, and returns the address that it prints. */
+  private String serve(String... arguments) throws IOException {
+    Process command = Run.process(folder, arguments).start();
+    commands.add(command);
+    String address = command.inputReader(UTF_8).readLine();
+    assertThat(address).as(Files.readString(folder.resolve("err"))).startsWith("http://127.0.0.1:");
+    return address;
+  }
+
+  private static Table<Integer, User> users(ReplicatedKv kv) {
+    return Table.builder("users", User.class, "id", Integer.class)
+        .index("by-city", "city")
+        .open(kv);
+  }
+
+  private static WorkQueue<Mail> mails(ReplicatedKv kv) {
+    return WorkQueue.builder("mails", Mail.class).maxAttempts(1).open(kv);
+  }
+
+  private static void fill(ReplicatedKv kv) {
+    users(kv)
+        .insertAll(
+            IntStream.range(100, 160)
+                .mapToObj(
+                    id ->
+                        new User(
+                            id,
+                            id == 100 ? MARKUP : "user " + id,
+                            id == 142 ? "Rome" : "Oslo",
+                            Long.MAX_VALUE))
+                .toList());
+    kv.put(("notes/" + MARKUP).getBytes(UTF_8), (MARKUP + " value").getBytes(UTF_8));
+    kv.put("notes/binary".getBytes(UTF_8), new byte[] {-1});
+    WorkQueue<Mail> mails = mails(kv);
+    mails.putRecurring("digest", Schedule.every(Duration.ofDays(1_000)), new Mail("all"));
+    mails.enqueueIfAbsent("later", new Mail("cy"), Duration.ofDays(1));
+    mails.enqueueIfAbsent("first", new Mail("ann"));
+    mails.enqueueIfAbsent("second", new Mail("bo"));
+    try (Workers workers =
+        mails.work(
+            1,
+            job -> {
+              throw new IllegalStateException(MARKUP);
+            })) {
+      await().atMost(PATIENCE).until(() -> mails.statistics().deadLetters() == 2);
+    }
+  }
+
+  private static void visitDataAndJobs(Browser page, ReplicatedKv kv, String series)
+      throws IOException {
+    page.press("Data")
+        .sees("#tables", "users", "by-city")
+        .sees("#prefixes", "notes/")
+        .screenshot(series + "-data");
+    page.press("notes/").sees("#keys", "notes/" + MARKUP, "\\xff").screenshot(series + "-keys");
+    page.press("notes/" + MARKUP).sees("#value", MARKUP + " value").screenshot(series + "-value");
+    page.press("Data")
+        .sees("#tables", "users")
+        .press("users")
+        .sees("#rows", MARKUP, "" + Long.MAX_VALUE)
+        .screenshot(series + "-rows");
+    page.press("Next page").sees("#rows", "user 159");
+    page.submit("v0", "Rome").reload().sees("#rows", "user 142");
+    assertThat(page.text("#rows")).doesNotContain("Oslo");
+    String before = Instant.now().toString();
+    page.submit("key", "100").sees("#row", MARKUP);
+    users(kv).put(new User(100, MARKUP, "Paris", Long.MAX_VALUE));
+    page.submit("at", before)
+        .sees("#row tr:has(.changed)", "Paris", "Oslo")
+        .screenshot(series + "-row");
+    page.submit("at", "yesterday").sees("#row .content", "yesterday", "Paris");
+    page.press("Jobs").sees("#queues", "mails").screenshot(series + "-queues");
+    page.press("mails")
+        .sees("#queue", "digest")
+        .press("Dead")
+        .sees("#jobs", MARKUP)
+        .screenshot(series + "-queue");
+    page.press("first").sees("#job", MARKUP, "ann").screenshot(series + "-job");
+  }
+
+  @Test
+  void throughAKilledLeaderAndALostMajority() throws Exception {
+    Hosts hosts = Hosts.loopback(3);
+    try (Browser page = new Browser(folder, false);
+        ProcessCluster cluster =
+            ProcessCluster.start(
+                folder.resolve("nodes"), hosts, Duration.ofSeconds(2), Duration.ofSeconds(4));
+        KvorumClient client =
+            KvorumClient.builder()
+                .seeds(String.join(",", hosts.addresses().values()))
+                .requestTimeout(PATIENCE)
+                .start()) {
+      ReplicatedKv kv = client.kv();
+      String address =
+          serve(
+              "console",
+              "--allow-changes",
+              "--at",
+              requireNonNull(hosts.addresses().get(cluster.awaitLeader())));
+      page.open(address)
+          .sees("#nodes", "n1", "n2", "n3", "leader", "free")
+          .sees("#locks", "No lock")
+          .screenshot("empty-cluster");
+      page.press("Data").sees("#tables", "no tables").screenshot("empty-data");
+      page.press("Jobs").sees("#queues", "no queues").screenshot("empty-queues");
+      users(kv);
+      mails(kv);
+      List<String> views =
+          List.of(
+              "keys?prefix=notes/",
+              "value?ref=AA",
+              "rows?table=users",
+              "row?table=users&key=100",
+              "queue?queue=mails",
+              "job?queue=mails&id=first");
+      for (String view : views) {
+        page.open(address + "#" + view)
+            .screenshot("empty-" + view.replaceAll("[?].*", ""))
+            .lacks(".stale");
+      }
+
+      fill(kv);
+      try (Lease holder = Lease.open(kv, PATIENCE);
+          Lease waiter = Lease.open(kv, PATIENCE);
+          HeldLock held = holder.lock(MARKUP, PATIENCE)) {
+        CompletableFuture<HeldLock> unused = waiter.lockAsync(MARKUP, PATIENCE);
+        page.press("Cluster")
+            .sees("#problems", "2 dead letters")
+            .sees("#locks", MARKUP, "holds", "waits")
+            .screenshot("full-cluster");
+      }
+      page.press("n2").sees("#nodes", "feature_level").screenshot("full-node");
+
+      String killed = cluster.awaitLeader();
+      cluster.kill(killed);
+      String next = cluster.awaitLeaderAmong(cluster.others(killed));
+      page.press("Cluster")
+          .sees("#nodes", "no answer")
+          .sees("#nodes .accent", "leader")
+          .sees("#problems", killed);
+      visitDataAndJobs(page, kv, "full");
+      page.press("Retry").screenshot("full-confirmation").press("Back").lacks("dialog");
+      assertThat(mails(kv).statistics().deadLetters()).isEqualTo(2);
+      page.press("Retry").press("Retry the job").sees("#jobs", "second");
+      page.press("second")
+          .press("Discard")
+          .press("Discard the job")
+          .sees("#jobs", "No job is dead");
+      page.press("Delayed")
+          .press("later")
+          .press("Cancel")
+          .press("Cancel the job")
+          .sees("#jobs", "No job is delayed");
+      page.press("Waiting").sees("#jobs", "first");
+
+      cluster.kill(next);
+      page.sees("#jobs.stale", "Out of date", "first").screenshot("stale-queue");
+      for (String view : Stream.concat(views.stream(), Stream.of("data", "queues")).toList()) {
+        page.open(address + "#" + view)
+            .sees(".stale", "Not available")
+            .screenshot("failing-" + view.replaceAll("[?].*", ""));
+      }
+      page.press("Cluster")
+          .sees("#nodes", "not ready", "no leader")
+          .sees("#problems .content", killed, next)
+          .screenshot("failing-cluster");
+
+      cluster.restart(killed);
+      page.sees("#nodes .accent", "leader").sees("#locks", "No lock").lacks(".stale");
+    }
+  }
+
+  @Test
+  void shardedAndOverTlsWithAReadOnlyCertificate() throws Exception {
+    Path authorities =
+        Files.writeString(
+            folder.resolve("ca"),
+            certify("node", "IP:127.0.0.1") + certify("viewer", "DNS:viewer.test"));
+    TlsOptions tls =
+        TlsOptions.pem(folder.resolve("node.crt"), folder.resolve("node.key"), authorities)
+            .allowJoin("127.0.0.1")
+            .allowRead("viewer.test");
+    try (Browser page = new Browser(folder, true);
+        LocalCluster cluster =
+            LocalCluster.start(
+                folder.resolve("nodes"),
+                3,
+                node ->
+                    node.tls(tls)
+                        .requestTimeout(PATIENCE)
+                        .electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4)))) {
+      KvNode node = cluster.awaitLeader();
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      cluster.running().forEach(each -> each.groups().add("people", cluster.group()));
+      node.groups().move(KeyRange.prefix("users/".getBytes(UTF_8)), "people", PATIENCE);
+      node.keepClusterBackups(folder.resolve("backups"), Duration.ofHours(1));
+      fill(node.kv());
+
+      page.open(
+          serve(
+              "console",
+              "--allow-changes",
+              "--at",
+              cluster.address("n2"),
+              "--tls-cert",
+              folder + "/viewer.crt",
+              "--tls-key",
+              folder + "/viewer.key",
+              "--tls-ca",
+              authorities.toString()));
+      page.sees("#nodes", "(first)", "people")
+          .sees("#backups .content", node.id())
+          .screenshot("dark-cluster");
+      visitDataAndJobs(page, node.kv(), "dark");
+      page.press("Discard")
+          .press("Discard the job")
+          .sees("dialog", "the access rule does not allow")
+          .screenshot("dark-refusal");
+      assertThat(mails(node.kv()).statistics().deadLetters()).isEqualTo(2);
+    }
+  }
+
+  /** With {@code -Dgolden.update=true}, this renews the README's picture. */
+  @Test
+  void theDemo() throws Exception {
+    try (Browser page = new Browser(folder, false)) {
+      page.open(serve("demo", "--console"))
+          .sees("#problems", "dead letter")
+          .sees("#locks", "order-intake")
+          .sees("#backups", "Keeper");
+      await()
+          .atMost(PATIENCE)
+          .pollInterval(Duration.ofSeconds(2))
+          .until(() -> page.text("#nodes").matches("(?s).*in the last ([4-9]|1\\d)\\d s.*"));
+      page.screenshot("demo");
+      if (Boolean.getBoolean("golden.update")) {
+        Files.write(
+            Path.of("../docs/console.png"), Files.readAllBytes(Path.of("target/console/demo.png")));
+      }
+      page.sees("#nodes", "no answer").lacks("#nodes .bad");
+      page.press("Data").sees("#tables", "orders").press("orders").sees("#rows", "SHIPPED");
+    }
+  }
+
+  private String certify(String name, String host) throws Exception {
+    String command =
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj /CN=@ -keyout @.key -out @.crt -addext subjectAltName=";
+    assertThat(
+            new ProcessBuilder((command.replace("@", name) + host).split(" ", -1))
+                .directory(folder.toFile())
+                .start()
+                .waitFor())
+        .isZero();
+    return Files.readString(folder.resolve(name + ".crt"));
+  }
+}
