@@ -228,7 +228,11 @@ final class ConsoleBrowserTest {
           .sees("#problems .content", killed, next)
           .screenshot("failing-cluster");
 
-      cluster.restart(killed);
+      page.press(killed).sees("#nodes", "does not answer").screenshot("failing-node");
+// A console also starts during the outage.
+page.open(serve("console", "--at", String.join(",", hosts.addresses().values()))).sees("#nodes", "not ready").sees("#problems .content", killed).sees("#locks.stale", "Not available");
+
+cluster.restart(killed);
       page.sees("#nodes .accent", "leader").sees("#locks", "No lock").lacks(".stale");
     }
   }
@@ -272,7 +276,7 @@ final class ConsoleBrowserTest {
               "--tls-ca",
               authorities.toString()));
       page.sees("#nodes", "(first)", "people")
-          .sees("#backups .content", node.id())
+          .sees("#backups .content", node.id(), "UTC")
           .screenshot("dark-cluster");
       visitDataAndJobs(page, node.kv(), "dark");
       page.press("Discard")

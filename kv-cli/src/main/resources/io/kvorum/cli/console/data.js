@@ -182,7 +182,7 @@ export function row(query) {
     const isCompared = !!at && !error;
     const shortcuts = Object.entries({ "10 s": 10, "1 min": 60, "5 min": 300 })
       .map(([age, seconds]) => [age, new Date(clock - 1000 * seconds).toISOString()])
-      
+
       .map(([age, moment]) => link(`${age} ago`, "row", { ...present, at: moment }));
     return [
       error && el("p", { className: "notice" }, error),
@@ -196,13 +196,7 @@ export function row(query) {
         ]),
         "There is no such row.",
       ),
-      el(
-        "p",
-        { className: "bar" },
-        quiet("Compare with"),
-        ...shortcuts,
-        
-      ),
+      el("p", { className: "bar" }, quiet("Compare with"), ...shortcuts),
     ];
   }
   return [

@@ -81,7 +81,12 @@ const overview = ({ status, workers, recurring }) => [
   recurring.length > 0 &&
     table(
       ["Recurring job", "Schedule", "Next run", "Payload"],
-      recurring.map((each) => [each.name, each.schedule, time(each.next), code(each.payload)]),
+      recurring.map((each) => [
+        each.name,
+        each.schedule.replace(/^every PT(.*)/, (_, span) => `every ${span.toLowerCase()}`),
+        time(each.next),
+        code(each.payload),
+      ]),
       "",
     ),
 ];
@@ -158,7 +163,7 @@ export function job(query) {
 
 /** @type {(action: string, queue: string, job: Job) => void} */
 function confirmChange(action, queue, { id, state }) {
-  const question = `${capital(action)} job ${id}?`;
+  const question = `${capital(action)} the job "${id}"?`;
   const failure = el("p", { className: "bad", role: "alert" });
   const back = el("button", { onclick: () => dialog.close() }, "Back");
   const go = el("button", { className: "accent" }, `${capital(action)} the job`);
