@@ -229,10 +229,13 @@ final class ConsoleBrowserTest {
           .screenshot("failing-cluster");
 
       page.press(killed).sees("#nodes", "does not answer").screenshot("failing-node");
-// A console also starts during the outage.
-page.open(serve("console", "--at", String.join(",", hosts.addresses().values()))).sees("#nodes", "not ready").sees("#problems .content", killed).sees("#locks.stale", "Not available");
+      // A console also starts during the outage.
+      page.open(serve("console", "--at", String.join(",", hosts.addresses().values())))
+          .sees("#nodes", "not ready")
+          .sees("#problems .content", killed)
+          .sees("#locks.stale", "Not available");
 
-cluster.restart(killed);
+      cluster.restart(killed);
       page.sees("#nodes .accent", "leader").sees("#locks", "No lock").lacks(".stale");
     }
   }

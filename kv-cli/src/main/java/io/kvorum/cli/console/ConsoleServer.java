@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.console;
 
-import io.kvorum.api.UnavailableException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
@@ -9,6 +8,7 @@ import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.records.internal.FieldException;
 import io.kvorum.records.internal.Json;
@@ -129,7 +129,11 @@ final class ConsoleServer implements AutoCloseable {
           Json.text(call.answer(Query.parse(exchange.getRequestURI().getRawQuery()))));
     } catch (IllegalArgumentException | InvalidInputException | FieldException e) {
       return new Reply(400, String.valueOf(e.getMessage()));
-    } catch (UnavailableException e) { return new Reply(503, "the cluster cannot answer; see the problems under Cluster (" + e.getMessage() + ")"); } catch (KvException e) {
+    } catch (UnavailableException e) {
+      return new Reply(
+          503,
+          "the cluster cannot answer; see the problems under Cluster (" + e.getMessage() + ")");
+    } catch (KvException e) {
       return new Reply(503, String.valueOf(e.getMessage()));
     } catch (RuntimeException e) {
       return new Reply(500, e.toString());

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -77,6 +78,7 @@ public final class BackupArchiver extends ClusterBackup {
   // Why this node has resigned. It stays until all is kept again, or another node is the keeper.
   private volatile @Nullable KvException lastingProblem;
   private volatile @Nullable KvException pruningProblem;
+  private volatile long listNanos;
   private volatile @Nullable Worker pruning; // the newest
 
   // Confined to the worker.
@@ -211,6 +213,7 @@ public final class BackupArchiver extends ClusterBackup {
     soundNanos = scheduler.nanos();
     committingNanos = soundNanos;
     pruneNanos = soundNanos;
+    listNanos = soundNanos;
   }
 
   private boolean isStillHeld(BackupStorage.Lock held) throws IOException {
@@ -242,6 +245,7 @@ public final class BackupArchiver extends ClusterBackup {
         }
       }
       if (hasBegun) {
+        readOldestIfDue();
         pruneIfDue();
       }
     }
@@ -315,6 +319,23 @@ public final class BackupArchiver extends ClusterBackup {
     problem = null;
   }
 
+  /* Only for the diagnosis, so a failure is no problem of the backups. */
+  private void readOldestIfDue() {
+    if (scheduler.nanos() - listNanos >= 0) {
+      listNanos = scheduler.nanos() + PRUNE_NANOS;
+      try {
+        List<BackupManifest> backups = new ArrayList<>(new RestorePlan(folder).backups());
+        if (RestorePoint.areIn(folder)) {
+          backups.addAll(new RestorePlan(RestorePoint.ofFirst(folder)).backups());
+        }
+        first.setOldest(backups.stream().mapToLong(BackupManifest::timestamp).min().orElse(0));
+      } catch (IOException | KvException e) {
+        LOG.debug("{}: cannot list the backups in {}", node, folder, e);
+        first.setOldest(0);
+      }
+    }
+  }
+
   /* In a thread of its own: verifying the oldest backup that stays may take hours. */
   private void pruneIfDue() {
     Retention limits = retention;
@@ -338,6 +359,7 @@ public final class BackupArchiver extends ClusterBackup {
         Folders.prune(folder, limits.keep(), limits.olderThan(), scheduler)
             .forEach(backup -> LOG.info("{}: has deleted the old backup {}", node, backup));
       }
+      listNanos = scheduler.nanos();
       pruningProblem = null;
     } catch (StoreLockedException e) {
       LOG.debug("{}: {} is pruned after the backup that is being written", node, folder);

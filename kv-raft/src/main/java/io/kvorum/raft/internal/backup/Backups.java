@@ -40,6 +40,7 @@ public final class Backups implements Archivable, AutoCloseable {
   private final RestorableNote note;
   private volatile @Nullable Instant restorable; // written under this
   private volatile @Nullable Instant firstKept; // likewise
+  private volatile long oldestTs;
 
   /**
    * @param directory of the replica
@@ -145,6 +146,15 @@ public final class Backups implements Archivable, AutoCloseable {
         .or(() -> Optional.ofNullable(firstKept))
         .map(time -> Duration.between(time, scheduler.now()))
         .map(age -> age.isNegative() ? Duration.ZERO : age);
+  }
+
+  /** The timestamp of the oldest backup, as this node last saw it as the keeper; 0: unknown. */
+  public long oldestTs() {
+    return oldestTs;
+  }
+
+  void setOldest(long ts) {
+    oldestTs = ts;
   }
 
   /** Whether {@link #age} stems from the folder, and not from a start or an earlier run. */

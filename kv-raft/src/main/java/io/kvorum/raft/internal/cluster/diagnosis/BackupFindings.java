@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.cluster.diagnosis;
 import io.kvorum.api.DiskError;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.backup.CommitTimes;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
 import java.time.Duration;
@@ -30,6 +31,7 @@ record BackupFindings(Map<String, FindingsProto.Backups> nodes) {
     FindingsProto.Backups.Builder report =
         FindingsProto.Backups.newBuilder()
             .setKeeps(status.isKeeper())
+            .setOldestTs(status.isKeeper() ? ofFirst.oldestTs() : 0)
             .setKnowsAge(ofFirst.knowsAge())
             .setAgeMillis(ofFirst.age().orElse(Duration.ZERO).toMillis());
     status.problem().map(DiskError::reason).ifPresent(report::setProblem);
@@ -45,6 +47,11 @@ record BackupFindings(Map<String, FindingsProto.Backups> nodes) {
       facts.put("backup_keeper", keepers.isEmpty() ? "none" : String.join(" ", keepers));
       facts.put("backup_age", Amounts.time(age()));
       facts.put("backup_full_age", fullAge().orElse("unknown"));
+      nodes.values().stream()
+          .mapToLong(FindingsProto.Backups::getOldestTs)
+          .filter(ts -> ts != 0)
+          .min()
+          .ifPresent(ts -> facts.put("backup_oldest", CommitTimes.time(ts).toString()));
     }
     return facts;
   }
