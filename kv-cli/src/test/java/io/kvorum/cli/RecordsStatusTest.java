@@ -7,7 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.records.Catalogs;
 import io.kvorum.records.Table;
@@ -15,6 +18,8 @@ import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.records.internal.Findings;
 import io.kvorum.testkit.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -97,6 +102,24 @@ class RecordsStatusTest {
                             "tables_and_queues: 6 examined")
                         .doesNotContain("queue later"));
       }
+    }
+  }
+
+  @Test
+  void aTableOverTwoGroupsIsImportedExportedAndExamined() throws IOException {
+    try (KvNode node = node("data").start()) {
+      await().atMost(Duration.ofMinutes(1)).until(() -> node.featureLevel() >= 4);
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      node.groups().add("other", "n1=" + address);
+      node.groups().move(KeyRange.from("t/row/b".getBytes(UTF_8)), "other", Duration.ofMinutes(1));
+      Table.builder("t", Mail.class, "id", String.class).uniqueIndex("by-id", "id").open(node.kv());
+      Path rows = Files.writeString(dir.resolve("in.csv"), "\"id\"\n\"a\"\n\"c\"\n");
+      assertThat(Run.of("tables", "import", "t", rows.toString(), "--at", address).err())
+          .contains("2 new");
+      assertThat(Run.of("tables", "export", "t", dir + "/out.csv", "--at", address).err())
+          .contains("2 rows");
+      assertThat(dir.resolve("out.csv")).hasSameBinaryContentAs(rows);
+      assertThat(status().out()).contains("tables_and_queues: 1 examined");
     }
   }
 

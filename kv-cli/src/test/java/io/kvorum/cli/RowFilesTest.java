@@ -330,6 +330,12 @@ class RowFilesTest {
     assertThat(all(table)).isEqualTo(before);
     done(load("id,note,visits\n007,\"150\",1234567890123456788"));
     assertThat(all(table)).extracting(Customer::note).containsExactly("150");
+    assertThat(done(load("id,note\n007,\"x \"")).err()).contains("line 2: kept the spaces");
+    done(load("id,note\n007,1-2"));
+    assertRefused(load("id,note\n007,02-Jan"), "field note", "1-2");
+    done(load("id,note\n007,1-3"));
+    done(load("id,note\n007,true"));
+    assertRefused(load("id,note\n007,TRUE"), "field note");
   }
 
   private static String emails(int rows, IntUnaryOperator email) {
@@ -361,7 +367,10 @@ class RowFilesTest {
         Table.builder(name, Seat.class, "spot", Spot.class)
             .uniqueIndex("guest", "guest")
             .open(kv());
-    done(load("spot.row,spot.number,guest\nA,1,Ada\nA,2,Bo"));
+    try (AuditLines audit = new AuditLines()) {
+      done(load("spot.row,spot.number,guest\nA,1,Ada\nA,2,Bo"));
+      assertThat(audit.of("import-rows")).last().asString().contains("outcome=done", "keys=2");
+    }
     Run swap = done(load("spot.row,spot.number,guest\nA,1,Bo\nA,2,Ada"));
     assertThat(all(seats)).extracting(Seat::guest).containsExactly("Bo", "Ada");
     String undo = swap.err().replaceFirst("(?s).*kv undo with (\\V*).*", "undo --yes $1");

@@ -76,7 +76,12 @@ final class TablesAccessTest {
       String undo = "undo --yes --overwrite --prefix=t/ --timestamp=" + kv.readTimestamp();
       kv.delete(rowKey("t", 0));
 
+      Path rows = Files.writeString(dir.resolve("rows.csv"), "id,email,town\n6,6@,Rome");
       Map.of(
+              "tables export t --json " + dir.resolve("t.csv"),
+              "\"rows\":2",
+              "status",
+              "tables_and_queues: 1 examined",
               "tables",
               "t: 2 rows",
               "tables get t 1",
@@ -91,7 +96,12 @@ final class TablesAccessTest {
                 assertThat(run.out()).as(run.err()).contains(text);
               });
       for (String line :
-          List.of("tables repair t", "tables put t {\"id\":5}", "tables delete t 1", undo)) {
+          List.of(
+              "tables repair t",
+              "tables put t {\"id\":5}",
+              "tables delete t 1",
+              "tables import t " + rows,
+              undo)) {
         List<KeyValue> before = kv.scan(KeyRange.all(), 100);
         assertThat(as.apply("reader", line).err()).contains("the access rule does not allow");
         assertThat(kv.scan(KeyRange.all(), 100)).isEqualTo(before);

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class RowDrafts {
 
   private static final int MAX_LOST_ZEROS = 10;
+  private static final Pattern TAKEN_FOR_DATE = Pattern.compile("\\d{1,4}([-/]\\d{1,4}){1,2}");
+  private static final Pattern SAVED_DATE =
+      Pattern.compile("\\d{1,4}([-./]\\d{1,4}){2}|\\d\\d?[-. ]+\\p{L}{3}|\\p{L}{3}[- ]\\d\\d");
   private static final Pattern DIGITS = Pattern.compile("0|[1-9]\\d{0,14}");
 
   /**
@@ -115,9 +118,19 @@ final class RowDrafts {
       notices.add(
           input.place,
           "kept a stored number that differs only in trailing zeros, or after 15 digits");
-    } else if (isRetyped) {
+    } else if (isRetyped || (column.isText() && isRespelled(stored.toString(), cell))) {
       refuseRetyped(input, column, stored);
     }
+  }
+
+  /* A spreadsheet saves the text true as TRUE, and 1-2 as 02-Jan. */
+  private static boolean isRespelled(String stored, String cell) {
+    if (cell.equals("TRUE") || cell.equals("FALSE")) {
+      return cell.equalsIgnoreCase(stored) && !cell.equals(stored);
+    }
+    return TAKEN_FOR_DATE.matcher(stored).matches()
+        && SAVED_DATE.matcher(cell).matches()
+        && !stored.replaceAll("\\d", "").equals(cell.replaceAll("\\d", ""));
   }
 
   private static void refuseRetyped(InputRow input, Column column, Object stored) {

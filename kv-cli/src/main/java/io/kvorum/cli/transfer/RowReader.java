@@ -277,6 +277,10 @@ final class RowReader implements Source.Content {
     for (int i = 0; i < cells.size(); i++) {
       if ((i >= names.size() || names.get(i).isBlank()) && !cells.get(i).isBlank()) {
         notices.drop("column " + (i + 1));
+      } else if (columns.containsKey(i)
+          && columns.get(i).isText()
+          && !cells.get(i).strip().equals(cells.get(i))) {
+        notices.add(place, "kept the spaces around the text of field " + columns.get(i));
       }
     }
     return new InputRow(place);

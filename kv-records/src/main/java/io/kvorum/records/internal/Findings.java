@@ -57,7 +57,7 @@ public final class Findings {
             finding(
                 Kind.CLOSED,
                 each,
-                "is closed by kv undo. If that command is no longer running, repeat it with the same moment: kv undo --prefix %1$s/%2$s",
+                "is closed by kv undo. If that command is no longer running, repeat it with the same moment: kv undo --prefix %1$s/%2$s --timestamp TS",
                 each.closure() == Description.Closure.RESET ? " --overwrite" : ""));
       } else if (each.isQueue()) {
         addQueue(each, found);
