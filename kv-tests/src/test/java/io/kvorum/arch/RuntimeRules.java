@@ -112,7 +112,7 @@ final class RuntimeRules {
           Map.entry("fsm.checkpoint.Checkpointer", EnumSet.of(Use.THREAD, Use.CLOCK, Use.SLEEP)),
           // Gauges see only the public API of a node.
           Map.entry("metrics.NodeGauges", CLOCK),
-          Map.entry("metrics.QueueMetrics", BOTH),
+          Map.entry("metrics.BackgroundReading", BOTH),
           Map.entry("metrics.Readings", CLOCK));
 
   @ArchTest

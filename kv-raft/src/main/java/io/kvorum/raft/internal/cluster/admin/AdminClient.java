@@ -327,14 +327,15 @@ public final class AdminClient implements AutoCloseable {
 
   /** The additional groups that have a replica at an address. */
   public CompletableFuture<Set<String>> additionalGroups(String address) {
-    return askStatus(address)
+    return first
+        .links
+        .call(address, new PeerRequest.AskNodeStatus())
         .thenApply(
-            answer ->
-                answer instanceof PeerAnswer.NodeStatus node
-                    ? node.status().getGroupsMap().keySet().stream()
-                        .filter(group -> !group.isEmpty())
-                        .collect(Collectors.toSet())
-                    : Set.of());
+            response ->
+                response.answer().stream()
+                    .flatMap(node -> node.status().getGroupsMap().keySet().stream())
+                    .filter(group -> !group.isEmpty())
+                    .collect(Collectors.toSet()));
   }
 
   /** That node's view of all nodes and groups, by name. */
