@@ -7,6 +7,7 @@ import static io.kvorum.records.QueueStore.JOB;
 
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvPage;
+import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.records.internal.Description;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -74,9 +75,12 @@ final class DetailsSweep {
         }
         Thread.sleep(PAUSE_MILLIS);
       }
-    } catch (InterruptedException | RuntimeException e) {
+    } catch (Throwable e) { // the queue's clock is the application's code
+
       LOG.debug(
-          "queue {}: the cleanup of job details stopped, and will run again later", queue.name, e);
+          "queue {}: the cleanup of job details stopped, and will run again later: {}",
+          queue.name,
+          ApplicationCode.describe(e));
     }
   }
 

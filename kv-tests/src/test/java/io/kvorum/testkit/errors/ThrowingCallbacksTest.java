@@ -42,6 +42,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -233,7 +234,8 @@ final class ThrowingCallbacksTest {
     Thrower lookup = new Thrower(null);
     Thrower keys = new Thrower(null);
     Thrower trust = new Thrower(null);
-    TlsOptions tls = TestAuthority.withManagers(keys, trust);
+    // Clients with the same options would resume a session, which asks no manager.
+    Supplier<TlsOptions> tls = TestAuthority.withManagers(keys, trust);
     @SuppressWarnings("unchecked")
     Function<String, Optional<String>> addresses =
         (Function<String, Optional<String>>) lookup.as(Function.class);
@@ -243,12 +245,12 @@ final class ThrowingCallbacksTest {
             2,
             node -> {
               StableLeader.patient(node);
-              node.tls(tls)
+              node.tls(tls.get())
                   .listener((NodeListener) listener.as(NodeListener.class))
                   .addresses(addresses);
             })) {
       KvorumClient.Builder clients =
-          KvorumClient.builder().seeds(cluster.address("n1")).tls(tls).requestTimeout(PATIENCE);
+          KvorumClient.builder().seeds(cluster.address("n1")).requestTimeout(PATIENCE);
       for (Kind kind : Kind.values()) {
         listener.throwDuring(
             kind,
@@ -256,6 +258,7 @@ final class ThrowingCallbacksTest {
         lookup.throwDuring(kind, () -> {});
         keys.throwDuring(kind, () -> {}); // the nodes check the certificate's expiry
         for (Thrower inHandshake : List.of(keys, trust)) {
+          clients.tls(tls.get());
           CompletableFuture<KvorumClient> started = new CompletableFuture<>();
           inHandshake.throwDuring(kind, () -> started.complete(clients.start()));
           try (KvorumClient client = started.join()) {
@@ -294,7 +297,11 @@ final class ThrowingCallbacksTest {
         WorkQueue.builder("clocked", LiveObjects.Row.class)
             .clock(
                 () -> {
-                  thrower.run();
+                  if (!Thread.currentThread()
+                      .getName()
+                      .endsWith("-sweep")) { // it ends after one pass
+                    thrower.run();
+                  }
                   return Instant.now();
                 })
             .open(objects.node.kv());

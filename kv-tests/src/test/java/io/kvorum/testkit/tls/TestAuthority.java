@@ -17,6 +17,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLEngine;
@@ -45,12 +46,13 @@ public final class TestAuthority {
    * As {@link #forLoopback}, with managers that run this code before they present a certificate, or
    * check a client.
    */
-  public static TlsOptions withManagers(Runnable inKeys, Runnable inTrust) {
+  public static Supplier<TlsOptions> withManagers(Runnable inKeys, Runnable inTrust) {
     TestAuthority authority = new TestAuthority("loopback");
-    return TlsOptions.managers(
-            new KeyManager[] {new OneKey(authority.certify("127.0.0.1"), inKeys)},
-            new TrustManager[] {new HookedTrust(authority.trust(), inTrust)})
-        .allowJoin("127.0.0.1");
+    return () ->
+        TlsOptions.managers(
+                new KeyManager[] {new OneKey(authority.certify("127.0.0.1"), inKeys)},
+                new TrustManager[] {new HookedTrust(authority.trust(), inTrust)})
+            .allowJoin("127.0.0.1");
   }
 
   private record HookedTrust(X509TrustManager trust, Runnable hook) implements X509TrustManager {
