@@ -64,7 +64,16 @@ public final class BackupListing {
         || (beside.contains(Mark.BEGUN.of(backup)) && !beside.contains(Mark.FINISHED.of(backup)));
   }
 
-  /* On a disk, a directory with the name of a mark is a copy in progress, and hides nothing. */
+  /*
+   * A directory with the name of a mark is a copy in progress, and hides nothing. Neither does a mark
+   * that an earlier download has left: the manifest is the last file that a backup gets.
+   */
+  private static boolean isMarkOnDisk(Path folder, String name) {
+    Path backup = folder.resolve(name.substring(name.indexOf('-') + 1));
+    return Files.isRegularFile(folder.resolve(name))
+        && Files.notExists(CheckpointExport.manifest(backup));
+  }
+
   private static Set<Path> entries(Path folder) throws IOException {
     Set<Path> all = new TreeSet<>();
     BackupStorage.of(folder)
@@ -75,7 +84,7 @@ public final class BackupListing {
               Path entry = folder.resolve(name);
               if (!name.startsWith("unfinished-")
                   || BackupStorage.isBucket(folder)
-                  || Files.isRegularFile(entry)) {
+                  || isMarkOnDisk(folder, name)) {
                 all.add(entry);
               }
             });
