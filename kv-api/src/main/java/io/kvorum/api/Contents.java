@@ -50,6 +50,9 @@ final class Contents {
     if (one == other || one == null || other == null || depth > MAX_DEPTH) {
       return one == other;
     }
+    if (isContainer(one) && !ownFieldsMatch(one, other, depth + 1)) {
+      return false;
+    }
     if (one instanceof Map<?, ?> map && other instanceof Map<?, ?> second) {
       return match(map.keySet(), second.keySet(), depth + 1)
           && map.entrySet().stream()
@@ -70,6 +73,17 @@ final class Contents {
     }
     return one.getClass() == other.getClass()
         && matchInOrder(parts, Objects.requireNonNull(partsOf(other)), depth + 1);
+  }
+
+  private static boolean isContainer(Object value) {
+    return value instanceof Map || value instanceof Collection || value instanceof Map.Entry;
+  }
+
+  /* A subclass of a container may have state besides its elements, which equals ignores. */
+  private static boolean ownFieldsMatch(Object one, Object other, int depth) {
+    List<?> fields = fieldsOf(one);
+    List<?> others = fieldsOf(other);
+    return fields != null && others != null && matchInOrder(fields, others, depth);
   }
 
   private static boolean matchInOrder(Collection<?> one, Collection<?> other, int depth) {
@@ -118,6 +132,9 @@ final class Contents {
     List<@Nullable Object> fields = new ArrayList<>();
     try {
       for (Class<?> type = value.getClass(); type != null; type = type.getSuperclass()) {
+        if (isContainer(value) && isOfJdk(type)) {
+          break; // its elements stand for these fields
+        }
         for (Field field : type.getDeclaredFields()) {
           if (!Modifier.isStatic(field.getModifiers())) {
             field.setAccessible(true);

@@ -135,7 +135,7 @@ public final class KvMap<K, V> {
    */
   public TransactionMap<K, V> in(Transaction transaction) {
     GuardedKv.checkOwns(kv, transaction, this::prefix);
-    return new TransactionMap<>(kv, format, transaction);
+    return new TransactionMap<>(kv, format, transaction, /* mayRepeatFunctions= */ false);
   }
 
   /** The newest value, linearizable; null when there is none. */
@@ -397,7 +397,10 @@ public final class KvMap<K, V> {
     return transact(map -> map.change(stored, found -> function.apply(key, found), timeToLive));
   }
 
-  /** See {@link TransactionMap#merge}. The function may run more than once. */
+  /**
+   * See {@link TransactionMap#merge}. The function may run more than once. It gets even a mutable
+   * value unrounded, unless it modifies that value in a trial call with a copy.
+   */
   public @Nullable V merge(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
     return transact(map -> map.merge(key, value, function));
@@ -572,7 +575,8 @@ public final class KvMap<K, V> {
   }
 
   <T extends @Nullable Object> T transact(Function<TransactionMap<K, V>, T> body) {
-    return kv.transact(tx -> body.apply(in(tx)));
+    return kv.transact(
+        tx -> body.apply(new TransactionMap<>(kv, format, tx, /* mayRepeatFunctions= */ true)));
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> transactAsync(

@@ -35,10 +35,20 @@ public final class TransactionMap<K, V> {
   private final MapFormat<K, V> format;
   private final Transaction transaction;
 
-  TransactionMap(ReplicatedKv kv, MapFormat<K, V> format, Transaction transaction) {
+  /**
+   * False in the application's transaction, where a second call would repeat a function's writes.
+   */
+  private final boolean mayRepeatFunctions;
+
+  TransactionMap(
+      ReplicatedKv kv,
+      MapFormat<K, V> format,
+      Transaction transaction,
+      boolean mayRepeatFunctions) {
     this.kv = kv;
     this.format = format;
     this.transaction = transaction;
+    this.mayRepeatFunctions = mayRepeatFunctions;
   }
 
   /** The value; null when there is none. */
@@ -284,9 +294,9 @@ public final class TransactionMap<K, V> {
    * value to the function, and writes the result. If the function returns null, the value is
    * removed. The expiry stays.
    *
-   * <p>The function gets the given value exactly, even if the codec would round it. A function that
-   * modifies the given value works on a copy that the codec has made. If such a copy of a mutable
-   * value is inexact, the function is called with the copy first, to see whether it modifies it.
+   * <p>The function is called at most once. It gets the given value itself if that is a number,
+   * text, enum constant, UUID or time, or a record of those. Otherwise it gets a copy that the
+   * codec has made, and may modify it.
    *
    * @return the new value, or null
    */
@@ -330,7 +340,7 @@ public final class TransactionMap<K, V> {
     if (copy == null) {
       return function.apply(found, operand);
     }
-    if (Contents.match(operand, copy)) {
+    if (!mayRepeatFunctions || Contents.match(operand, copy)) {
       return function.apply(found, copy);
     }
     V unmodified = copyOf(key, operand);

@@ -110,6 +110,18 @@ abstract class MapCases {
     }
   }
 
+  /** Inherits an equals that ignores its own field. */
+  static final class Cart extends ArrayList<String> {
+    private static final long serialVersionUID = 1L;
+    static final Codec<Cart> CODEC = TEXT.as(Cart::new, cart -> cart.state);
+
+    final String state;
+
+    Cart(String state) {
+      this.state = state;
+    }
+  }
+
   private static LocalCluster cluster;
   private static @Nullable KvorumClient client;
   private static ReplicatedKv kv;
@@ -417,6 +429,32 @@ abstract class MapCases {
         });
     assertThat(texts.asMap().values()).containsExactly("1000.00", "8.00", "12.00");
     assertThat(ten).containsExactly(BigDecimal.TEN);
+  }
+
+  @Test
+  void aMergeInATransactionCallsItsFunctionOnce() {
+    KvMap<String, BigDecimal[]> map =
+        map(CENTS.as(amount -> new BigDecimal[] {amount}, box -> box[0]));
+    texts.put("balance", "1");
+    kv.transact(
+        tx ->
+            map.in(tx)
+                .merge(
+                    "balance",
+                    new BigDecimal[] {BigDecimal.TEN},
+                    (found, given) -> {
+                      map(CENTS).in(tx).merge("total", given[0], BigDecimal::add);
+                      return new BigDecimal[] {found[0].add(given[0])};
+                    }));
+    assertThat(texts.asMap().values()).containsExactly("11.00", "10.00");
+  }
+
+  @Test
+  void theOwnFieldsOfACollectionAreCompared() {
+    texts.put("a", "paid");
+    assertThat(map(Cart.CODEC).replace("a", new Cart("open"), new Cart("cancelled"))).isFalse();
+    assertThat(map(Cart.CODEC).remove("a", new Cart("open"))).isFalse();
+    assertThat(map(Cart.CODEC).remove("a", new Cart("paid"))).isTrue();
   }
 
   @Test
