@@ -213,5 +213,9 @@ class QueuesCommandTest {
         .merge("schema", "{\"undo\":\"merge\",", (schema, mark) -> mark + schema.substring(1));
     assertThat(run(MEMBER, 1, "retry q a")).contains("kv undo");
     assertThat(run(READER, 0, "")).contains("dead letters 1", "closed by kv undo");
+    assertThat(run(READER, 1, "reopen q")).contains("access rule");
+    node.kv().deletePrefix("q/tail/".getBytes(UTF_8));
+    node.kv().deletePrefix("q/count/".getBytes(UTF_8));
+    assertThat(run(MEMBER, 0, "reopen q")).contains("dead letters 1").doesNotContain("closed");
   }
 }

@@ -170,7 +170,7 @@ final class JobReader {
     return Ticket.millisOf(path.substring(path.lastIndexOf('/') + 1));
   }
 
-  private static String workerOf(String claimPath) {
+  static String workerOf(String claimPath) {
     return claimPath.substring(CLAIM.length(), claimPath.lastIndexOf('/'));
   }
 
@@ -210,7 +210,7 @@ final class JobReader {
     return new Probe(job, exists, stored != null);
   }
 
-  private @Nullable Located ticketAt(String id, String... paths) {
+  @Nullable Located ticketAt(String id, String... paths) {
     Stream<byte[]> keys =
         Stream.of(paths).filter(path -> !path.isEmpty()).distinct().map(queue::key);
     return withId(id, getAll(keys).stream().map(this::located));
@@ -262,7 +262,7 @@ final class JobReader {
     return all.isEmpty() ? List.of() : getAll.apply(all);
   }
 
-  private Located located(KeyValue entry) {
+  Located located(KeyValue entry) {
     String path = queue.path(entry.key());
     if (path.startsWith(DEAD)) {
       Letter letter = Letter.parse(entry.value());

@@ -74,7 +74,7 @@ final class QueueGauges {
         .map(job -> JobReader.millisOf(queue.path(job.key())));
   }
 
-  private static long sum(JobReader snapshot, String counter) {
+  static long sum(JobReader snapshot, String counter) {
     return snapshot
         .entries(COUNT + counter)
         .mapToLong(stripe -> Codec.int64().decode(stripe.value()))

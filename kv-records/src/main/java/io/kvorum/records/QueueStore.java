@@ -58,7 +58,7 @@ final class QueueStore {
   static final String JOB = "job/";
   static final String CLAIM = "claim/";
   static final String NEXT = "next/";
-  private static final String TAIL = "tail/";
+  static final String TAIL = "tail/";
   static final String DEAD = "dead/";
   static final String COUNT = "count/";
 
@@ -436,7 +436,7 @@ final class QueueStore {
   }
 
   /** Makes a job a dead letter. Returns false if the store does not take so long a value. */
-  private boolean bury(Transaction tx, Ticket ticket, String error) {
+  boolean bury(Transaction tx, Ticket ticket, String error) {
     Letter letter =
         new Letter(
             ticket, Instant.ofEpochMilli(nowMillis()), error, orEmpty(tx.get(payloadKey(ticket))));
@@ -534,7 +534,7 @@ final class QueueStore {
     }
   }
 
-  private void count(Transaction tx, String counter, int delta) {
+  void count(Transaction tx, String counter, long delta) {
     if (delta != 0) {
       tx.update(Update.add(counterKey(counter), delta));
     }
@@ -553,7 +553,7 @@ final class QueueStore {
   }
 
   /* A job without a delay is ready whatever its time says, so a wrong clock cannot hold it up. */
-  private byte[] laneKey(Ticket ticket) {
+  byte[] laneKey(Ticket ticket) {
     return key((ticket.isDelayed() ? LATER : READY) + ticket.position());
   }
 

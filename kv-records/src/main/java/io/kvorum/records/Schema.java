@@ -152,6 +152,10 @@ final class Schema {
             .toList());
   }
 
+  boolean isOrderedQueue() {
+    return Objects.equals(json.get("order"), "by key");
+  }
+
   /** The stored name of a table's primary key. */
   String keyField() {
     return Json.string(json.get("key")).split("\\(", 2)[0];
@@ -169,7 +173,9 @@ final class Schema {
   Schema checkOpen() {
     if (closure(json) != Description.Closure.OPEN) {
       throw new SchemaException(
-          name, "kv undo is writing these keys; if it was interrupted, run it again");
+          name,
+          "kv undo is writing these keys; if it was interrupted, run it again, or keep the present data with "
+              + describe().reopenCommand());
     }
     return this;
   }

@@ -122,6 +122,16 @@ final class StoredJobs implements Jobs {
   }
 
   @Override
+  public Repair reopen() {
+    // As a reset: an undo cannot merge the old state with the keys that the repair writes.
+    Closure closure = new Closure(queue.kv, queue.name, true);
+    closure.take(schema::wasReadFrom, schema);
+    Repair repair = new QueueRepair(queue, schema.isOrderedQueue(), closure).run();
+    closure.release(Schema::openBytes);
+    return repair;
+  }
+
+  @Override
   public boolean cancel(Transaction tx, String id) {
     return open(tx).cancel(tx, id);
   }

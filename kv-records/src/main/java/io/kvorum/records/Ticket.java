@@ -62,6 +62,10 @@ record Ticket(
     return new Ticket(id, dueMillis, isDelayed, failures, true, orderingKey);
   }
 
+  Ticket unordered() {
+    return new Ticket(id, dueMillis, isDelayed, failures, isMarked, null);
+  }
+
   Ticket rescheduled(long nowMillis, long delayMillis) {
     return new Ticket(id, nowMillis + delayMillis, delayMillis > 0, failures, true, orderingKey);
   }
@@ -83,6 +87,10 @@ record Ticket(
 
   static String position(long millis, String id) {
     return HexFormat.of().toHexDigits(Math.max(0, millis), TIME_DIGITS) + id;
+  }
+
+  static String idOf(String position) {
+    return position.substring(TIME_DIGITS);
   }
 
   static long millisOf(String position) {

@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
     name = "queues",
     mixinStandardHelpOptions = true,
     description = "Lists work queues with their depth and age, or works on one queue.",
-    subcommands = {ResolveCommand.Retry.class, ResolveCommand.Discard.class},
+    subcommands = {ResolveCommand.Retry.class, ResolveCommand.Discard.class, ReopenCommand.class},
     footer = {"", "The depth excludes dead letters. The age is that of the oldest due job."})
 public final class QueuesCommand implements Callable<Integer> {
 

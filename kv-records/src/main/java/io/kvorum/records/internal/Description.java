@@ -62,6 +62,11 @@ public record Description(
     return closure != Closure.OPEN;
   }
 
+  /** The command that ends a closure without completing its undo. */
+  public String reopenCommand() {
+    return isQueue ? "kv queues reopen " + name : "kv tables repair " + name + " --reopen";
+  }
+
   /** The kind and the name, such as {@code table users}. */
   @Override
   public String toString() {

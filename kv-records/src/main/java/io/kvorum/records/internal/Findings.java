@@ -57,8 +57,9 @@ public final class Findings {
             finding(
                 Kind.CLOSED,
                 each,
-                "is closed by kv undo. If that command is no longer running, repeat it with the same moment: kv undo --prefix %1$s/%2$s --timestamp TS",
-                each.closure() == Description.Closure.RESET ? " --overwrite" : ""));
+                "is closed by kv undo. If that command is no longer running, repeat it with the same moment (kv undo --prefix %1$s/%2$s --timestamp TS), or keep the present data with %3$s.",
+                each.closure() == Description.Closure.RESET ? " --overwrite" : "",
+                each.reopenCommand()));
       } else if (each.isQueue()) {
         addQueue(each, found);
       } else {

@@ -65,6 +65,14 @@ public interface Jobs {
   /** A recurring job, with its payload as JSON. */
   record Recurring(String name, String schedule, Instant next, String json) {}
 
+  /**
+   * The result of {@link #reopen}.
+   *
+   * @param lostJobs how many jobs were removed because they had no payload
+   * @param lostRecurring the recurring jobs that were removed because they were incomplete
+   */
+  record Repair(long corrections, long lostJobs, List<String> lostRecurring) {}
+
   /** Takes a few reads, however deep the queue is. */
   Status status();
 
@@ -86,4 +94,9 @@ public interface Jobs {
   boolean discard(Transaction tx, String id);
 
   boolean cancel(Transaction tx, String id);
+
+  /**
+   * Takes a closed queue over from its undo, repairs it with the jobs that it has, and opens it.
+   */
+  Repair reopen();
 }
