@@ -8,6 +8,7 @@ import com.cronutils.parser.CronParser;
 import io.kvorum.api.InvalidArgumentException;
 import java.time.Instant;
 import java.time.LocalDateTime;
+import java.time.Month;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
@@ -15,6 +16,8 @@ import java.time.temporal.ChronoUnit;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
@@ -24,6 +27,7 @@ import java.util.stream.IntStream;
 final class CronTimes {
 
   private static final LocalDateTime ANY_MIDNIGHT = LocalDateTime.of(2024, 1, 1, 0, 0);
+  private static final Pattern RANGE = Pattern.compile("(\\d+)-(\\d+)");
 
   private final String expression;
   private final ExecutionTime times;
@@ -62,13 +66,37 @@ final class CronTimes {
       return expression.toLowerCase(Locale.ROOT); // a macro, or an error
     }
     String days = fields[fields.length - 3];
-    if (days.matches("(29|30|31)W") || (days.contains(",") && days.matches(".*[LW].*"))) {
+    if (days.matches("(28|29|30|31)W") || (days.contains(",") && days.matches(".*[LW].*"))) {
       throw new IllegalArgumentException("the day of the month " + days + " is not supported");
     }
     String weekdays = fields[fields.length - 1].replace("SUN-", "0-");
+    checkRanges(days);
+    checkRanges(fields[fields.length - 2]);
+    if (fields.length == 5
+        && !days.equals("*")
+        && !weekdays.equals("*")
+        && (days.startsWith("*") || weekdays.startsWith("*"))) {
+      throw new IllegalArgumentException(
+          "versions of cron disagree on whether both day fields must match if one begins with *; write it as a range");
+    }
     // Spring counts steps from Monday, and crontab from Sunday.
     fields[fields.length - 1] = fields.length == 6 ? weekdays.replace("*/", "1/") : weekdays;
     return String.join(" ", fields);
+  }
+
+  /* The library would match only the start of a range such as NOV-FEB. */
+  private static void checkRanges(String field) {
+    String numbers = field;
+    for (Month month : Month.values()) {
+      numbers = numbers.replace(month.name().substring(0, 3), Integer.toString(month.getValue()));
+    }
+    Matcher range = RANGE.matcher(numbers);
+    while (range.find()) {
+      if (Integer.parseInt(range.group(1)) > Integer.parseInt(range.group(2))) {
+        throw new IllegalArgumentException(
+            "a range in " + field + " ends before it starts; write it as two ranges");
+      }
+    }
   }
 
   /* Walks through the periods in which the zone's offset is constant. */

@@ -48,7 +48,8 @@ public final class Schedule {
    * keeps its rhythm through both changes.
    *
    * @throws InvalidArgumentException if the expression is malformed or matches no date. The day of
-   *     the month cannot have {@code L} or {@code W} in a list, or {@code W} after the 28th
+   *     the month cannot have {@code L} or {@code W} in a list, or {@code W} after the 27th. If
+   *     five fields restrict both kinds of day, neither may begin with {@code *}
    */
   public static Schedule cron(String expression, ZoneId zone) {
     String fields =

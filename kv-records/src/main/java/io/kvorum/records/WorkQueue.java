@@ -176,6 +176,9 @@ public final class WorkQueue<J extends Record> {
    * Adds a job with the given id, unless the queue has a job with that id in any {@link JobState}.
    * The id is free again once its job is completed, cancelled or discarded.
    *
+   * <p>A running job may already have read the data that you have just changed. If each change
+   * needs a later run, put the data's version into the id.
+   *
    * @param id any text of 1 to 256 bytes
    * @param delay as in {@link #enqueue(Record, Duration)}
    * @return false if the job exists; it keeps its payload and its time

@@ -38,6 +38,9 @@ class ScheduleTest {
       0 0 0 13 * FRI  | UTC | 2027-01-07T00:00 | 08-13T00:00
       0 0 0 ? * */2   | UTC | 2027-01-01T00:00 | 01-03T00:00 01-04T00:00 01-06T00:00
       0 0 * * */2     | UTC | 2027-01-01T00:00 | 01-02T00:00 01-03T00:00 01-05T00:00
+      0 0 0 1 NOV-DEC,JAN-FEB * | UTC | 2027-01-01T00:00 | 02-01T00:00 11-01T00:00 12-01T00:00
+      0 0 1-31/2 * MON | UTC | 2027-01-01T00:00 | 01-03T00:00 01-04T00:00 01-05T00:00
+      0 0 0 L-3 * *   | UTC | 2027-01-01T00:00 | 01-28T00:00 02-25T00:00
       0 0 0 L * *     | UTC | 2028-02-01T00:00 | 02-29T00:00 03-31T00:00
       """)
   void occursAtTheseTimes(String expression, ZoneId zone, LocalDateTime utc, String expected) {
@@ -82,6 +85,11 @@ class ScheduleTest {
         "0 0 30 2 *",
         "0 0 0 1,L * *",
         "0 0 0 31W * *",
+        "0 0 0 28W * *",
+        "0 0 9 25-5 * *",
+        "0 0 9 1 nov-feb *",
+        "0 9 */2 * MON",
+        "0 9 1-7 * */2",
         "0 0 0 * * * 2030"
       })
   void refuses(String expression) {
