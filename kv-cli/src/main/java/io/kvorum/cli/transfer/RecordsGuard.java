@@ -181,15 +181,17 @@ final class RecordsGuard {
         });
     loading.finish();
     // A service may have created one of them before the first key arrived.
-    for (Description created :
-        to.owners(wholes.keySet().stream().map(catalog::schemaKey).toList())) {
-      if (!created.isQueue()) {
-        throw new KvException(
-            "a service has created "
-                + created
-                + " during the import; run kv tables repair "
-                + created.name());
-      }
+    List<Description> created =
+        to.owners(wholes.keySet().stream().map(catalog::schemaKey).toList());
+    if (!created.isEmpty()) {
+      Description first = created.get(0);
+      throw new KvException(
+          "a service has created "
+              + first
+              + " during the import; "
+              + (first.isQueue()
+                  ? "its counts and order may be wrong. Stop the service, revert the import with kv undo --overwrite, and repeat it"
+                  : "run kv tables repair " + first.name()));
     }
     wholes.values().forEach(whole -> loading.visit(whole.schema(), whole.place()));
     loading.finish();
