@@ -130,7 +130,10 @@ class RecordsStatusTest {
       node.backup(backups);
     }
     Thread starter =
-        new Thread(new FutureTask<>(node("new").checkBackupsBeforeFounding(backups)::start));
+        new Thread(
+            new FutureTask<>(
+                node("new").checkBackupsBeforeFounding(backups).startTimeout(Duration.ofSeconds(20))
+                    ::start));
     starter.start();
     try {
       await()
@@ -140,7 +143,7 @@ class RecordsStatusTest {
                   assertThat(status().err())
                       .contains(backups + " holds the backups", "kv restore"));
     } finally {
-      starter.interrupt();
+
       starter.join();
     }
   }

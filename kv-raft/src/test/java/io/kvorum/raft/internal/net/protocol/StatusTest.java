@@ -129,7 +129,9 @@ final class StatusTest {
     try (Stream<Path> files = Files.walk(root)) {
       for (Path file : files.toList()) {
         String name = root.relativize(file).toString().replace('/', '.').replace('\\', '.');
-        if (name.startsWith("io.kvorum.api.") && name.endsWith("Exception.class")) {
+        if (name.startsWith("io.kvorum.api.")
+            && !name.contains(".internal.")
+            && name.endsWith("Exception.class")) {
           Class<?> type = load(name.substring(0, name.length() - ".class".length()));
           if (Modifier.isPublic(type.getModifiers()) && !Modifier.isAbstract(type.getModifiers())) {
             found.add(type);
