@@ -75,6 +75,12 @@ final class GroupsTest {
               .collect(Collectors.joining(","));
       hosts.forEach(node -> node.groups().add("orders", members));
       hosts.forEach(node -> node.groups().get("orders").awaitLeader(PATIENCE));
+      // Routes need the feature level, which rises only while all replicas run.
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () ->
+                  hosts.stream().allMatch(node -> node.groups().get("orders").featureLevel() > 1));
       hosts.forEach(node -> node.groups().remove("orders", false));
       hosts.subList(0, 2).forEach(node -> node.groups().add("orders", members));
 
