@@ -3,6 +3,7 @@ package io.kvorum.cli.queues;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.KvPage;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.cli.data.KeySpaceOptions;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.entries.InvalidInputException;
@@ -119,9 +120,14 @@ public final class QueuesCommand implements Callable<Integer> {
     }
     return options.run(
         (cluster, queue, jobs) -> {
+          // One snapshot, or a job that changes its state would be listed twice or not at all.
+          Jobs snapshot =
+              Catalogs.of(cluster.kv())
+                  .with(ReadOptions.at(cluster.timestamp(queue.keys())))
+                  .queue(queue.name());
           long printed = 0;
           for (JobState state : states == null ? List.of(JobState.values()) : states) {
-            printed += print(options, jobs, state, limit == null ? Long.MAX_VALUE : limit);
+            printed += print(options, snapshot, state, limit == null ? Long.MAX_VALUE : limit);
           }
           if (printed == 0) {
             options.terminal().say(queue + " has no such jobs");
