@@ -104,7 +104,10 @@ function tile({ id, address, error, facts: said }) {
       ["Disk", said.disk_low === "true" ? badge(`low ${free ?? ""}`, "bad") : free],
       ["Version", !error && (said.version ?? "0.5 or older")],
       ["Level", said.feature_level],
-      ["Reason", error ?? (!isReady && said.ready?.replace("no: ", ""))],
+      [
+        "Reason",
+        error?.split(`${address} `).at(-1) ?? (!isReady && said.ready?.replace("no: ", "")),
+      ],
     ]),
   );
 }
