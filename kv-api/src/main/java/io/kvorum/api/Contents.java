@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.Spliterator;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -35,30 +34,19 @@ final class Contents {
 
   private static final int MAX_DEPTH = 32;
 
-  private final boolean respectsOrder;
-
-  private Contents(boolean respectsOrder) {
-    this.respectsOrder = respectsOrder;
-  }
+  private Contents() {}
 
   /** Whether two values are equal both by {@code equals} and in all their fields. */
   static boolean areEqual(@Nullable Object one, @Nullable Object other) {
     return match(one, other) && Objects.deepEquals(one, other);
   }
 
-  /**
-   * As {@link #areEqual}, but a set or map that keeps its insertion order must have the same order.
-   */
-  static boolean areEqualInOrder(@Nullable Object one, @Nullable Object other) {
-    return new Contents(true).match(one, other, 0) && Objects.deepEquals(one, other);
-  }
-
   /** Whether two values are equal in all their fields. The order of a set or map is ignored. */
   static boolean match(@Nullable Object one, @Nullable Object other) {
-    return new Contents(false).match(one, other, 0);
+    return match(one, other, 0);
   }
 
-  private boolean match(@Nullable Object one, @Nullable Object other, int depth) {
+  private static boolean match(@Nullable Object one, @Nullable Object other, int depth) {
     if (one == other || one == null || other == null || depth > MAX_DEPTH) {
       return one == other;
     }
@@ -70,9 +58,7 @@ final class Contents {
           && map.entrySet().stream()
               .allMatch(entry -> match(entry.getValue(), second.get(entry.getKey()), depth + 1));
     }
-    if (one instanceof Set<?> set
-        && other instanceof Set<?> second
-        && !(respectsOrder && set.spliterator().hasCharacteristics(Spliterator.ORDERED))) {
+    if (one instanceof Set<?> set && other instanceof Set<?> second) {
       Map<Object, Object> twins = new HashMap<>();
       second.forEach(element -> twins.put(element, element));
       return set.equals(twins.keySet())
@@ -94,13 +80,13 @@ final class Contents {
   }
 
   /* A subclass of a container may have state besides its elements, which equals ignores. */
-  private boolean ownFieldsMatch(Object one, Object other, int depth) {
+  private static boolean ownFieldsMatch(Object one, Object other, int depth) {
     List<?> fields = fieldsOf(one);
     List<?> others = fieldsOf(other);
     return fields != null && others != null && matchInOrder(fields, others, depth);
   }
 
-  private boolean matchInOrder(Collection<?> one, Collection<?> other, int depth) {
+  private static boolean matchInOrder(Collection<?> one, Collection<?> other, int depth) {
     Iterator<?> others = other.iterator();
     for (Object element : one) {
       if (!others.hasNext() || !match(element, others.next(), depth)) {

@@ -6,15 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
@@ -59,20 +55,6 @@ class ContentsTest {
       assertThat(Contents.areEqual(wrap.apply(entity(1, 2)), wrap.apply(entity(1, 3)))).isFalse();
       assertThat(Contents.areEqual(wrap.apply(entity(1)), wrap.apply(entity(1, 2)))).isFalse();
     }
-  }
-
-  @Test
-  void aMirrorSeesAnotherOrderAsAChange() {
-    Map<Integer, Integer> ranking = new LinkedHashMap<>(Map.of(2, 0));
-    ranking.put(1, 0);
-    assertThat(Contents.areEqualInOrder(ranking, new LinkedHashMap<>(ranking))).isTrue();
-    assertThat(
-            Contents.areEqualInOrder(Collections.unmodifiableMap(ranking), new TreeMap<>(ranking)))
-        .isFalse();
-    assertThat(Contents.areEqualInOrder(entity(1, 2), entity(2, 1))).isFalse();
-    assertThat(
-            Contents.areEqualInOrder(new HashSet<>(List.of(0, 16)), new HashSet<>(List.of(16, 0))))
-        .isTrue();
   }
 
   private static Entity entity(Integer... elements) {
