@@ -34,14 +34,14 @@ let samples = [];
 let previous;
 
 /** @param {Survey} survey each group costs each of its nodes a call */
-const surveyPause = (survey) => Math.max(2000, 700 * survey.groups.length);
+const surveyPause = (survey) => Math.max(4000, 1500 * survey.groups.length);
 
 export const cluster = () => [
   heading("Cluster"),
-  panel("Problems", "problems", {}, problems, () => 10000),
+  panel("Problems", "problems", {}, problems, () => 30000),
   panel("Nodes and groups", "nodes", {}, picture, surveyPause),
-  panel("Backups", "backups", {}, backups, () => 30000),
-  panel("Locks", "locks", {}, locks),
+  panel("Backups", "backups", {}, backups, () => 60000),
+  panel("Locks", "locks", {}, locks, () => 15000),
 ];
 
 /** @param {Query} query */

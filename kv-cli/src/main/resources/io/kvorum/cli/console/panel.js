@@ -48,7 +48,7 @@ export function panel(
   call,
   query,
   render,
-  pause = (_, took) => Math.min(Math.max(5000, 30 * took), 30000),
+  pause = (_, took) => Math.min(Math.max(10000, 50 * took), 30000),
 ) {
   const { signal } = view;
   const asOf = el("small", {});
