@@ -16,10 +16,10 @@ import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.backup.BackupArchiver;
+import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
 import io.kvorum.raft.internal.node.NodeLifecycle;
-import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
@@ -346,7 +346,7 @@ public final class KvNode implements AutoCloseable {
     return lifecycle
         .node()
         .extension()
-        .keepClusterBackups(folder, every, new BackupArchiver.Retention(keep, olderThan));
+        .keepClusterBackups(folder, every, new BackupKeeper.Retention(keep, olderThan));
   }
 
   /**

@@ -10,25 +10,25 @@ import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.api.internal.StackReserve;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.interpret.InterpreterLimits;
-import io.kvorum.raft.internal.cluster.services.RestoredDirectory;
+import io.kvorum.raft.internal.cluster.restore.RestoredDirectory;
 import io.kvorum.raft.internal.group.clock.MovableClock;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.write.LeaderRoute;
 import io.kvorum.raft.internal.net.tls.Tls;
 import io.kvorum.raft.internal.net.tls.Transport;
 import io.kvorum.raft.internal.net.tls.Wiretap;
-import io.kvorum.raft.internal.node.bootstrap.Bootstrap;
-import io.kvorum.raft.internal.node.bootstrap.DataDirectory;
-import io.kvorum.raft.internal.node.bootstrap.DefaultId;
-import io.kvorum.raft.internal.node.bootstrap.Environment;
-import io.kvorum.raft.internal.node.bootstrap.Founding;
-import io.kvorum.raft.internal.node.bootstrap.GroupProfile;
-import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
-import io.kvorum.raft.internal.node.bootstrap.ManualRemovals;
-import io.kvorum.raft.internal.node.bootstrap.Member;
-import io.kvorum.raft.internal.node.bootstrap.MemberNames;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
-import io.kvorum.raft.internal.node.bootstrap.Startup;
+import io.kvorum.raft.internal.node.resources.Bootstrap;
+import io.kvorum.raft.internal.node.resources.Environment;
+import io.kvorum.raft.internal.node.resources.Founding;
+import io.kvorum.raft.internal.node.resources.GroupProfile;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
+import io.kvorum.raft.internal.node.resources.ManualRemovals;
+import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.NodeSettings;
+import io.kvorum.raft.internal.node.resources.Startup;
+import io.kvorum.raft.internal.node.startup.DefaultId;
+import io.kvorum.raft.internal.node.startup.MemberNames;
+import io.kvorum.raft.internal.node.startup.StartPlan;
 import io.kvorum.raft.internal.ratis.RatisEnvironment;
 import io.kvorum.raft.internal.ratis.RatisLogLevels;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -434,7 +434,7 @@ final class NodeBuilder
   public void init() {
     StackReserve.check();
     environment.checkLibraries();
-    DataDirectory.init(settings());
+    StartPlan.init(settings());
   }
 
   @Override

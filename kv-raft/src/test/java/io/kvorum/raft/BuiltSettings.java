@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
-import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
 
 /** The settings of a builder, for tests in other packages. */
 public final class BuiltSettings {

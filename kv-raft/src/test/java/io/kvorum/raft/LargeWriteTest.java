@@ -8,7 +8,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.client.LargeWrite;
+import io.kvorum.raft.internal.client.group.LargeWrite;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;

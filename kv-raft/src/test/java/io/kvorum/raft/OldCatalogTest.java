@@ -14,7 +14,7 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.cluster.shard.PieceUnderWay;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.node.NodeExtension;

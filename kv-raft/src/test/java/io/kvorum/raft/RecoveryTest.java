@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreLockedException;
-import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
+import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.raft.internal.group.log.StoredMembers;
-import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
+import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.StringReader;

@@ -13,7 +13,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.CallThreads;

@@ -5,7 +5,7 @@ import static io.kvorum.raft.ThreeGroups.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.raft.internal.client.BarrierCalls;
+import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.node.replica.LocalGroup;
 import java.nio.file.Path;
 import java.time.Duration;

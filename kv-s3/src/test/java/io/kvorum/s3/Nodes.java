@@ -8,7 +8,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.backup.Restore;
+import io.kvorum.raft.internal.cluster.restore.Restore;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;

@@ -7,7 +7,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.TlsProperties;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.resources.NodeSettings;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.group.clock.MovableClock;
-import io.kvorum.raft.internal.node.bootstrap.ManualRemovals;
+import io.kvorum.raft.internal.node.resources.ManualRemovals;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -46,18 +46,20 @@ final class NodeRules {
           "group.disk",
           "group.health",
           "backup",
+          "client.group",
           "client.txn",
           "client",
           "client.remote",
           "node.service",
-          "node.bootstrap",
+          "node.resources",
           "node.replica",
+          "node.startup",
           "node",
           "ratis",
           "cluster.placement",
           "cluster.shard",
           "cluster cluster.admin",
-          "cluster.diagnosis",
+          "cluster.diagnosis cluster.restore",
           "cluster.services");
 
   @ArchTest
@@ -168,10 +170,7 @@ final class NodeRules {
     noClasses()
         .that()
         .resideInAnyPackage(
-            INTERNAL + "client",
-            INTERNAL + "client.remote",
-            INTERNAL + "cluster.admin",
-            INTERNAL + "net.protocol")
+            INTERNAL + "client..", INTERNAL + "cluster.admin", INTERNAL + "net.protocol")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("io.kvorum.store.rocks..", INTERNAL + "node.replica")
@@ -182,7 +181,7 @@ final class NodeRules {
   void aNodeAndItsReplicasKnowNothingOfShardingPlacementOrBackups(JavaClasses product) {
     noClasses()
         .that()
-        .resideInAnyPackage(INTERNAL + "node", INTERNAL + "node.replica")
+        .resideInAnyPackage(INTERNAL + "node", INTERNAL + "node.startup", INTERNAL + "node.replica")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(

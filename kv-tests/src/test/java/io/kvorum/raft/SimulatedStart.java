@@ -3,7 +3,7 @@ package io.kvorum.raft;
 
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.rpc.Network;
-import io.kvorum.raft.internal.node.bootstrap.Environment;
+import io.kvorum.raft.internal.node.resources.Environment;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.lang.ref.Reference;
 import java.lang.reflect.Field;

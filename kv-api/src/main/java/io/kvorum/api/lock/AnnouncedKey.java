@@ -37,8 +37,8 @@ final class AnnouncedKey extends Entry {
   /**
    * @param newest the lease's most recently started entry for each key
    */
-  AnnouncedKey(LeaseRenewer keeper, MapEntryBytes bytes, Map<ByteBuffer, AnnouncedKey> newest) {
-    super(keeper, keeper.nextId());
+  AnnouncedKey(LeaseRenewer renewer, MapEntryBytes bytes, Map<ByteBuffer, AnnouncedKey> newest) {
+    super(renewer, renewer.nextId());
     this.bytes = bytes;
     this.newest = newest;
   }
@@ -49,11 +49,11 @@ final class AnnouncedKey extends Entry {
 
   void start() {
     predecessor = newest.put(key(), this);
-    var unused = left.thenRun(() -> keeper.run(this::forget));
+    var unused = left.thenRun(() -> renewer.run(this::forget));
     if (predecessor == null) {
-      keeper.send(this);
+      renewer.send(this);
     } else { // in the order of the calls
-      var unusedToo = predecessor.written.whenComplete((done, why) -> keeper.send(this));
+      var unusedToo = predecessor.written.whenComplete((done, why) -> renewer.send(this));
     }
   }
 
@@ -91,11 +91,11 @@ final class AnnouncedKey extends Entry {
   @Override
   void answered(StepResult result, Validity validity) {
     if (result.kind() != StepResult.Kind.DONE) {
-      keeper.leave(this); // the guard failed, or another program has written
+      renewer.leave(this); // the guard failed, or another program has written
     } else if (!isWritten) {
       isWritten = true;
       for (AnnouncedKey old = predecessor; old != null; old = old.predecessor) {
-        keeper.remove(old);
+        renewer.remove(old);
       }
       predecessor = null;
       written.complete(null);
@@ -105,25 +105,27 @@ final class AnnouncedKey extends Entry {
   @Override
   void failed(RuntimeException why) {
     if (!isWritten
-        && (!keeper.mayPass(why) || why instanceof DiskFullException || keeper.isTimedOut(begun))) {
+        && (!renewer.mayPass(why)
+            || why instanceof DiskFullException
+            || renewer.isTimedOut(begun))) {
       giveUp(why);
     }
   }
 
   private void giveUp(RuntimeException why) {
     var unused = left.thenRun(() -> written.completeExceptionally(why));
-    keeper.leave(this);
+    renewer.leave(this);
   }
 
   @Override
   void tick(long now) {
-    if (!isWritten && keeper.isTimedOut(begun)) {
+    if (!isWritten && renewer.isTimedOut(begun)) {
       String why = "the store did not answer in time";
       written.completeExceptionally(
           isUnderWay || mayBeStored
-              ? new OutcomeUnknownException(why + "; the entry is withdrawn", keeper.trouble())
-              : new UnavailableException(why, keeper.trouble()));
-      keeper.leave(this);
+              ? new OutcomeUnknownException(why + "; the entry is withdrawn", renewer.trouble())
+              : new UnavailableException(why, renewer.trouble()));
+      renewer.leave(this);
     }
   }
 
@@ -133,7 +135,7 @@ final class AnnouncedKey extends Entry {
    *
    * @param entries of one group
    */
-  static void check(LeaseRenewer keeper, List<Entry> entries) {
+  static void check(LeaseRenewer renewer, List<Entry> entries) {
     List<AnnouncedKey> due = new ArrayList<>();
     for (Entry entry : entries) {
       if (entry instanceof AnnouncedKey one
@@ -149,8 +151,8 @@ final class AnnouncedKey extends Entry {
       some.forEach(one -> one.isChecking = true);
       List<byte[]> keys = some.stream().map(one -> one.bytes.key()).toList();
       CompletableFuture<?> unused =
-          LeaseRenewer.caught(() -> keeper.kv.transactAsync(tx -> tx.getAll(keys)))
-              .whenComplete((found, error) -> keeper.run(() -> checked(some, found)));
+          LeaseRenewer.caught(() -> renewer.kv.transactAsync(tx -> tx.getAll(keys)))
+              .whenComplete((found, error) -> renewer.run(() -> checked(some, found)));
     }
   }
 
@@ -168,14 +170,14 @@ final class AnnouncedKey extends Entry {
     boolean differs =
         stored == null || stored.isLarge() || !Arrays.equals(stored.value(), bytes.value());
     if (differs && newest.get(key()) == this) {
-      keeper.send(this);
+      renewer.send(this);
     }
   }
 
   @Override
   void close() {
     if (isWritten) {
-      keeper.leave(this);
+      renewer.leave(this);
     } else {
       giveUp(Lease.closed());
     }

@@ -49,6 +49,6 @@ public final class Announcement<V> implements AutoCloseable {
     StackReserve.check();
     isClosed = true;
     AnnouncedKey last = entry;
-    last.keeper.runAndAwait(last::close, last.left);
+    last.renewer.runAndAwait(last::close, last.left);
   }
 }

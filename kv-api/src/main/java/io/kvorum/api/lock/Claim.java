@@ -31,7 +31,8 @@ final class Claim extends Entry {
    * @param permits how many seats the lock has
    * @param longestWait zero for a single attempt
    */
-  record Wish(String lock, int permits, String holder, Duration longestWait, Purpose purpose) {}
+  record LockRequest(
+      String lock, int permits, String holder, Duration longestWait, Purpose purpose) {}
 
   enum Purpose {
     LOCK,
@@ -44,7 +45,7 @@ final class Claim extends Entry {
   /** How long the exception of a busy lock waits for the names of the holders. */
   private static final Duration HOLDERS_TIMEOUT = Duration.ofSeconds(1);
 
-  private final Wish wish;
+  private final LockRequest request;
   private final Executor answers;
   private final long begun = System.nanoTime();
   private final CompletableFuture<HeldLock> result = new CompletableFuture<>();
@@ -77,13 +78,13 @@ final class Claim extends Entry {
   /**
    * @param answers completes the result
    */
-  Claim(LeaseRenewer keeper, Wish wish, Executor answers) {
+  Claim(LeaseRenewer renewer, LockRequest request, Executor answers) {
     super(
-        keeper,
-        wish.purpose() == Purpose.ELECTION
-            ? LockKeys.ofCandidate(keeper.nextId())
-            : keeper.nextId());
-    this.wish = wish;
+        renewer,
+        request.purpose() == Purpose.ELECTION
+            ? LockKeys.ofCandidate(renewer.nextId())
+            : renewer.nextId());
+    this.request = request;
     this.answers = answers;
   }
 
@@ -92,23 +93,23 @@ final class Claim extends Entry {
     return result;
   }
 
-  Wish wish() {
-    return wish;
+  LockRequest request() {
+    return request;
   }
 
   void start() {
     if (waits()) {
-      keeper.handovers.add(id, granted -> keeper.run(() -> handedOver(granted)));
-      alarm = keeper.later(wish.longestWait().toNanos(), this::waitIsOver);
+      renewer.handovers.add(id, granted -> renewer.run(() -> handedOver(granted)));
+      alarm = renewer.later(request.longestWait().toNanos(), this::waitIsOver);
     }
     var unused =
         result.whenComplete(
             (held, why) -> {
               if (why != null) {
-                keeper.run(this::giveBack);
+                renewer.run(this::giveBack);
               }
             });
-    keeper.send(this);
+    renewer.send(this);
   }
 
   /** Whether the claim waits in the queue of its lock. */
@@ -117,7 +118,7 @@ final class Claim extends Entry {
   }
 
   private boolean waits() {
-    return !wish.longestWait().isZero();
+    return !request.longestWait().isZero();
   }
 
   @Override
@@ -128,13 +129,14 @@ final class Claim extends Entry {
   @Override
   LeaseStep stay() {
     return lock == null
-        ? new LeaseStep.Acquire(id, wish.lock(), wish.permits(), wish.holder(), waits(), since)
-        : new LeaseStep.Keep(id, wish.lock(), wish.permits(), lock.seat());
+        ? new LeaseStep.Acquire(
+            id, request.lock(), request.permits(), request.holder(), waits(), since)
+        : new LeaseStep.Keep(id, request.lock(), request.permits(), lock.seat());
   }
 
   @Override
   LeaseStep leave() {
-    return new LeaseStep.Release(id, wish.lock(), wish.permits(), since);
+    return new LeaseStep.Release(id, request.lock(), request.permits(), since);
   }
 
   // ---- answers -------------------------------------------------------------------------------
@@ -146,7 +148,7 @@ final class Claim extends Entry {
       case HELD -> held(answer, validity);
       case WAITING -> waiting(answer.timestamp(), validity);
       case BUSY -> {
-        keeper.remove(this);
+        renewer.remove(this);
         fail(busy());
       }
       default -> lose(Loss.REVOKED);
@@ -164,7 +166,7 @@ final class Claim extends Entry {
     } else if (!validity.lasts()) {
       trouble = new UnavailableException("the answer came too late to rely on the lock", null);
       queued = null;
-      keeper.send(this);
+      renewer.send(this);
       failed(trouble);
     } else {
       HeldLock held = new HeldLock(this, answer.seat(), answer.timestamp(), validity);
@@ -173,7 +175,7 @@ final class Claim extends Entry {
       answers.execute(
           () -> {
             if (!result.complete(held)) {
-              keeper.run(this::giveBack);
+              renewer.run(this::giveBack);
             }
           });
     }
@@ -192,13 +194,13 @@ final class Claim extends Entry {
     } else if (isWaitOver()) {
       giveUp(busy());
     } else {
-      if (endCount == null && wish.purpose() == Purpose.LOCK) {
-        endCount = keeper.countWaiter();
+      if (endCount == null && request.purpose() == Purpose.LOCK) {
+        endCount = renewer.countWaiter();
       }
       if (!isAttached) {
-        keeper.handovers.addUnattached(id, wish.lock(), () -> keeper.run(this::seatIsFree));
+        renewer.handovers.addUnattached(id, request.lock(), () -> renewer.run(this::seatIsFree));
       }
-      keeper.handovers.follow(keeper.kv, queuedTs);
+      renewer.handovers.follow(renewer.kv, queuedTs);
     }
   }
 
@@ -210,14 +212,14 @@ final class Claim extends Entry {
       held(granted, queued);
     } else {
       queued = null;
-      keeper.send(this); // a transaction has written the seat, with a time to live of its own
+      renewer.send(this); // a transaction has written the seat, with a time to live of its own
     }
   }
 
   private void seatIsFree() {
     if (queued != null && !isAttached) {
       queued = null;
-      keeper.send(this);
+      renewer.send(this);
     }
   }
 
@@ -228,9 +230,9 @@ final class Claim extends Entry {
       return; // the validity of the lock decides
     }
     boolean isFirstLook = since == 0;
-    if (!keeper.mayPass(why) || (isFirstLook && why instanceof DiskFullException)) {
+    if (!renewer.mayPass(why) || (isFirstLook && why instanceof DiskFullException)) {
       giveUp(why instanceof OutcomeUnknownException ? LeaseRenewer.nothingDone(why) : why);
-    } else if (isWaitOver() && (!isFirstLook || keeper.isTimedOut(begun))) {
+    } else if (isWaitOver() && (!isFirstLook || renewer.isTimedOut(begun))) {
       giveUp(LeaseRenewer.nothingDone(why));
     }
   }
@@ -251,18 +253,18 @@ final class Claim extends Entry {
   void tick(long now) {
     if (lock != null && !lock.isHeld()) {
       lose(Loss.NOT_RENEWED);
-    } else if (lock == null && keeper.hasStopped()) {
+    } else if (lock == null && renewer.hasStopped()) {
       giveUp(new UnavailableException("the replica has stopped", trouble));
-    } else if (lock == null && since == 0 && isWaitOver() && keeper.isTimedOut(begun)) {
-      fail(new UnavailableException("the store did not answer in time", keeper.trouble()));
+    } else if (lock == null && since == 0 && isWaitOver() && renewer.isTimedOut(begun)) {
+      fail(new UnavailableException("the store did not answer in time", renewer.trouble()));
       giveBack();
     } else if (lock == null && queued != null) {
-      keeper.handovers.follow(keeper.kv, queued.commitTs());
+      renewer.handovers.follow(renewer.kv, queued.commitTs());
     }
   }
 
   private boolean isWaitOver() {
-    return System.nanoTime() - begun >= wish.longestWait().toNanos();
+    return System.nanoTime() - begun >= request.longestWait().toNanos();
   }
 
   /* The first attempt continues until it has a response, however short the wait is. */
@@ -272,14 +274,14 @@ final class Claim extends Entry {
     } else if (trouble != null) {
       failed(trouble);
     } else if (queued != null && !queued.lasts()) {
-      giveUp(new UnavailableException("the store was not reached", keeper.trouble()));
+      giveUp(new UnavailableException("the store was not reached", renewer.trouble()));
     } else if (since != 0) {
       giveUp(busy());
     }
   }
 
   private LockBusyException busy() {
-    return new LockBusyException(wish.lock(), wish.longestWait());
+    return new LockBusyException(request.lock(), request.longestWait());
   }
 
   // ---- ends ----------------------------------------------------------------------------------
@@ -295,17 +297,18 @@ final class Claim extends Entry {
   private void fail(RuntimeException why) {
     stopWaiting();
     CompletableFuture<RuntimeException> told =
-        why instanceof LockBusyException && wish.purpose() != Purpose.TRY
+        why instanceof LockBusyException && request.purpose() != Purpose.TRY
             ? busyWithHolders().exceptionally(unread -> why)
             : CompletableFuture.completedFuture(why);
     var unused = told.thenAcceptAsync(result::completeExceptionally, answers);
   }
 
   private CompletableFuture<RuntimeException> busyWithHolders() {
-    KeyRange seats = LockKeys.seats(wish.lock());
+    KeyRange seats = LockKeys.seats(request.lock());
     return LeaseRenewer.caught(
-            () -> keeper.kv.withTimeout(HOLDERS_TIMEOUT).scanAsync(seats, wish.permits()))
-        .thenApply(found -> new LockBusyException(wish.lock(), wish.longestWait(), holders(found)));
+            () -> renewer.kv.withTimeout(HOLDERS_TIMEOUT).scanAsync(seats, request.permits()))
+        .thenApply(
+            found -> new LockBusyException(request.lock(), request.longestWait(), holders(found)));
   }
 
   private static List<String> holders(List<KeyValue> seats) {
@@ -320,7 +323,7 @@ final class Claim extends Entry {
 
   private void lose(Loss loss) {
     if (lock != null && lock.lose()) {
-      keeper.noteLoss(loss, wish.lock());
+      renewer.noteLoss(loss, request.lock());
     }
     giveBack();
   }
@@ -328,12 +331,12 @@ final class Claim extends Entry {
   /** Takes the seat or ticket out of the store. */
   void giveBack() {
     stopWaiting();
-    keeper.leave(this);
+    renewer.leave(this);
   }
 
   private void stopWaiting() {
     queued = null;
-    keeper.handovers.remove(id);
+    renewer.handovers.remove(id);
     if (endCount != null) {
       endCount.run();
       endCount = null;

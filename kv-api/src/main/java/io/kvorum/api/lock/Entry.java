@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 abstract sealed class Entry permits Claim, AnnouncedKey {
 
-  final LeaseRenewer keeper;
+  final LeaseRenewer renewer;
   final UUID id;
 
   /** Completes once the entry is removed from the store, or the removal has timed out. */
@@ -47,8 +47,8 @@ abstract sealed class Entry permits Claim, AnnouncedKey {
   /** When the entry's last step was sent. */
   long sent;
 
-  Entry(LeaseRenewer keeper, UUID id) {
-    this.keeper = keeper;
+  Entry(LeaseRenewer renewer, UUID id) {
+    this.renewer = renewer;
     this.id = id;
   }
 

@@ -55,7 +55,7 @@ public final class HeldLock implements Guard, AutoCloseable {
 
   HeldLock(Claim claim, int seat, long token, Validity validity) {
     this.claim = claim;
-    this.seat = new SeatKey(claim.wish().lock(), seat);
+    this.seat = new SeatKey(claim.request().lock(), seat);
     this.token = token;
     this.validity = validity;
   }
@@ -117,7 +117,7 @@ public final class HeldLock implements Guard, AutoCloseable {
   @Override
   public void check(Transaction transaction) {
     Seat found = isHeld() ? LockTable.seat(transaction, seat) : null;
-    if (found == null && isHeld() && !claim.keeper.kv.owns(transaction)) {
+    if (found == null && isHeld() && !claim.renewer.kv.owns(transaction)) {
       throw new InvalidArgumentException(
           "the lock \"" + name() + "\" is of another store, so it cannot guard this write");
     } else if (found == null || !found.owner().equals(claim.id)) {
@@ -140,7 +140,7 @@ public final class HeldLock implements Guard, AutoCloseable {
       state = State.RELEASED;
       listeners.clear();
     }
-    claim.keeper.runAndAwait(claim::giveBack, claim.left);
+    claim.renewer.runAndAwait(claim::giveBack, claim.left);
   }
 
   int seat() {

@@ -13,8 +13,8 @@ import io.kvorum.api.internal.LockKeys.SeatKey;
 import io.kvorum.api.internal.LockKeys.Ticket;
 import io.kvorum.api.internal.RetryLoop;
 import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.lock.Claim.LockRequest;
 import io.kvorum.api.lock.Claim.Purpose;
-import io.kvorum.api.lock.Claim.Wish;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
@@ -75,14 +75,14 @@ public final class Lease implements AutoCloseable {
   static final Executor CALLBACKS = Executors.newCachedThreadPool(daemons("kvorum-lease-callback"));
 
   private final ReplicatedKv kv;
-  private final LeaseRenewer keeper;
+  private final LeaseRenewer renewer;
 
   /** Of the keeper's thread. */
   private final Map<ByteBuffer, AnnouncedKey> announced = new HashMap<>();
 
   private Lease(ReplicatedKv kv, Duration timeToLive) {
     this.kv = kv;
-    this.keeper = new LeaseRenewer(kv, timeToLive);
+    this.renewer = new LeaseRenewer(kv, timeToLive);
   }
 
   /**
@@ -114,7 +114,7 @@ public final class Lease implements AutoCloseable {
    * @throws UnavailableException if the store was not reached in time
    */
   public HeldLock lock(String name, Duration wait) {
-    return take(new Wish(name, 1, keeper.owner(), wait, Purpose.LOCK));
+    return take(new LockRequest(name, 1, renewer.owner(), wait, Purpose.LOCK));
   }
 
   /** Takes a lock if it is free now; null if it is not. */
@@ -124,7 +124,7 @@ public final class Lease implements AutoCloseable {
 
   /** See {@link #lock}. Cancel the future to give up. */
   public CompletableFuture<HeldLock> lockAsync(String name, Duration wait) {
-    return claim(new Wish(name, 1, keeper.owner(), wait, Purpose.LOCK), CALLBACKS);
+    return claim(new LockRequest(name, 1, renewer.owner(), wait, Purpose.LOCK), CALLBACKS);
   }
 
   /**
@@ -134,13 +134,13 @@ public final class Lease implements AutoCloseable {
    * @throws InvalidArgumentException if the name is in use with another number
    */
   public HeldLock permit(String semaphore, int permits, Duration wait) {
-    return take(new Wish(semaphore, permits, keeper.owner(), wait, Purpose.LOCK));
+    return take(new LockRequest(semaphore, permits, renewer.owner(), wait, Purpose.LOCK));
   }
 
   /** Takes a permit if one is free now; null if none is. See {@link #permit}. */
   public @Nullable HeldLock tryPermit(String semaphore, int permits) {
     try {
-      return take(new Wish(semaphore, permits, keeper.owner(), Duration.ZERO, Purpose.TRY));
+      return take(new LockRequest(semaphore, permits, renewer.owner(), Duration.ZERO, Purpose.TRY));
     } catch (LockBusyException e) {
       return null;
     }
@@ -153,7 +153,7 @@ public final class Lease implements AutoCloseable {
    */
   public HeldLock lead(String election, String candidate, Duration wait) {
     given(candidate, "candidate");
-    return take(new Wish(election, 1, candidate, wait, Purpose.ELECTION));
+    return take(new LockRequest(election, 1, candidate, wait, Purpose.ELECTION));
   }
 
   /**
@@ -177,9 +177,9 @@ public final class Lease implements AutoCloseable {
     given(task, "task");
     LeaderLoop loop =
         new LeaderLoop(
-            keeper, () -> lead(election, candidate, MAX_WAIT), checked(pause, "pause"), task);
-    checkClaim("runAsLeader", election, candidate, keeper.nextId());
-    if (keeper.isClosing()) {
+            renewer, () -> lead(election, candidate, MAX_WAIT), checked(pause, "pause"), task);
+    checkClaim("runAsLeader", election, candidate, renewer.nextId());
+    if (renewer.isClosing()) {
       throw closed();
     }
     return RetryLoop.start("kvorum-leader-" + election, kv, loop);
@@ -220,9 +220,9 @@ public final class Lease implements AutoCloseable {
   }
 
   private AnnouncedKey announce(MapEntryBytes bytes) {
-    keeper.checkCall("announce", bytes.key(), bytes.value());
-    AnnouncedKey entry = new AnnouncedKey(keeper, bytes, announced);
-    keeper.add(entry, entry::start);
+    renewer.checkCall("announce", bytes.key(), bytes.value());
+    AnnouncedKey entry = new AnnouncedKey(renewer, bytes, announced);
+    renewer.add(entry, entry::start);
     try {
       entry.written.join();
       return entry;
@@ -240,29 +240,29 @@ public final class Lease implements AutoCloseable {
   @Override
   public void close() {
     StackReserve.check();
-    keeper.close();
+    renewer.close();
   }
 
-  private CompletableFuture<HeldLock> claim(Wish wish, Executor answers) {
+  private CompletableFuture<HeldLock> claim(LockRequest request, Executor answers) {
     StackReserve.check();
-    given(wish.lock(), "name");
-    if (wish.permits() < 1 || wish.permits() > MOST_PERMITS) {
+    given(request.lock(), "name");
+    if (request.permits() < 1 || request.permits() > MOST_PERMITS) {
       throw new InvalidArgumentException(
-          "permits is " + wish.permits() + ", allowed are 1 to " + MOST_PERMITS);
+          "permits is " + request.permits() + ", allowed are 1 to " + MOST_PERMITS);
     }
-    Duration unused = checked(wish.longestWait(), "wait");
-    Claim claim = new Claim(keeper, wish, answers);
-    checkClaim("lock", wish.lock(), wish.holder(), claim.id);
-    keeper.add(claim, claim::start);
+    Duration unused = checked(request.longestWait(), "wait");
+    Claim claim = new Claim(renewer, request, answers);
+    checkClaim("lock", request.lock(), request.holder(), claim.id);
+    renewer.add(claim, claim::start);
     return claim.result();
   }
 
   private void checkClaim(String call, String name, String holder, UUID id) {
-    keeper.checkCall(call, new Ticket(name, 0, id).encode(), new Seat(id, holder, 0).encode());
+    renewer.checkCall(call, new Ticket(name, 0, id).encode(), new Seat(id, holder, 0).encode());
   }
 
-  private HeldLock take(Wish wish) {
-    CompletableFuture<HeldLock> claimed = claim(wish, Runnable::run);
+  private HeldLock take(LockRequest request) {
+    CompletableFuture<HeldLock> claimed = claim(request, Runnable::run);
     try {
       return claimed.get();
     } catch (InterruptedException e) {

@@ -34,7 +34,7 @@ final class LogChannel implements Channel {
   private static final Duration SHORTEST = Duration.ofSeconds(2);
   private static final Duration LONGEST = Duration.ofSeconds(30);
 
-  private final LeaseRenewer keeper;
+  private final LeaseRenewer renewer;
   private final LeaseLog log;
   private final String group;
   private final Duration timeout;
@@ -51,12 +51,12 @@ final class LogChannel implements Channel {
   /** The disk is low: the next batch renews and releases only, so that it is accepted. */
   private boolean addsNothing;
 
-  LogChannel(LeaseRenewer keeper, LeaseLog log, String group) {
-    this.keeper = keeper;
+  LogChannel(LeaseRenewer renewer, LeaseLog log, String group) {
+    this.renewer = renewer;
     this.log = log;
     this.group = group;
-    this.validity = new Validity(keeper::now);
-    Duration half = keeper.timeToLive.dividedBy(2);
+    this.validity = new Validity(renewer::now);
+    Duration half = renewer.timeToLive.dividedBy(2);
     this.timeout = Collections.min(List.of(Collections.max(List.of(half, SHORTEST)), LONGEST));
   }
 
@@ -64,13 +64,13 @@ final class LogChannel implements Channel {
   public void add(Entry entry) {
     queue.add(entry);
     if (queue.size() == 1 && !isUnderWay) {
-      keeper.run(this::send); // after what is waiting for the thread, which may add more
+      renewer.run(this::send); // after what is waiting for the thread, which may add more
     }
   }
 
   /** Renews the lease if that is due; called while the channel has entries. */
   void renew(long now) {
-    if (!isUnderWay && keeper.isRenewalDue(confirmedSent, now)) {
+    if (!isUnderWay && renewer.isRenewalDue(confirmedSent, now)) {
       wantsRenewal = true;
       send();
     }
@@ -82,7 +82,7 @@ final class LogChannel implements Channel {
 
   /** Ends a lease that has no entries left in this group. If that fails, its record expires. */
   void endEmpty() {
-    if (acknowledged != 0 && keeper.entriesOf(this).isEmpty()) {
+    if (acknowledged != 0 && renewer.entriesOf(this).isEmpty()) {
       LeaseBatch end = batch(List.of(), true);
       beginAnew();
       CompletableFuture<?> unused = LeaseRenewer.caught(() -> log.submit(group, end, timeout));
@@ -90,7 +90,7 @@ final class LogChannel implements Channel {
   }
 
   private LeaseBatch batch(List<LeaseStep> steps, boolean ends) {
-    long millis = keeper.timeToLive.toMillis();
+    long millis = renewer.timeToLive.toMillis();
     return new LeaseBatch(lease, ++sequence, acknowledged, millis, log.owner(), steps, ends);
   }
 
@@ -101,8 +101,9 @@ final class LogChannel implements Channel {
     List<Entry> entries = new ArrayList<>();
     List<LeaseStep> steps = new ArrayList<>();
     List<Entry> ending = new ArrayList<>();
-    take(entries, steps, keeper.isEnding() ? ending : null);
-    boolean ends = keeper.isEnding() && queue.isEmpty() && !(entries.isEmpty() && ending.isEmpty());
+    take(entries, steps, renewer.isEnding() ? ending : null);
+    boolean ends =
+        renewer.isEnding() && queue.isEmpty() && !(entries.isEmpty() && ending.isEmpty());
     if (!ends) {
       queue.addAll(ending);
       ending.clear();
@@ -115,7 +116,7 @@ final class LogChannel implements Channel {
       return;
     }
     LeaseBatch batch = batch(steps, ends);
-    long sent = keeper.now();
+    long sent = renewer.now();
     isUnderWay = true;
     wantsRenewal = false;
     addsNothing = false;
@@ -123,7 +124,7 @@ final class LogChannel implements Channel {
     CompletableFuture<?> unused =
         LeaseRenewer.caught(() -> log.submit(group, batch, timeout))
             .whenComplete(
-                (reply, error) -> keeper.run(() -> ended(batch, entries, sent, reply, error)));
+                (reply, error) -> renewer.run(() -> ended(batch, entries, sent, reply, error)));
   }
 
   /*
@@ -134,7 +135,7 @@ final class LogChannel implements Channel {
     long bytes = 0;
     for (int left = queue.size(); left > 0; left--) {
       Entry entry = queue.remove();
-      if (!keeper.has(entry)) {
+      if (!renewer.has(entry)) {
         continue;
       } else if (ending != null && entry.isAttached) {
         ending.add(entry);
@@ -149,7 +150,7 @@ final class LogChannel implements Channel {
         queue.add(entry);
       } else {
         entries.add(entry);
-        steps.add(keeper.stepOf(entry));
+        steps.add(renewer.stepOf(entry));
       }
     }
   }
@@ -187,8 +188,8 @@ final class LogChannel implements Channel {
                 new OverloadedException("the group has as many leases as it can", timeout));
         case ENDED -> {
           beginAnew();
-          keeper.entriesOf(this).forEach(entry -> keeper.detached(entry, true));
-          entries.forEach(keeper::again);
+          renewer.entriesOf(this).forEach(entry -> renewer.detached(entry, true));
+          entries.forEach(renewer::again);
         }
       }
     }
@@ -197,22 +198,22 @@ final class LogChannel implements Channel {
   }
 
   private void failed(LeaseBatch batch, List<Entry> entries, RuntimeException why) {
-    keeper.noteTrouble(why);
+    renewer.noteTrouble(why);
     boolean isForAdding =
         why instanceof DiskFullException && batch.steps().stream().anyMatch(LeaseStep::adds);
     addsNothing = isForAdding;
     wantsRenewal = isForAdding && acknowledged != 0;
     for (int i = 0; i < entries.size(); i++) {
       if (isForAdding && (i >= batch.steps().size() || !batch.steps().get(i).adds())) {
-        keeper.again(entries.get(i));
+        renewer.again(entries.get(i));
       } else {
-        keeper.failed(entries.get(i), why);
+        renewer.failed(entries.get(i), why);
       }
     }
-    for (Entry entry : keeper.entriesOf(this)) { // this group may never report their move
-      if ((!entry.isSending || entries.contains(entry)) && keeper.hasMoved(entry)) {
+    for (Entry entry : renewer.entriesOf(this)) { // this group may never report their move
+      if ((!entry.isSending || entries.contains(entry)) && renewer.hasMoved(entry)) {
         entry.channel = null;
-        keeper.detached(entry, false);
+        renewer.detached(entry, false);
       }
     }
   }
@@ -221,9 +222,9 @@ final class LogChannel implements Channel {
     acknowledged = batch.sequence();
     confirmedSent = sent;
     for (StepResult notice : reply.notices()) { // first: this renewal does not cover them
-      Entry entry = keeper.find(notice.entry(), this);
+      Entry entry = renewer.find(notice.entry(), this);
       if (entry != null && notice.kind() == StepResult.Kind.DETACHED) {
-        keeper.detached(entry, false);
+        renewer.detached(entry, false);
       }
     }
     for (int i = 0; i < reply.results().size(); i++) {
@@ -232,19 +233,19 @@ final class LogChannel implements Channel {
         entries.get(i).detached(false);
       }
     }
-    Validity unused = validity.renewed(sent, keeper.timeToLive, reply.commitTs());
+    Validity unused = validity.renewed(sent, renewer.timeToLive, reply.commitTs());
     for (int i = 0; i < entries.size(); i++) {
       Entry entry = entries.get(i);
       if (i < batch.steps().size()) {
-        keeper.answered(entry, batch.steps().get(i), reply.results().get(i), validity, true);
+        renewer.answered(entry, batch.steps().get(i), reply.results().get(i), validity, true);
       } else if (entry.isAttached) {
-        keeper.remove(entry);
+        renewer.remove(entry);
       } else {
-        keeper.again(entry);
+        renewer.again(entry);
       }
     }
     for (StepResult notice : reply.notices()) {
-      Entry entry = keeper.find(notice.entry(), this);
+      Entry entry = renewer.find(notice.entry(), this);
       if (entry != null && notice.kind() == StepResult.Kind.HELD && !entry.isLeaving) {
         entry.answered(notice, validity);
       }
@@ -257,7 +258,7 @@ final class LogChannel implements Channel {
   /* The id of a lease that has ended is not used again. */
   private void beginAnew() {
     lease = UUID.randomUUID();
-    validity = new Validity(keeper::now);
+    validity = new Validity(renewer::now);
     acknowledged = 0;
   }
 }

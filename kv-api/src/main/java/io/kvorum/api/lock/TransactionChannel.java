@@ -45,7 +45,7 @@ final class TransactionChannel implements Channel {
   private static final int MAX_ALONE = 64;
   private static final int SHARED_BYTES = 1 << 20;
 
-  private final LeaseRenewer keeper;
+  private final LeaseRenewer renewer;
   private final ReplicatedKv kv;
   private final @Nullable LeaseLog log;
   private final LockTable table;
@@ -58,11 +58,11 @@ final class TransactionChannel implements Channel {
   /** Renewals that fail together. A guard may read in another group, which may be lost alone. */
   private record Lane(String group, boolean isGuarded) {}
 
-  TransactionChannel(LeaseRenewer keeper, ReplicatedKv kv, @Nullable LeaseLog log) {
-    this.keeper = keeper;
+  TransactionChannel(LeaseRenewer renewer, ReplicatedKv kv, @Nullable LeaseLog log) {
+    this.renewer = renewer;
     this.kv = kv;
     this.log = log;
-    this.table = new LockTable(keeper.timeToLive);
+    this.table = new LockTable(renewer.timeToLive);
   }
 
   @Override
@@ -72,7 +72,7 @@ final class TransactionChannel implements Channel {
     } else {
       others.add(entry);
     }
-    keeper.run(this::send);
+    renewer.run(this::send);
   }
 
   private Lane laneOf(Entry renewed) {
@@ -94,7 +94,7 @@ final class TransactionChannel implements Channel {
     renewals.forEach(this::renew);
     while (alone < MAX_ALONE && !others.isEmpty()) {
       Entry entry = others.remove();
-      if (keeper.has(entry)) {
+      if (renewer.has(entry)) {
         alone++;
         transact(kv, List.of(entry), () -> alone--);
       }
@@ -114,7 +114,8 @@ final class TransactionChannel implements Channel {
     }
     if (!shared.isEmpty()) {
       renewing.add(lane);
-      transact(kv.withTimeout(keeper.timeToLive.dividedBy(4)), shared, () -> renewing.remove(lane));
+      transact(
+          kv.withTimeout(renewer.timeToLive.dividedBy(4)), shared, () -> renewing.remove(lane));
     }
   }
 
@@ -126,7 +127,7 @@ final class TransactionChannel implements Channel {
   }
 
   private void transact(ReplicatedKv store, List<Entry> entries, Runnable freePlace) {
-    List<LeaseStep> steps = entries.stream().map(keeper::stepOf).toList();
+    List<LeaseStep> steps = entries.stream().map(renewer::stepOf).toList();
     AtomicLong begun = new AtomicLong();
     AtomicLong commitTs = new AtomicLong();
     AtomicReference<List<StepResult>> lastRun = new AtomicReference<>(List.of());
@@ -137,7 +138,7 @@ final class TransactionChannel implements Channel {
                     AsyncCall.answerOf(
                         store.transactAsync(
                             tx -> {
-                              begun.set(keeper.now());
+                              begun.set(renewer.now());
                               tx.onCommit(commit -> commitTs.set(commit.timestamp()));
                               List<StepResult> results = new ArrayList<>();
                               for (int i = 0; i < steps.size(); i++) {
@@ -150,7 +151,7 @@ final class TransactionChannel implements Channel {
             .exceptionallyCompose(error -> fenced(store, LeaseRenewer.cause(error)))
             .whenComplete(
                 (results, error) ->
-                    keeper.run(
+                    renewer.run(
                         () -> {
                           freePlace.run();
                           if (results == null) {
@@ -178,24 +179,24 @@ final class TransactionChannel implements Channel {
   }
 
   private void failed(List<Entry> entries, List<StepResult> lastRun, RuntimeException why) {
-    if (entries.get(0).guard() == null || keeper.mayPass(why)) { // else the guard has refused
-      keeper.noteTrouble(why);
+    if (entries.get(0).guard() == null || renewer.mayPass(why)) { // else the guard has refused
+      renewer.noteTrouble(why);
     }
     if (why instanceof OutcomeUnknownException && !lastRun.isEmpty()) {
       entries.get(0).mayHave(lastRun.get(0)); // a claim runs alone
     }
-    entries.forEach(entry -> keeper.failed(entry, why));
+    entries.forEach(entry -> renewer.failed(entry, why));
   }
 
   private void answered(
       List<Entry> entries, List<LeaseStep> steps, List<StepResult> results, long begun, long ts) {
-    Validity validity = new Validity(keeper::now).renewed(begun, keeper.timeToLive, ts);
+    Validity validity = new Validity(renewer::now).renewed(begun, renewer.timeToLive, ts);
     for (int i = 0; i < entries.size(); i++) {
       StepResult result = results.get(i);
       if (result.kind() == Kind.HELD) {
         result = StepResult.held(result.entry(), result.seat(), ts);
       }
-      keeper.answered(entries.get(i), steps.get(i), result, validity, false);
+      renewer.answered(entries.get(i), steps.get(i), result, validity, false);
     }
   }
 
@@ -216,7 +217,7 @@ final class TransactionChannel implements Channel {
       } else if (!announce.overwrites() && !(isOwn(tx, announce) && stands(guard, tx))) {
         return StepResult.of(step.entry(), Kind.LOST);
       }
-      tx.put(announce.key(), announce.value(), keeper.timeToLive);
+      tx.put(announce.key(), announce.value(), renewer.timeToLive);
     }
     return StepResult.of(step.entry(), Kind.DONE);
   }

@@ -15,7 +15,7 @@ import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.raft.internal.backup.CommitTimes;
-import io.kvorum.raft.internal.cluster.services.RestoredState;
+import io.kvorum.raft.internal.cluster.restore.RestoredState;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;

@@ -15,7 +15,7 @@ import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.backup.Restore;
+import io.kvorum.raft.internal.cluster.restore.Restore;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.ByteArrayInputStream;

@@ -51,7 +51,7 @@ final class KeeperCloseTest {
         .flatMap(Stream::of)
         .anyMatch(
             frame ->
-                frame.getClassName().endsWith(".BackupArchiver")
+                frame.getClassName().endsWith(".BackupKeeper")
                     && frame.getMethodName().equals("prune"));
   }
 }

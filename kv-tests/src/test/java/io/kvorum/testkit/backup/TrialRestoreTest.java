@@ -22,7 +22,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
+import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;

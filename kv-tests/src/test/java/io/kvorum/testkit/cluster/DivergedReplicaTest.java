@@ -21,7 +21,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.internal.group.log.StoredLog;
-import io.kvorum.raft.internal.node.bootstrap.ReplicaIdentity;
+import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.FreePorts;

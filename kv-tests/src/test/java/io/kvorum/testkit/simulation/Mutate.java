@@ -51,6 +51,7 @@ public final class Mutate {
           "group.write",
           "group.watch",
           "internal.client",
+          "client.group",
           "client.remote",
           "client.txn",
           "cluster.shard");

@@ -214,7 +214,7 @@ public final class BackupBlobs {
     return find(blob, directories).orElseThrow(() -> missing(blob, directories));
   }
 
-  static StoreCorruptException missing(Blob blob, List<Path> directories) {
+  public static StoreCorruptException missing(Blob blob, List<Path> directories) {
     return new StoreCorruptException(
         directories.stream()
             .map(directory -> directory.resolve(blob.sha256()))

@@ -59,7 +59,7 @@ public record BackupManifest(
   private static final String HEAD = "kvorum-backup 1\n";
 
   /** Whether the directory is a backup, and not a folder of backups. */
-  static boolean isBackup(Path dir) {
+  public static boolean isBackup(Path dir) {
     return Files.isRegularFile(dir.resolve(FILE)) && Files.isDirectory(dir.resolve(STORE));
   }
 
@@ -216,7 +216,7 @@ public record BackupManifest(
    * @param database is replaced
    * @throws StoreCorruptException naming a file that differs
    */
-  void copyStore(Path database) {
+  public void copyStore(Path database) {
     try {
       DurableFiles.deleteTree(database);
       DurableFiles.createClosed(database);

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * A backup as a stream: a snapshot stream of the store, preceded by the blobs that the store refers
  * to, if any. The package specifies the bytes.
  */
-final class BackupStream {
+public final class BackupStream {
 
   private static final Logger LOG = LoggerFactory.getLogger(BackupStream.class);
 
@@ -90,7 +90,8 @@ final class BackupStream {
    * @param in must support marks
    * @throws StoreCorruptException if a blob was cut or changed
    */
-  static void read(InputStream in, CheckpointableStore store, LocalBlobs blobs) throws IOException {
+  public static void read(InputStream in, CheckpointableStore store, LocalBlobs blobs)
+      throws IOException {
     in.mark(MAGIC.length);
     if (Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)) {
       try {

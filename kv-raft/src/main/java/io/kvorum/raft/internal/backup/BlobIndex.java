@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * The directories in which a backup or a folder has each blob. They are listed once, at the first
  * question, so a file may be gone since. One thread.
  */
-final class BlobIndex {
+public final class BlobIndex {
 
   private final Path folder;
   private final boolean isWhole;
   private @Nullable Map<String, List<Path>> directories; // by hash
 
-  BlobIndex(Path folder) {
+  public BlobIndex(Path folder) {
     this(folder, true);
   }
 
@@ -40,7 +40,7 @@ final class BlobIndex {
     return new BlobIndex(folder, false);
   }
 
-  List<Path> directories(Blob blob) throws IOException {
+  public List<Path> directories(Blob blob) throws IOException {
     if (directories == null) {
       Map<String, List<Path>> listed = new HashMap<>();
       for (Path file : files()) {

@@ -10,7 +10,7 @@ public final class CommitTimes {
   private CommitTimes() {}
 
   /** Whether a restore asks for this commit: by its timestamp, or by its time. */
-  static boolean names(long wanted, long commitTs) {
+  public static boolean names(long wanted, long commitTs) {
     return wanted == commitTs || wanted == LogTime.ofMillis(LogTime.millisOf(commitTs) + 1) - 1;
   }
 

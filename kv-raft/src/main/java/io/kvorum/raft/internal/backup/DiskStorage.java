@@ -78,7 +78,7 @@ final class DiskStorage implements BackupStorage {
   }
 
   /** Continues a file after its first bytes, and cuts off the rest. Makes a missing file. */
-  static Appender append(Path file, long keptBytes) throws IOException {
+  static FileAppender append(Path file, long keptBytes) throws IOException {
     FileChannel channel =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     try {
@@ -123,7 +123,7 @@ final class DiskStorage implements BackupStorage {
     CheckpointExport.deleteUnfinished(folder);
   }
 
-  private static final class FileEnd implements Appender {
+  private static final class FileEnd implements FileAppender {
 
     private final Path file;
     private final FileChannel channel;

@@ -81,12 +81,12 @@ public final class Folders {
   }
 
   /** Reads a folder without a lock. */
-  interface Reading<T> {
+  public interface Reading<T> {
     T run() throws IOException;
   }
 
   /** Repeats a reading that has missed files while backups were pruned: that is no damage. */
-  static <T> T despitePruning(Path folder, Reading<T> reading, Predicate<T> isSound)
+  public static <T> T despitePruning(Path folder, Reading<T> reading, Predicate<T> isSound)
       throws IOException {
     for (int repeats = 0; repeats < MOST_REPEATS; repeats++) {
       Set<Path> before = listing(folder);
@@ -182,7 +182,7 @@ public final class Folders {
     }
   }
 
-  static KvException unreadable(Path folder, IOException e) {
+  public static KvException unreadable(Path folder, IOException e) {
     return new KvException(
         "the backups in " + folder + " cannot be read: " + DiskError.reason(e), e);
   }

@@ -10,12 +10,12 @@ import java.util.UUID;
  * @param root the id of the first history in its {@link Lineage}
  * @param beginTs its first timestamp, which orders the histories of a folder
  */
-record HistoryName(UUID root, UUID id, long beginTs) {
+public record HistoryName(UUID root, UUID id, long beginTs) {
 
   /** Of a group below feature level 3. */
   static final HistoryName NONE = new HistoryName(new UUID(0, 0), new UUID(0, 0), 0);
 
-  static HistoryName of(Lineage lineage) {
+  public static HistoryName of(Lineage lineage) {
     return lineage
         .current()
         .map(last -> new HistoryName(lineage.histories().get(0).id(), last.id(), last.beginTs()))
@@ -32,7 +32,7 @@ record HistoryName(UUID root, UUID id, long beginTs) {
     return root + " " + id + " " + beginTs;
   }
 
-  boolean isNone() {
+  public boolean isNone() {
     return equals(NONE);
   }
 }

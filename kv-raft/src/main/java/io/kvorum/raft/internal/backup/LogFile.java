@@ -24,7 +24,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  *
  * @param begin the position just before the file's first entry
  */
-record LogFile(Path path, LogPosition begin) {
+public record LogFile(Path path, LogPosition begin) {
 
   static final int VERSION = 2;
 
@@ -61,7 +61,7 @@ record LogFile(Path path, LogPosition begin) {
   }
 
   /** Takes an entry; false ends the reading before it. */
-  interface Visitor {
+  public interface Visitor {
     boolean visit(LogFile file, LogReplay.Entry entry) throws IOException;
   }
 
@@ -199,7 +199,7 @@ record LogFile(Path path, LogPosition begin) {
 
     private final LogFile file;
     private final int version;
-    private final Appender end;
+    private final FileAppender end;
     private long bytes;
 
     /** Continues a file on a disk after its last whole entry, which ends at this offset. */
@@ -207,7 +207,7 @@ record LogFile(Path path, LogPosition begin) {
       this(file, version, bytes, DiskStorage.append(file.path(), bytes));
     }
 
-    private Writer(LogFile file, int version, long bytes, Appender end) {
+    private Writer(LogFile file, int version, long bytes, FileAppender end) {
       this.file = file;
       this.version = version;
       this.bytes = bytes;

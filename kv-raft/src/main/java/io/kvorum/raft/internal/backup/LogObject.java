@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 
 /** A log file in a bucket. It grows in memory, and {@link #sync} writes it, once. One thread. */
-final class LogObject implements Appender {
+final class LogObject implements FileAppender {
 
   static final int FULL_BYTES = 4 << 20;
 

@@ -254,7 +254,7 @@ final class Moments {
 
   private static void append(Path folder, RestorePoint moment) throws IOException {
     long end = wholeBytes(file(folder));
-    try (Appender file = DiskStorage.append(file(folder), end)) {
+    try (FileAppender file = DiskStorage.append(file(folder), end)) {
       file.add(ByteBuffer.wrap(((end == 0 ? HEAD : "") + line(moment)).getBytes(US_ASCII)));
       file.sync();
     }

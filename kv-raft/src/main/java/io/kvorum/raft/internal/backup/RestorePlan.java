@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * moment. (2) Commits that end before the moment restore it only if the folder knows of no later
  * commits.
  */
-final class RestorePlan {
+public final class RestorePlan {
 
   private final Path folder;
   private final List<BackupManifest> backups = new ArrayList<>();
@@ -53,7 +53,7 @@ final class RestorePlan {
   private @Nullable List<LogRun> keptRuns;
 
   /** Reads the names and notes of a folder. */
-  RestorePlan(Path folder) throws IOException {
+  public RestorePlan(Path folder) throws IOException {
     this(folder, HistoryName.NONE);
   }
 
@@ -141,17 +141,17 @@ final class RestorePlan {
     return backups.stream().filter(backup -> !histories.isSetAside(backup.position())).toList();
   }
 
-  Path folder() {
+  public Path folder() {
     return folder;
   }
 
   /** The backups that are not known to be damaged, the oldest first. */
-  List<BackupManifest> backups() {
+  public List<BackupManifest> backups() {
     return List.copyOf(backups);
   }
 
   /** The backups and notes that are known to be damaged or denied, each with the reason. */
-  SortedMap<Path, String> damaged() {
+  public SortedMap<Path, String> damaged() {
     return damaged;
   }
 
@@ -242,7 +242,7 @@ final class RestorePlan {
   }
 
   /** The backup from which a moment is restored, among those that pass a check. */
-  Optional<BackupManifest> base(long ts, Consumer<BackupManifest> check) throws IOException {
+  public Optional<BackupManifest> base(long ts, Consumer<BackupManifest> check) throws IOException {
     Optional<HistoryName> keeper = ts == MvccStore.LATEST ? Optional.empty() : keptBy(ts);
     List<BackupManifest> candidates = keeper.map(this::upTo).orElseGet(this::current);
     for (int i = candidates.size() - 1; i >= 0; i--) {
@@ -312,7 +312,7 @@ final class RestorePlan {
   }
 
   /** Visits the archived entries after a backup, until they end or the visitor refuses one. */
-  Walk walk(BackupManifest base, LogFile.Visitor visitor) throws IOException {
+  public Walk walk(BackupManifest base, LogFile.Visitor visitor) throws IOException {
     try (Stage stage = Stage.begin("reading the log", "entries", Stage.UNKNOWN)) {
       Walk walk =
           new Walk(
@@ -328,7 +328,7 @@ final class RestorePlan {
   }
 
   /** The way from a backup through the log files. */
-  final class Walk {
+  public final class Walk {
 
     private final BackupManifest base;
     private final LogListing listed;
@@ -422,27 +422,27 @@ final class RestorePlan {
     }
 
     /** The last entry that was taken. */
-    Commit end() {
+    public Commit end() {
       return new Commit(timestamp, position);
     }
 
     /** Whether the visitor has refused an entry. */
-    boolean isStopped() {
+    public boolean isStopped() {
       return isStopped;
     }
 
     /** Says where the walk has ended, for a message. */
-    String ends() {
+    public String ends() {
       return lastRead + " ends at " + CommitTimes.describe(timestamp);
     }
 
     /** The reason why the walk has ended before the last commit that was archived. */
-    Optional<String> damage() {
+    public Optional<String> damage() {
       return Optional.ofNullable(damage);
     }
 
     /** The reason why the end of the walk is not the newest state of the folder; empty if it is. */
-    Optional<String> gap() {
+    public Optional<String> gap() {
       return damage()
           .or(
               () ->

@@ -36,7 +36,7 @@ public abstract class Stage implements AutoCloseable {
     }
   }
 
-  static Stage begin(String task, String unit, long total) {
+  public static Stage begin(String task, String unit, long total) {
     Observer observer = OBSERVER.get();
     return observer == null || total == 0 ? new Unobserved() : observer.begin(task, unit, total);
   }
@@ -45,12 +45,12 @@ public abstract class Stage implements AutoCloseable {
     return begin(task, "bytes", files.stream().mapToLong(CheckpointExport.Listed::bytes).sum());
   }
 
-  static Stage ofBlobs(String task, Collection<Blob> blobs) {
+  public static Stage ofBlobs(String task, Collection<Blob> blobs) {
     return begin(task + " large values", "bytes", blobs.stream().mapToLong(Blob::length).sum());
   }
 
   /** Counts the bytes that a buffer reads from a stream. */
-  InputStream counting(InputStream content) {
+  public InputStream counting(InputStream content) {
     return new FilterInputStream(content) {
       @Override
       public int read(byte[] target, int offset, int length) throws IOException {

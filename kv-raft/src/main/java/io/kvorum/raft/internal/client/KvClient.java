@@ -31,11 +31,13 @@ import io.kvorum.api.internal.Ranges;
 import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.internal.StoreLifeCycle;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.client.GroupReads.Scanned;
 import io.kvorum.raft.internal.client.Routing.Piece;
 import io.kvorum.raft.internal.client.Routing.Target;
+import io.kvorum.raft.internal.client.group.GroupReads;
+import io.kvorum.raft.internal.client.group.GroupReads.Scanned;
+import io.kvorum.raft.internal.client.group.GroupWrites;
+import io.kvorum.raft.internal.client.txn.CurrentTransaction;
 import io.kvorum.raft.internal.client.txn.KeyOrder;
-import io.kvorum.raft.internal.client.txn.RunningBody;
 import io.kvorum.raft.internal.client.txn.StoreReads;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.health.TimeObservers;
@@ -124,7 +126,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
 
   @Override
   public long besideBody(LongSupplier write) {
-    return RunningBody.outside(write);
+    return CurrentTransaction.outside(write);
   }
 
   /* Times a call until its end, and then hands it to the threads for code of users. */
@@ -407,7 +409,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
     return one.timestamp() >= other.timestamp() ? one : other;
   }
 
-  /** See {@link GroupClient#audit}; waits for it. */
+  /** See {@code GroupClient.audit}; waits for it. */
   public void audit(AuditEvent event) {
     router.group().audit(event).join();
   }

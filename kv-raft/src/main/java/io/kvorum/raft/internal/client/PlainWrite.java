@@ -5,6 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.store.ArgumentChecks;
 import java.util.List;

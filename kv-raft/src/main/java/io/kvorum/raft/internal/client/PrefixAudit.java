@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.client;
 import io.kvorum.api.Commit;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.runtime.CompletionCause;

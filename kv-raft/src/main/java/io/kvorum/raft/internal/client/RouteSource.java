@@ -50,6 +50,6 @@ public interface RouteSource {
   /** Completes on a thread that must not be held up. */
   CompletableFuture<RequestOutcome> outcomeOf(RequestId id, Deadline deadline);
 
-  /** See {@link GroupClient#watch}. The watch follows the routes. */
+  /** See {@code GroupClient.watch}. The watch follows the routes. */
   Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs, @Nullable Duration progressEvery);
 }

@@ -10,6 +10,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.txn.StoreId;
 import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.read.TimestampSource;

@@ -9,7 +9,7 @@ import io.kvorum.api.internal.LeaseReply;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.internal.StepResult;
-import io.kvorum.raft.internal.client.txn.RunningBody;
+import io.kvorum.raft.internal.client.txn.CurrentTransaction;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -66,7 +66,7 @@ final class StoreLeases implements LeaseLog {
   @Override
   public void checkCall(String call, byte[] key, byte[] value) {
     StackReserve.check();
-    RunningBody.refuseWrite(router.storeId(), call);
+    CurrentTransaction.refuseWrite(router.storeId(), call);
     ArgumentChecks.writeKey(key);
     router.routes().current().targetOf(key).writes().leaseChecks().value(value);
   }

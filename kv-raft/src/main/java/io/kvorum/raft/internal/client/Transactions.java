@@ -6,8 +6,10 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.ApplicationCode;
-import io.kvorum.raft.internal.client.txn.RunningBody;
-import io.kvorum.raft.internal.client.txn.RunningTransaction;
+import io.kvorum.raft.internal.client.group.LoadedValue;
+import io.kvorum.raft.internal.client.txn.CurrentTransaction;
+import io.kvorum.raft.internal.client.txn.TransactionAttempt;
+import io.kvorum.raft.internal.client.txn.TransactionCall;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallerThread;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -66,13 +68,13 @@ final class Transactions {
    */
   private <T extends @Nullable Object> TransactionCall<?, ?, T> call(
       Routing routing, Function<Transaction, T> body, Deadline deadline, UserCode place) {
-    Function<RunningTransaction, T> run =
+    Function<TransactionAttempt, T> run =
         transaction -> {
           if (router.routes().isOutdatedAfterRead(routing)) {
             throw WrongShardException.forCaller();
           }
           transaction.openStreamsWith(new ValueStreams(router, deadline));
-          return RunningBody.run(router.storeId(), transaction, body);
+          return CurrentTransaction.run(router.storeId(), transaction, body);
         };
     return new TransactionCall<>(
         routing.backend(), run, deadline, place, router.observation().counts(), router.scheduler());
@@ -102,11 +104,11 @@ final class Transactions {
    * @param call the name of the method that would write
    */
   void refuseBeside(String call) {
-    RunningBody.refuseWrite(router.storeId(), call);
+    CurrentTransaction.refuseWrite(router.storeId(), call);
   }
 
   private record ValueStreams(Router router, Deadline deadline)
-      implements RunningTransaction.Streams {
+      implements TransactionAttempt.Streams {
 
     @Override
     public LargeValue of(byte[] value) {

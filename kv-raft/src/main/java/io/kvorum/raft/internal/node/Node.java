@@ -11,12 +11,12 @@ import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.node.bootstrap.Bootstrap;
-import io.kvorum.raft.internal.node.bootstrap.Closer;
-import io.kvorum.raft.internal.node.bootstrap.NodeContext;
-import io.kvorum.raft.internal.node.bootstrap.RaftPort;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.replica.ReplicaOwner;
+import io.kvorum.raft.internal.node.resources.Bootstrap;
+import io.kvorum.raft.internal.node.resources.Closer;
+import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.RaftPort;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Watchdog;
 import java.io.IOException;
@@ -100,7 +100,7 @@ public final class Node<E extends NodeExtension> {
     callbacks.ifPresent(Callbacks::start);
     replicas.restart();
     extension.start();
-    context.keeper().start();
+    context.blobRepair().start();
     seeds.ifPresent(SeedDiscovery::start);
     watchdog.start(
         new Watched(), ProgressCheck.period(context.settings().electionMax().toMillis()));
@@ -162,7 +162,7 @@ public final class Node<E extends NodeExtension> {
     Closer threads = new Closer();
     AutoCloseable unused = threads.add(this::finishCallbacks);
     unused = threads.add(context.answerers()::shutdownNow);
-    unused = threads.add(context.keeper());
+    unused = threads.add(context.blobRepair());
     threads.undo(failure);
   }
 

@@ -7,19 +7,19 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
-import io.kvorum.raft.internal.node.bootstrap.Closer;
-import io.kvorum.raft.internal.node.bootstrap.DefaultId;
-import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
-import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
-import io.kvorum.raft.internal.node.bootstrap.ListenAddress;
-import io.kvorum.raft.internal.node.bootstrap.LoneStart;
-import io.kvorum.raft.internal.node.bootstrap.NodeContext;
-import io.kvorum.raft.internal.node.bootstrap.NodeMemory;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
-import io.kvorum.raft.internal.node.bootstrap.StartPlan;
 import io.kvorum.raft.internal.node.replica.LocalStoreView;
 import io.kvorum.raft.internal.node.replica.Replica;
-import io.kvorum.raft.internal.node.replica.SplitBrain;
+import io.kvorum.raft.internal.node.resources.Closer;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
+import io.kvorum.raft.internal.node.resources.ListenAddress;
+import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.NodeMemory;
+import io.kvorum.raft.internal.node.resources.NodeSettings;
+import io.kvorum.raft.internal.node.resources.PeerContacts;
+import io.kvorum.raft.internal.node.startup.DefaultId;
+import io.kvorum.raft.internal.node.startup.LoneStart;
+import io.kvorum.raft.internal.node.startup.SplitBrain;
+import io.kvorum.raft.internal.node.startup.StartPlan;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -172,7 +172,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   }
 
   /* A lone founder gives up its empty history, and starts again as a member of the caller's group. */
-  private void join(Node<E> founder, GroupCalls.Call call) {
+  private void join(Node<E> founder, PeerContacts.Call call) {
     GroupSettings settings = founder.context().group();
     Replica alone = founder.replicas().first();
     try {

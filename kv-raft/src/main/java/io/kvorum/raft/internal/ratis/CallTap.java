@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
-import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
+import io.kvorum.raft.internal.node.resources.PeerContacts;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -15,8 +15,8 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
-/** Shows Ratis's appends and requests for votes to {@link GroupCalls}. */
-record CallTap(GroupCalls calls) implements ServerInterceptor {
+/** Shows Ratis's appends and requests for votes to {@link PeerContacts}. */
+record CallTap(PeerContacts calls) implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
@@ -59,7 +59,7 @@ record CallTap(GroupCalls calls) implements ServerInterceptor {
     return calls.takes(
         SenderFields.group(header),
         header.getReplyId().toStringUtf8(),
-        new GroupCalls.Call(
+        new PeerContacts.Call(
             header.getRequestorId().toStringUtf8(),
             SenderFields.history(header),
             leaderTerm,

@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.group.rules.AppendWindow;
-import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
-import io.kvorum.raft.internal.node.bootstrap.NodeMemory;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
+import io.kvorum.raft.internal.node.resources.NodeMemory;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -7,12 +7,12 @@ import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.Network;
 import io.kvorum.raft.internal.net.rpc.RpcServer;
 import io.kvorum.raft.internal.net.tls.Transport;
-import io.kvorum.raft.internal.node.bootstrap.Environment;
-import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
-import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
-import io.kvorum.raft.internal.node.bootstrap.ListenAddress;
-import io.kvorum.raft.internal.node.bootstrap.Member;
-import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.resources.Environment;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
+import io.kvorum.raft.internal.node.resources.ListenAddress;
+import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.PeerContacts;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.db.BlockCache;
 import io.kvorum.store.rocks.db.RocksLibrary;
@@ -99,7 +99,7 @@ public final class RatisEnvironment implements Environment {
   }
 
   @Override
-  public Listening listen(GroupSettings settings, GroupCalls calls, RpcServer.Handler requests) {
+  public Listening listen(GroupSettings settings, PeerContacts calls, RpcServer.Handler requests) {
     Member bound = settings.node().bound();
     int unused = ListenAddress.probe(bound);
     int longest = settings.messageBytes();

@@ -13,6 +13,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.internal.cluster.restore.Restore;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.rocks.RocksMvccStore;

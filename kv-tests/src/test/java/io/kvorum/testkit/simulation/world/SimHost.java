@@ -14,10 +14,10 @@ import io.kvorum.raft.internal.net.rpc.Network;
 import io.kvorum.raft.internal.net.rpc.RpcServer;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.net.tls.Transport;
-import io.kvorum.raft.internal.node.bootstrap.Environment;
-import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
-import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
-import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.resources.Environment;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
+import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.PeerContacts;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import io.kvorum.store.memory.OpenHandles;
@@ -79,7 +79,7 @@ public final class SimHost implements Environment {
   }
 
   @Override
-  public Listening listen(GroupSettings settings, GroupCalls calls, RpcServer.Handler requests) {
+  public Listening listen(GroupSettings settings, PeerContacts calls, RpcServer.Handler requests) {
     SimNetwork.Port port =
         new SimNetwork.Port() {
           @Override

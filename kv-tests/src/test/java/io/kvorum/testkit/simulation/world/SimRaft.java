@@ -12,11 +12,11 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.Connection;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
-import io.kvorum.raft.internal.node.bootstrap.Environment;
-import io.kvorum.raft.internal.node.bootstrap.GroupCalls;
-import io.kvorum.raft.internal.node.bootstrap.HostedGroup;
-import io.kvorum.raft.internal.node.bootstrap.NodeContext;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.resources.Environment;
+import io.kvorum.raft.internal.node.resources.HostedGroup;
+import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.NodeSettings;
+import io.kvorum.raft.internal.node.resources.PeerContacts;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import java.io.IOException;
 import java.util.HashMap;
@@ -177,8 +177,8 @@ final class SimRaft implements Environment.Raft, SimNetwork.Port {
   }
 
   /** Shows a message to the listener for calls of groups. */
-  static boolean isTaken(GroupCalls calls, RaftMessage message) {
-    GroupCalls.Call call;
+  static boolean isTaken(PeerContacts calls, RaftMessage message) {
+    PeerContacts.Call call;
     if (!calls.isListening()) {
       return false;
     } else if (message.body() instanceof RaftMessage.Append append) {
@@ -188,11 +188,11 @@ final class SimRaft implements Environment.Raft, SimNetwork.Port {
               .map(Map.Entry::getValue)
               .toList();
       call =
-          new GroupCalls.Call(
+          new PeerContacts.Call(
               message.from(), message.history(), OptionalLong.of(append.term()), others);
     } else if (message.body() instanceof RaftMessage.Candidacy candidacy) {
       call =
-          new GroupCalls.Call(
+          new PeerContacts.Call(
               message.from(),
               message.history(),
               OptionalLong.empty(),

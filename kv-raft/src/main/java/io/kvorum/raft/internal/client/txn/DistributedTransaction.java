@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A transaction over several groups while its body runs: a part in each group that it touches. It
- * belongs to the thread that made it, see {@link BodyThread}.
+ * belongs to the thread that made it, see {@link ThreadConfinement}.
  */
-public final class DistributedTransaction extends RunningTransaction {
+public final class DistributedTransaction extends TransactionAttempt {
 
   /** Where a transaction reads. */
   public interface Snapshots {
@@ -64,7 +64,7 @@ public final class DistributedTransaction extends RunningTransaction {
   private boolean isMistaken;
 
   public DistributedTransaction(Routes routes, Snapshots snapshots, Ticker ticker) {
-    super(new BodyThread());
+    super(new ThreadConfinement());
     this.routes = routes;
     this.snapshots = snapshots;
     this.ticker = ticker;

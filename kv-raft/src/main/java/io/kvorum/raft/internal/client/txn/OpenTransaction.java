@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * another thread while the body runs is reported by {@link #checkUnspoilt}, too; (4) no key is in
  * both {@link #writes} and {@link #deferred}.
  */
-public final class OpenTransaction extends RunningTransaction {
+public final class OpenTransaction extends TransactionAttempt {
 
   private static final byte[] NOTHING = {};
 
@@ -99,7 +99,7 @@ public final class OpenTransaction extends RunningTransaction {
    * @param readTs a timestamp at or below which nothing commits any more
    */
   public OpenTransaction(StoreReader store, ArgumentChecks checks, long readTs, Ticker ticker) {
-    this(store, checks, readTs, new BodyThread(), range -> true, ticker);
+    this(store, checks, readTs, new ThreadConfinement(), range -> true, ticker);
   }
 
   /** Creates a part of a transaction over several groups, whose body runs in the given thread. */
@@ -107,7 +107,7 @@ public final class OpenTransaction extends RunningTransaction {
       StoreReader store,
       ArgumentChecks checks,
       long readTs,
-      BodyThread thread,
+      ThreadConfinement thread,
       Predicate<KeyRange> isOfGroup,
       Ticker ticker) {
     super(thread);

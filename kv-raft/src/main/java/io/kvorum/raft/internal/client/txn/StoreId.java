@@ -41,7 +41,7 @@ public final class StoreId {
   /** See {@link io.kvorum.api.ReplicatedKv#owns}. */
   public boolean owns(Transaction transaction) {
     ArgumentChecks.notNull(transaction, "transaction");
-    StoreId other = RunningBody.storeOf(transaction);
+    StoreId other = CurrentTransaction.storeOf(transaction);
     if (other == null || other == this) {
       return true;
     }

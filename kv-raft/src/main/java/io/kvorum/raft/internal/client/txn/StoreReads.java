@@ -34,20 +34,21 @@ public final class StoreReads {
   /** A scan whose later pages will name its timestamp. */
   private record Listing(KeyRange range, long timestamp) {}
 
-  private final RunningTransaction run;
+  private final TransactionAttempt run;
   private final boolean isPinned;
   private final List<ScanProgress> scans = new ArrayList<>();
   private final Deque<Listing> listings = new ConcurrentLinkedDeque<>(); // the newest first
   private boolean hasKeys;
 
-  StoreReads(RunningTransaction run, boolean isPinned) {
+  StoreReads(TransactionAttempt run, boolean isPinned) {
     this.run = run;
     this.isPinned = isPinned;
   }
 
   /** Notes the read of a key if a body must check it. Returns the options to read with. */
   public static ReadOptions ofKey(StoreId store, byte[] key, ReadOptions options) {
-    RunningTransaction run = DefaultRead.is(options) ? RunningBody.transactionOf(store) : null;
+    TransactionAttempt run =
+        DefaultRead.is(options) ? CurrentTransaction.transactionOf(store) : null;
     return run == null ? options : run.storeReads().read(key);
   }
 
@@ -55,12 +56,13 @@ public final class StoreReads {
   public static Map<ReadOptions, List<byte[]>> ofKeys(
       StoreId store, List<byte[]> keys, ReadOptions options) {
     if (options instanceof ReadOptions.At at) {
-      RunningTransaction listing = RunningBody.transactionOf(store);
+      TransactionAttempt listing = CurrentTransaction.transactionOf(store);
       if (listing != null) {
         listing.storeReads().readInListing(keys, at.timestamp());
       }
     }
-    RunningTransaction run = DefaultRead.is(options) ? RunningBody.transactionOf(store) : null;
+    TransactionAttempt run =
+        DefaultRead.is(options) ? CurrentTransaction.transactionOf(store) : null;
     return run == null
         ? Map.of(options, keys)
         : keys.stream()
@@ -73,7 +75,7 @@ public final class StoreReads {
   public static @Nullable Scan ofRange(
       StoreId store, KeyRange range, boolean reverse, ReadOptions options) {
     boolean mayCount = DefaultRead.is(options) || options instanceof ReadOptions.At;
-    RunningTransaction run = mayCount ? RunningBody.transactionOf(store) : null;
+    TransactionAttempt run = mayCount ? CurrentTransaction.transactionOf(store) : null;
     return run == null || range.isEmpty() ? null : run.storeReads().scan(range, reverse, options);
   }
 

@@ -8,7 +8,7 @@ import io.kvorum.raft.internal.client.remote.RemoteGroup;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
-import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
+import io.kvorum.raft.internal.node.resources.GroupFolder;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
 import java.util.HashMap;

@@ -11,7 +11,7 @@ import io.kvorum.api.UnknownGroupException;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.GroupsBackup;
-import io.kvorum.raft.internal.backup.BackupArchiver;
+import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.client.KvClient;
@@ -22,6 +22,7 @@ import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
 import io.kvorum.raft.internal.cluster.diagnosis.ClusterDiagnosis;
 import io.kvorum.raft.internal.cluster.diagnosis.NodeFindings;
+import io.kvorum.raft.internal.cluster.restore.GroupRestore;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.health.FurtherGroups;
@@ -33,12 +34,12 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.NodeExtension;
 import io.kvorum.raft.internal.node.Replicas;
-import io.kvorum.raft.internal.node.bootstrap.GroupFolder;
-import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
-import io.kvorum.raft.internal.node.bootstrap.ManualRemovals;
-import io.kvorum.raft.internal.node.bootstrap.Member;
-import io.kvorum.raft.internal.node.bootstrap.NodeContext;
 import io.kvorum.raft.internal.node.replica.Replica;
+import io.kvorum.raft.internal.node.resources.GroupFolder;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
+import io.kvorum.raft.internal.node.resources.ManualRemovals;
+import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.store.ArgumentChecks;
 import java.nio.file.Path;
@@ -72,7 +73,7 @@ public final class NodeServices implements NodeExtension {
   private final GroupRestore restore;
   private final ClusterDiagnosis diagnosis;
   private final Set<GroupsArchiver> keptBackups = ConcurrentHashMap.newKeySet();
-  private final Set<BackupArchiver> keepers = ConcurrentHashMap.newKeySet();
+  private final Set<BackupKeeper> keepers = ConcurrentHashMap.newKeySet();
 
   /**
    * Adds the handlers to the first replica, which has not started yet.
@@ -249,11 +250,11 @@ public final class NodeServices implements NodeExtension {
 
   /** See {@link io.kvorum.raft.KvNode#keepClusterBackups}. */
   public ClusterBackup keepClusterBackups(
-      Path folder, Duration every, BackupArchiver.@Nullable Retention retention) {
+      Path folder, Duration every, BackupKeeper.@Nullable Retention retention) {
     ArgumentChecks.notNull(folder, "folder");
     first.state().lifecycle().check();
-    BackupArchiver keeper =
-        new BackupArchiver(
+    BackupKeeper keeper =
+        new BackupKeeper(
             context.id(),
             firstAdmin.backups(),
             this::kept,
@@ -261,7 +262,7 @@ public final class NodeServices implements NodeExtension {
             every,
             retention,
             context.scheduler());
-    keepers.removeIf(BackupArchiver::isClosed);
+    keepers.removeIf(BackupKeeper::isClosed);
     keepers.add(keeper);
     keeper.start();
     return keeper;
@@ -271,7 +272,7 @@ public final class NodeServices implements NodeExtension {
   public Optional<BackupStatus> backupStatus() {
     return Backups.together(
         Stream.of(
-                keepers.stream().filter(keeper -> !keeper.isClosed()).map(BackupArchiver::status),
+                keepers.stream().filter(keeper -> !keeper.isClosed()).map(BackupKeeper::status),
                 keptBackups.stream().map(GroupsArchiver::status),
                 firstAdmin.backups().status().stream())
             .flatMap(Function.identity()));
@@ -285,7 +286,7 @@ public final class NodeServices implements NodeExtension {
       return Path.of(name);
     }
     return keepers.stream()
-        .map(BackupArchiver::folder)
+        .map(BackupKeeper::folder)
         .filter(folder -> name.matches(Pattern.quote(folder.toString()) + "/?"))
         .findFirst()
         .orElseThrow(

@@ -4,13 +4,13 @@ package io.kvorum.raft.internal.cluster.shard;
 import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.client.CallPriority;
-import io.kvorum.raft.internal.client.Committer;
-import io.kvorum.raft.internal.client.GroupWrites;
-import io.kvorum.raft.internal.client.TransactionPart;
-import io.kvorum.raft.internal.client.WriteResults;
+import io.kvorum.raft.internal.client.group.GroupWrites;
+import io.kvorum.raft.internal.client.group.WriteResults;
+import io.kvorum.raft.internal.client.txn.CallPriority;
+import io.kvorum.raft.internal.client.txn.Committer;
 import io.kvorum.raft.internal.client.txn.DistributedTransaction;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
+import io.kvorum.raft.internal.client.txn.TransactionPart;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.Collection;
@@ -44,7 +44,8 @@ final class Contender implements Committer<DistributedTransaction> {
     for (Map.Entry<String, OpenTransaction> part : run.parts().entrySet()) {
       if (!part.getValue().isEmpty()) {
         Shard shard = shards.get(part.getKey());
-        GroupWrites.Submitted tooOld = shard.writes().makeReady(part.getValue(), deadline);
+        GroupWrites.Submitted tooOld =
+            TransactionPart.makeReady(shard.writes(), part.getValue(), deadline);
         if (tooOld != null) {
           return GroupIds.ofAll(tooOld, shard);
         }

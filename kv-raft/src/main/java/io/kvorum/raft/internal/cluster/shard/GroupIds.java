@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.cluster.shard;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.RequestId;
-import io.kvorum.raft.internal.client.GroupWrites;
+import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionState;
-import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.List;
 import java.util.Optional;

@@ -11,7 +11,7 @@ import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
-import io.kvorum.raft.internal.client.WriteResults;
+import io.kvorum.raft.internal.client.group.WriteResults;
 import io.kvorum.raft.internal.cluster.shard.RouteTable.Piece;
 import io.kvorum.raft.internal.cluster.shard.RouteTable.Wanted;
 import io.kvorum.raft.internal.runtime.Backoff;

@@ -21,7 +21,7 @@ import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.raft.internal.client.Batch;
-import io.kvorum.raft.internal.client.WriteResults;
+import io.kvorum.raft.internal.client.group.WriteResults;
 import io.kvorum.raft.internal.group.watch.CommitReader;
 import io.kvorum.raft.internal.group.write.MoveThrottle;
 import io.kvorum.raft.internal.runtime.Deadline;

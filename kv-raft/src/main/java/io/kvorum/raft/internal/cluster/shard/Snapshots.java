@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.cluster.shard;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.client.BarrierCalls;
+import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.client.txn.KeySet;
 import io.kvorum.raft.internal.group.read.SharedRounds;
 import io.kvorum.raft.internal.group.read.TimestampSource;

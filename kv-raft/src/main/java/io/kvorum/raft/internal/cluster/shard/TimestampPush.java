@@ -5,7 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.Clock.Kind;
-import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.runtime.CompletionCause;

@@ -8,7 +8,7 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionState;
-import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;

@@ -15,7 +15,7 @@ import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.LinkedHashSet;
 import java.util.Optional;
@@ -96,7 +96,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Blobs {
       if (refersToNone()) {
         backlog.noneAt(index);
       } else {
-        context.keeper().wake();
+        context.blobRepair().wake();
       }
     }
   }

@@ -8,8 +8,8 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
-import io.kvorum.raft.internal.node.bootstrap.GroupHandle;
-import io.kvorum.raft.internal.node.bootstrap.NodeContext;
+import io.kvorum.raft.internal.node.resources.GroupHandle;
+import io.kvorum.raft.internal.node.resources.NodeContext;
 import java.util.concurrent.CompletableFuture;
 
 /**

@@ -60,7 +60,7 @@ public final class Membership {
   private final Scheduler scheduler;
   private final Audit audit;
   private final MembersChange change;
-  private final Joiner joiner;
+  private final JoinRequest joinRequest;
   private final boolean keepsLearners;
   private final BiPredicate<String, String> hasGreeted;
   private final Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval;
@@ -100,7 +100,7 @@ public final class Membership {
     this.scheduler = scheduler;
     this.audit = audit;
     this.change = new MembersChange(this::askLeader, this::askAt, scheduler);
-    this.joiner = new Joiner(server, links, this::others, keepsLearners, scheduler);
+    this.joinRequest = new JoinRequest(server, links, this::others, keepsLearners, scheduler);
   }
 
   /** The address of each member that votes, by name. */
@@ -163,8 +163,8 @@ public final class Membership {
   }
 
   /** Has this replica added to the group. */
-  Joiner joiner() {
-    return joiner;
+  JoinRequest joinRequest() {
+    return joinRequest;
   }
 
   private CompletableFuture<PeerAnswer> askLeader(PeerRequest request) {

@@ -41,9 +41,9 @@ record NoOpBarrier(
     Deadline deadline = submitter.scheduler().deadline(COMMIT_TIMEOUT);
 
     if (joinAddress != null) {
-      membership.joiner().join(joinAddress, deadline, committedBefore);
+      membership.joinRequest().join(joinAddress, deadline, committedBefore);
     } else {
-      membership.joiner().prepare(committedBefore); // an operator may be about to add it
+      membership.joinRequest().prepare(committedBefore); // an operator may be about to add it
     }
     LogPosition entry =
         Waiting.until(

@@ -10,13 +10,13 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.client.BarrierCalls;
-import io.kvorum.raft.internal.client.GroupOutcomes;
-import io.kvorum.raft.internal.client.GroupReads;
-import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.KvClient;
-import io.kvorum.raft.internal.client.LargeReads;
 import io.kvorum.raft.internal.client.Router;
+import io.kvorum.raft.internal.client.group.BarrierCalls;
+import io.kvorum.raft.internal.client.group.GroupOutcomes;
+import io.kvorum.raft.internal.client.group.GroupReads;
+import io.kvorum.raft.internal.client.group.GroupWrites;
+import io.kvorum.raft.internal.client.group.LargeReads;
 import io.kvorum.raft.internal.client.txn.StoreId;
 import io.kvorum.raft.internal.group.blob.BlobReplicator;
 import io.kvorum.raft.internal.group.blob.BlobSource;
@@ -51,12 +51,12 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
-import io.kvorum.raft.internal.node.bootstrap.Closer;
-import io.kvorum.raft.internal.node.bootstrap.DivergenceNote;
-import io.kvorum.raft.internal.node.bootstrap.GroupHandle;
-import io.kvorum.raft.internal.node.bootstrap.HostedGroup;
-import io.kvorum.raft.internal.node.bootstrap.NodeContext;
-import io.kvorum.raft.internal.node.bootstrap.NodeSettings;
+import io.kvorum.raft.internal.node.resources.Closer;
+import io.kvorum.raft.internal.node.resources.DivergenceNote;
+import io.kvorum.raft.internal.node.resources.GroupHandle;
+import io.kvorum.raft.internal.node.resources.HostedGroup;
+import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.NodeSettings;
 import io.kvorum.raft.internal.node.service.Dispatcher;
 import io.kvorum.raft.internal.node.service.FeedCalls;
 import io.kvorum.raft.internal.node.service.ReadCalls;
@@ -86,7 +86,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One replica of one group, with everything that works on its state. Every group of a node opens
- * and closes here; see {@link io.kvorum.raft.internal.node.bootstrap.GroupProfile} for what sets
+ * and closes here; see {@link io.kvorum.raft.internal.node.resources.GroupProfile} for what sets
  * them apart.
  */
 public final class Replica implements Watchdog.Part {
@@ -168,14 +168,14 @@ public final class Replica implements Watchdog.Part {
    */
   public static Replica open(
       NodeContext context,
-      GroupRegistrar seating,
+      GroupRegistrar registrar,
       ReplicaOwner owner,
       GroupLevel.Limit limit,
       Closer opened)
       throws IOException {
     ReplicaState state = ReplicaState.open(context, opened);
     Replica replica =
-        new Replica(context, state, seating.take(context, state, opened), owner, limit, opened);
+        new Replica(context, state, registrar.take(context, state, opened), owner, limit, opened);
     Scheduler unused = opened.add(context.scheduler()); // so that no task begins on a closed store
     return replica;
   }
@@ -489,7 +489,7 @@ public final class Replica implements Watchdog.Part {
     maintenance.start();
     disk.start(scheduler);
     progress.start();
-    context.keeper().add(context.group().cluster(), groupBlobs);
+    context.blobRepair().add(context.group().cluster(), groupBlobs);
     state.events().watchTerms(caughtUp::termApplied);
     caughtUp.start(scheduler);
     level.start();
@@ -875,7 +875,7 @@ public final class Replica implements Watchdog.Part {
 
   /** Ends the threads that write by themselves. */
   private void endThreads() {
-    context.keeper().remove(context.group().cluster());
+    context.blobRepair().remove(context.group().cluster());
     founding.close();
     lookup.close();
     divergence.close();

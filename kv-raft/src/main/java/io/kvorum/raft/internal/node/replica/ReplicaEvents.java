@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Dispatches the state machine's events. This listener exists before the node does: until {@link
  * #connect} other replicas are told that this replica is starting.
  */
-final class ReplicaEvents implements ReplicaListener {
+public final class ReplicaEvents implements ReplicaListener {
 
   private final MvccStore store;
   private final AppliedWaiters waiters;
@@ -168,7 +168,7 @@ final class ReplicaEvents implements ReplicaListener {
   }
 
   /** Something of the node has failed; of several failures the first counts. */
-  void broken(Throwable first) {
+  public void broken(Throwable first) {
     boolean isFirst = lifecycle.fail(first);
     Runnable action = onFailure;
     if (isFirst && action != null) {

@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.node.replica;
 
 import io.kvorum.fsm.KvStateMachine;
-import io.kvorum.raft.internal.node.bootstrap.GroupHandle;
-import io.kvorum.raft.internal.node.bootstrap.RaftPort;
+import io.kvorum.raft.internal.node.resources.GroupHandle;
+import io.kvorum.raft.internal.node.resources.RaftPort;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;

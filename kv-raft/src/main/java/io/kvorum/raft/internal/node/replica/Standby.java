@@ -7,9 +7,9 @@ import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.MemberLookup;
-import io.kvorum.raft.internal.node.bootstrap.GroupHandle;
-import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
-import io.kvorum.raft.internal.node.bootstrap.ManualRemovals;
+import io.kvorum.raft.internal.node.resources.GroupHandle;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
+import io.kvorum.raft.internal.node.resources.ManualRemovals;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.List;
 import java.util.Objects;
@@ -59,7 +59,7 @@ final class Standby {
     handle.members().learners().keySet().forEach(handle.eligibility()::introduceTo);
   }
 
-  /* A replica that has not been admitted yet asks through its Joiner. */
+  /* A replica that has not been admitted yet asks through its JoinRequest. */
   private void poll() {
     if (server.isElected()) {
       greetLearners();

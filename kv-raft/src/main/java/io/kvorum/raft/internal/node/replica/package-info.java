@@ -3,7 +3,7 @@
 /**
  * One replica of one Raft group: its store and log, submission, reads, watches, maintenance, and
  * its membership in the group. The shared resources are in {@code
- * io.kvorum.raft.internal.node.bootstrap}.
+ * io.kvorum.raft.internal.node.resources}.
  *
  * <p>Internal: may change in any release.
  */

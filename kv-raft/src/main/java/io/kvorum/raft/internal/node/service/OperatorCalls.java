@@ -14,7 +14,7 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.backup.BackupSource;
 import io.kvorum.raft.internal.backup.LogSource;
-import io.kvorum.raft.internal.client.Relocation;
+import io.kvorum.raft.internal.client.group.Relocation;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ArchiveProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto.KindCase;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FileProto;

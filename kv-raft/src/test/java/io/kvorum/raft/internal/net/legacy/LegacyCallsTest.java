@@ -39,7 +39,7 @@ import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.tls.Dialling;
-import io.kvorum.raft.internal.node.bootstrap.GroupSettings;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.ByteArrayInputStream;

@@ -9,7 +9,7 @@ import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
-import io.kvorum.raft.internal.node.bootstrap.DivergenceNote;
+import io.kvorum.raft.internal.node.resources.DivergenceNote;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import java.io.IOException;
 import java.nio.file.Path;

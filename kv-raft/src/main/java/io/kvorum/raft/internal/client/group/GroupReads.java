@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.group;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.StoreReader;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.group.read.TimestampSource;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Lifecycle;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reads of one group: find the timestamp, then read the store. A blocking read does that in the
+ * caller's thread. Futures complete on threads that must not be held up.
+ *
+ * <p>Time is made by the log: expiries are judged at the read timestamp, not by this host's clock.
+ */
+public class GroupReads {
+
+  private final Function<Deadline, StoreReader> store;
+  private final LargeReads large;
+  private final TimestampSource timestamps;
+  private final Executor readers;
+  private final Lifecycle lifecycle;
+
+  /**
+   * Creates the reads of a store.
+   *
+   * @param store the reader for a call with a deadline; requests to other nodes end by then
+   * @param readers read the store for the asynchronous calls
+   */
+  public GroupReads(
+      Function<Deadline, StoreReader> store,
+      LargeReads large,
+      TimestampSource timestamps,
+      Executor readers,
+      Lifecycle lifecycle) {
+    this.store = store;
+    this.large = large;
+    this.timestamps = timestamps;
+    this.readers = readers;
+    this.lifecycle = lifecycle;
+  }
+
+  /** Creates reads of the same store as {@code other}. */
+  GroupReads(GroupReads other, TimestampSource timestamps) {
+    this(other.store, other.large, timestamps, other.readers, other.lifecycle);
+  }
+
+  /** Entries, and the timestamp at which they were read. */
+  public record Scanned(List<KeyValue> entries, long timestamp) {}
+
+  /** The same store, read at timestamps that are found in another way. */
+  public final GroupReads with(TimestampSource other) {
+    return new GroupReads(store, large, other, readers, lifecycle);
+  }
+
+  public final TimestampSource timestamps() {
+    return timestamps;
+  }
+
+  public byte @Nullable [] get(byte[] key, ReadOptions options, Deadline deadline) {
+    return store.apply(deadline).getAt(key, await(find(key, options, deadline), deadline));
+  }
+
+  /**
+   * A cached value is read by the thread that finds the timestamp; only a read that may wait for
+   * the disk goes to a reader. The key must not change afterwards.
+   */
+  public CompletableFuture<byte @Nullable []> getAsync(
+      byte[] key, ReadOptions options, Deadline deadline) {
+    return find(key, options, deadline).thenCompose(ts -> getAt(store.apply(deadline), key, ts));
+  }
+
+  private CompletableFuture<byte @Nullable []> getAt(StoreReader now, byte[] key, long ts) {
+    byte[] cached = now.cachedAt(key, ts);
+    return cached != null
+        ? CompletableFuture.completedFuture(cached)
+        : CompletableFuture.supplyAsync(() -> now.getAt(key, ts), readers);
+  }
+
+  /**
+   * The entries of those keys that have a value, from one state, in the order of the keys given.
+   */
+  public List<KeyValue> getAll(List<byte[]> keys, ReadOptions options, Deadline deadline) {
+    lifecycle.check();
+    return store
+        .apply(deadline)
+        .getAllAt(keys, await(timestamps.findAll(keys, options, deadline), deadline));
+  }
+
+  public final @Nullable LargeValue openStream(byte[] key, ReadOptions options, Deadline deadline) {
+    return large.in(store.apply(deadline)).open(key, await(find(key, options, deadline), deadline));
+  }
+
+  public Scanned scan(
+      KeyRange range, boolean reverse, int limit, ReadOptions options, Deadline deadline) {
+    return scanAt(range, reverse, limit, await(find(range, options, deadline), deadline), deadline);
+  }
+
+  public CompletableFuture<Scanned> scanAsync(
+      KeyRange range, boolean reverse, int limit, ReadOptions options, Deadline deadline) {
+    return find(range, options, deadline)
+        .thenApplyAsync(ts -> scanAt(range, reverse, limit, ts, deadline), readers);
+  }
+
+  public MvccCursor openCursor(
+      KeyRange range, boolean reverse, ReadOptions options, Deadline deadline) {
+    return store
+        .apply(deadline)
+        .openCursor(range, await(find(range, options, deadline), deadline), reverse);
+  }
+
+  private Scanned scanAt(KeyRange range, boolean reverse, int limit, long ts, Deadline deadline) {
+    StoreReader now = store.apply(deadline);
+    return new Scanned(
+        reverse ? now.reverseScanAt(range, limit, ts) : now.scanAt(range, limit, ts), ts);
+  }
+
+  private CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
+    lifecycle.check();
+    return timestamps.find(key, options, deadline);
+  }
+
+  private CompletableFuture<Long> find(KeyRange range, ReadOptions options, Deadline deadline) {
+    lifecycle.check();
+    return timestamps.find(range, options, deadline);
+  }
+
+  private static long await(CompletableFuture<Long> timestamp, Deadline deadline) {
+    return Waiting.until(deadline, timestamp, UnavailableException::new);
+  }
+}

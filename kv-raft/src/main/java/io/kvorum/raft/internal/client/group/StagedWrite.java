@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.group;
+
+import io.kvorum.api.Mutation;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.Update;
+import io.kvorum.api.UpgradeIncompleteException;
+import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.raft.GroupLevel;
+import io.kvorum.raft.internal.group.write.PendingWrite;
+import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/**
+ * A request that is longer than a log entry of its group. Its bytes go into an upload, one entry at
+ * a time. Then one short numbered request, {@link Request.Staged}, executes the staged request.
+ * Only this last request can take effect, so only its outcome can be in doubt. Never blocks.
+ */
+final class StagedWrite {
+
+  private static final int ENTRY_BYTES = LargeWrite.PART_CHUNKS * LargeWrite.CHUNK_BYTES;
+  private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(10);
+
+  private final Submitter submitter;
+  private final WriteLimits limits;
+  private final ByteString request;
+  private final boolean ofMove;
+  private final Deadline deadline;
+  private final CompletableFuture<Long> upload = new CompletableFuture<>();
+  private volatile boolean hasFailed;
+
+  StagedWrite(
+      Submitter submitter,
+      WriteLimits limits,
+      ByteString request,
+      boolean ofMove,
+      Deadline deadline) {
+    this.ofMove = ofMove;
+    this.submitter = submitter;
+    this.limits = limits;
+    this.request = request;
+    this.deadline = deadline;
+  }
+
+  /**
+   * Whether a request cannot go into the log as it is. A long value counts even if the entry has
+   * room for it: a replica of release 0.2 would refuse the value, while the other replicas store
+   * it.
+   */
+  static boolean isNeeded(Request request, ByteString encoded, WriteLimits limits) {
+    return encoded.size() + CommandPart.NUMBER_BYTES > limits.commandBytes()
+        || (encoded.size() > limits.entryValueBytes()
+            && limits.entryValueBytes() < limits.valueBytes()
+            && longestValue(request) > limits.entryValueBytes());
+  }
+
+  private static int longestValue(Request request) {
+    if (request instanceof Request.Write write) {
+      int longest = longestValue(write.mutations());
+      for (Update update : write.updates()) {
+        longest = Math.max(longest, update.value().length);
+      }
+      return longest;
+    } else if (request instanceof Request.OnePhase one) {
+      return longestValue(one.transaction().mutations());
+    } else if (request instanceof Request.Prepare prepare) {
+      return longestValue(prepare.transaction().mutations());
+    }
+    return request instanceof Request.Received received ? longestValue(received.mutations()) : 0;
+  }
+
+  private static int longestValue(List<Mutation> mutations) {
+    return mutations.stream()
+        .mapToInt(mutation -> mutation instanceof Mutation.Put put ? put.value().length : 0)
+        .max()
+        .orElse(0);
+  }
+
+  /**
+   * Starts the write; call once. Throws and ends as {@link Submitter#write}.
+   *
+   * @param requestLevel the feature level that the request itself needs
+   */
+  PendingWrite begin(GroupLevel level, int requestLevel) {
+    Submitter.checkLength(request.size() + CommandPart.NUMBER_BYTES, limits.writeBytes());
+    PendingWrite write =
+        submitter.writeAfter(
+            request.size(),
+            () ->
+                level
+                    .reach(Math.max(Request.STAGED_LEVEL, requestLevel), deadline)
+                    .thenCompose(reached -> send(0, 0))
+                    .exceptionallyCompose(e -> CompletableFuture.failedFuture(explained(e))),
+            deadline);
+    CompletableFuture<Reply> unused =
+        write
+            .reply()
+            .whenComplete(
+                (reply, error) -> {
+                  if (error != null) {
+                    hasFailed = true;
+                    CompletableFuture<Void> unusedEnd = upload.thenAccept(this::abort);
+                  }
+                });
+    return write;
+  }
+
+  /* Sends all bytes from an offset on, and completes with the request that executes the upload. */
+  private CompletableFuture<ByteString> send(long name, int offset) {
+    if (hasFailed) {
+      return CompletableFuture.failedFuture(
+          new UnavailableException("nobody waits for the write any more", null));
+    } else if (offset == request.size()) {
+      return CompletableFuture.completedFuture(
+          Commands.request(new Request.Staged(name, offset, ofMove)));
+    }
+    int end = Math.min(request.size(), offset + ENTRY_BYTES);
+    List<byte[]> chunks = new ArrayList<>();
+    for (int at = offset; at < end; at += LargeWrite.CHUNK_BYTES) {
+      chunks.add(request.substring(at, Math.min(end, at + LargeWrite.CHUNK_BYTES)).toByteArray());
+    }
+    Request next =
+        new Request.Upload(
+            name, offset / LargeWrite.CHUNK_BYTES, chunks, limits.uploadTimeToLive().toMillis());
+    return submitter
+        .write(Commands.request(next), deadline)
+        .reply()
+        .thenCompose(
+            reply -> {
+              Outcome outcome = reply.outcomes().get(0);
+              upload.complete(WriteResults.commit(reply.position(), outcome).timestamp());
+              return send(upload.join(), end); // the first commit has named it
+            });
+  }
+
+  private Throwable explained(Throwable error) {
+    Throwable cause = CompletionCause.of(error);
+    if (cause instanceof OutcomeUnknownException) { // of chunks, which decide nothing
+      return new UnavailableException(
+          "the group did not answer in time; nothing was written", cause);
+    } else if (cause instanceof UpgradeIncompleteException old) {
+      return new UpgradeIncompleteException(
+          "below feature level "
+              + Request.STAGED_LEVEL
+              + " this group takes values of "
+              + limits.entryValueBytes()
+              + " bytes and writes of "
+              + limits.commandBytes()
+              + ", and "
+              + old.getMessage(),
+          old.members());
+    }
+    return cause;
+  }
+
+  /* A request in doubt either comes before the abort, or finds no upload. If the abort is lost, the
+   * upload expires. */
+  private void abort(long name) {
+    CompletableFuture<Reply> unused =
+        submitter.submit(
+            Commands.of(new Request.AbortUpload(name)),
+            submitter.scheduler().deadline(ABORT_TIMEOUT));
+  }
+}

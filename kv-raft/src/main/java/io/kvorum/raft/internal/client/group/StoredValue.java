@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.group;
+
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.RecordCursor;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.TryLaterException;
+import io.kvorum.api.internal.StackReserve;
+import io.kvorum.fsm.interpret.UploadChecksum;
+import io.kvorum.fsm.wire.UploadState;
+import io.kvorum.raft.internal.group.blob.BlobReaders;
+import java.io.IOException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A value that is read piece by piece: from records, which an open cursor pins, or from blobs that
+ * records refer to.
+ */
+final class StoredValue extends LargeValue {
+
+  private static final byte[] NOTHING = {};
+
+  /** The bytes that a record stands for. */
+  interface Content {
+    byte[] of(byte[] piece);
+  }
+
+  private final RecordCursor records;
+  private final Content content;
+  private final BlobReaders.Reader reader;
+  private final UploadState whole;
+  private byte[] chunk = NOTHING;
+  private int at;
+  private long taken;
+  private int checksum;
+  private boolean closed;
+
+  /**
+   * @param records stands on the record of the upload, before its pieces; closed with this
+   * @param reader closed with this, too
+   */
+  StoredValue(RecordCursor records, long length, Content content, BlobReaders.Reader reader) {
+    this.records = records;
+    this.content = content;
+    this.reader = reader;
+    this.whole = UploadState.decode(records.value());
+    if (whole.length() != length) {
+      throw corrupt("has " + whole.length() + " bytes, its version says " + length);
+    }
+  }
+
+  @Override
+  public long length() {
+    return whole.length();
+  }
+
+  @Override
+  public int read() throws IOException {
+    return hasChunk() ? chunk[at++] & 0xFF : -1;
+  }
+
+  @Override
+  public int read(byte[] into, int offset, int count) throws IOException {
+    Objects.checkFromIndexSize(offset, count, into.length);
+    if (count == 0) {
+      return 0;
+    }
+    if (!hasChunk()) {
+      return -1;
+    }
+    int copied = Math.min(count, chunk.length - at);
+    System.arraycopy(chunk, at, into, offset, copied);
+    at += copied;
+    return copied;
+  }
+
+  @Override
+  public int available() throws IOException {
+    checkOpen();
+    return chunk.length - at;
+  }
+
+  /** Whether there is a byte to be read; takes the next chunk if need be. */
+  private boolean hasChunk() throws IOException {
+    checkOpen();
+    if (at < chunk.length) {
+      return true;
+    }
+    if (taken == whole.length()) {
+      return false;
+    }
+    StackReserve.check();
+    try {
+      if (!records.next()) {
+        throw corrupt("ends after " + taken + " of " + whole.length() + " bytes");
+      }
+      byte[] piece = records.value();
+      checksum = UploadChecksum.next(checksum, piece);
+      chunk = content.of(piece);
+    } catch (IllegalStateException e) {
+      throw closedException(e);
+    } catch (TryLaterException e) {
+      close();
+      throw new IOException(
+          "the next bytes of the value are not to be had at the moment; open it again later", e);
+    }
+    at = 0;
+    taken += chunk.length;
+    boolean differs = taken == whole.length() && checksum != whole.checksum();
+    if (chunk.length == 0 || taken > whole.length() || differs) {
+      throw corrupt("does not hold the bytes that were written");
+    }
+    return true;
+  }
+
+  private void checkOpen() throws IOException {
+    if (closed) {
+      throw closedException(null);
+    }
+  }
+
+  static IOException closedException(@Nullable Throwable cause) {
+    return new IOException(
+        "the value is closed, or its replica was, or got its content from another replica; open it"
+            + " again",
+        cause);
+  }
+
+  private static StoreCorruptException corrupt(String what) {
+    return new StoreCorruptException("a large value " + what, null);
+  }
+
+  @Override
+  public void close() {
+    StackReserve.checkStep();
+    closed = true;
+    chunk = NOTHING;
+    at = 0;
+    records.close();
+    reader.close();
+  }
+}

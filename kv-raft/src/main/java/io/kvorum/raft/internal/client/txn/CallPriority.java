@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import io.kvorum.fsm.interpret.InterpreterLimits;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Priority;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.client.group.GroupClient;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/*
+ * Implementation notes. Turns order the calls on one key or one scan, and cost no entry. They do not
+ * help a call that loses on one key after the other, or meets the shared locks of ever new readers.
+ * So a call that has lost a few runs reserves its keys in each group, and then waits only for older
+ * calls and for the locks that exist already. Such a call takes no turn: the holder of the turn
+ * would wait for it.
+ *
+ * A refusal by a reservation is no loss. Only the older calls can cause it, which end, and if it
+ * counted, each call that reserves would make further calls reserve.
+ *
+ * Plain writes pass every reservation. A call that keeps losing to them would block younger
+ * transactions until its deadline, so it gives its reservation back and asks again later.
+ *
+ * The age is a timestamp of the groups, so the clock of the caller's host does not count.
+ */
+
+/** The age of one call of transact, and its reservations. Thread-safe. */
+public final class CallPriority {
+
+  /** After this many lost runs the call reserves its keys. */
+  private static final int LOSSES = 3;
+
+  /** A call whose runs take this long has time for few of them, so one loss is enough. */
+  private static final long SLOW_MILLIS = 500;
+
+  /** After this many conflicts in a row, or conflicts for this long, a reservation is of no use. */
+  private static final int RESERVED_LOSSES = 6;
+
+  private static final long RESERVED_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private static final long STUCK_NANOS =
+      TimeUnit.MILLISECONDS.toNanos(InterpreterLimits.STUCK_MILLIS);
+
+  private final Scheduler scheduler;
+  private final int level;
+
+  // guarded by this
+  private final Map<Long, GroupClient> reserved = new HashMap<>(); // by number
+  private long since;
+  private boolean hasReservations; // all groups of the last run do; asked after a loss
+  private int losses;
+  private int lossesToReserve = LOSSES;
+  private int reservedLosses;
+  private long reservedNanos; // when the first of these was
+
+  private @Nullable TransactionId holder; // of the lock that was met last
+  private long holderMetNanos;
+
+  /**
+   * @param level the feature level from which the groups of this store keep reservations
+   */
+  public CallPriority(Scheduler scheduler, int level) {
+    this.scheduler = scheduler;
+    this.level = level;
+  }
+
+  /**
+   * The priority of a run that is about to be submitted to these groups.
+   *
+   * @param startTs the newest of its snapshots
+   * @param runMillis how long its body took
+   */
+  public synchronized Priority of(Collection<GroupClient> groups, long startTs, long runMillis) {
+    if (since == 0) { // random logical bits tell the calls of one millisecond apart
+      since =
+          LogTime.ofMillis(LogTime.millisOf(startTs))
+              + scheduler.random().nextLong(1, LogTime.ofMillis(1));
+    }
+    if (losses > 0 && runMillis >= SLOW_MILLIS) {
+      losses = Math.max(losses, LOSSES);
+    }
+    hasReservations =
+        losses > 0 && groups.stream().allMatch(group -> group.writes().hasLevel(level));
+    if (reserves()) {
+      groups.forEach(group -> reserved.put(group.number(), group));
+    }
+    return new Priority(since, reserves());
+  }
+
+  /** Counts the outcome of a run with these parts. */
+  public void ended(Collection<TransactionRequest> parts, Outcome outcome) {
+    if (shouldRelease(parts, outcome)) {
+      release();
+    }
+  }
+
+  private synchronized boolean shouldRelease(
+      Collection<TransactionRequest> parts, Outcome outcome) {
+    if (outcome instanceof Outcome.Locked locked) {
+      reservedLosses = 0; // the next conflict is with that transaction
+      return !Priority.isReservation(locked.holder()) && isStuckBehind(locked.holder());
+    }
+    // A run on top of pending writes loses with the caller before it, and is the next caller
+    // anyway.
+    if (outcome instanceof Outcome.Conflict
+        && parts.stream().allMatch(part -> part.assumed().isEmpty())) {
+      if (reserves() && isReservedInVain()) {
+        lossesToReserve *= 2;
+        return true;
+      }
+      losses++;
+    }
+    return false;
+  }
+
+  private boolean isReservedInVain() {
+    long now = scheduler.nanos();
+    if (reservedLosses++ == 0) {
+      reservedNanos = now;
+    }
+    return reservedLosses >= RESERVED_LOSSES || now - reservedNanos >= RESERVED_NANOS;
+  }
+
+  /*
+   * Each holder counts as one loss, however often it is met. The other keys of the call must not
+   * wait for a group that is away.
+   */
+  private boolean isStuckBehind(TransactionId met) {
+    long now = scheduler.nanos();
+    if (!met.equals(holder)) {
+      holder = met;
+      holderMetNanos = now;
+      losses++;
+    }
+    return now - holderMetNanos >= STUCK_NANOS;
+  }
+
+  /** The commit has ended the reservation in this group. */
+  public synchronized void committedIn(GroupClient group) {
+    reserved.remove(group.number());
+  }
+
+  /** See {@link Committer#reserves}. */
+  public synchronized boolean reserves() {
+    return losses >= lossesToReserve && hasReservations;
+  }
+
+  /** Gives the reservations back, without waiting. One that misses the request ends by itself. */
+  public void release() {
+    List<GroupClient> groups;
+    Request abort;
+    synchronized (this) {
+      groups = List.copyOf(reserved.values());
+      abort = new Request.Abort(Priority.reservationOf(since));
+      reserved.clear();
+      losses = 0;
+      reservedLosses = 0;
+    }
+    for (GroupClient group : groups) {
+      Duration life = Duration.ofMillis(InterpreterLimits.MAX_RESERVATION_MILLIS);
+      Object unused =
+          CompletableFuture.completedFuture(scheduler.deadline(life))
+              .thenCompose(deadline -> group.urgently(abort, deadline));
+    }
+  }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import io.kvorum.api.Transaction;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The body of a transaction that runs in a thread. While it runs, that thread must not write to the
+ * same node except through the transaction: the body may run many times, each time with a durable
+ * write, and if it has read the keys that it writes that way, it is in conflict with itself until
+ * its deadline.
+ *
+ * @param store whose transaction it is; each node and client has its own object for a store
+ * @param outer the body that has begun this transaction, of another node; null if there is none
+ */
+public record CurrentTransaction(
+    StoreId store, TransactionAttempt transaction, @Nullable CurrentTransaction outer) {
+
+  private static final ThreadLocal<@Nullable CurrentTransaction> INNERMOST = new ThreadLocal<>();
+
+  /** Runs a body in this thread. */
+  public static <T extends @Nullable Object> T run(
+      StoreId store, TransactionAttempt transaction, Function<Transaction, T> body) {
+    CurrentTransaction outer = INNERMOST.get();
+    INNERMOST.set(new CurrentTransaction(store, transaction, outer));
+    try {
+      return body.apply(transaction);
+    } finally {
+      if (outer == null) {
+        INNERMOST.remove();
+      } else {
+        INNERMOST.set(outer);
+      }
+    }
+  }
+
+  /** Makes a call as if no body ran in this thread. */
+  public static long outside(LongSupplier call) {
+    CurrentTransaction body = INNERMOST.get();
+    INNERMOST.remove();
+    try {
+      return call.getAsLong();
+    } finally {
+      if (body != null) {
+        INNERMOST.set(body);
+      }
+    }
+  }
+
+  /**
+   * Refuses a write to the node beside a transaction of that node.
+   *
+   * @param call the name of the method that would write
+   * @throws IllegalStateException if a body of this node runs in this thread
+   */
+  public static void refuseWrite(StoreId store, String call) {
+    for (CurrentTransaction body = INNERMOST.get(); body != null; body = body.outer) {
+      if (body.store == store) {
+        throw new IllegalStateException(
+            call
+                + " was called on the store inside the body of a transaction, which may run again"
+                + " and would write again; write through the body's Transaction, or after transact"
+                + " has returned");
+      }
+    }
+  }
+
+  /** The innermost transaction of a store whose body runs in this thread; null if there is none. */
+  static @Nullable TransactionAttempt transactionOf(StoreId store) {
+    for (CurrentTransaction body = INNERMOST.get(); body != null; body = body.outer) {
+      if (store.isCertainly(body.store)) {
+        return body.transaction;
+      }
+    }
+    return null;
+  }
+
+  /** The store of a transaction; null if its body does not run in this thread. */
+  static @Nullable StoreId storeOf(Transaction transaction) {
+    for (CurrentTransaction body = INNERMOST.get(); body != null; body = body.outer) {
+      if (body.transaction == transaction) {
+        return body.store;
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import io.kvorum.api.ConflictKind;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.StoreReader;
+import io.kvorum.api.WriteConflictException;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Priority;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.client.group.GroupClient;
+import io.kvorum.raft.internal.client.group.GroupWrites;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/** Runs transactions in one group: each body reads one snapshot. */
+public final class GroupBackend
+    implements TransactionBackend<GroupBackend.Snapshot, OpenTransaction> {
+
+  private final GroupClient group;
+  private final GroupWrites writes;
+
+  private final Executor threads;
+
+  public GroupBackend(GroupClient group, Executor threads) {
+    this.threads = threads;
+    this.group = group;
+    this.writes = group.writes();
+  }
+
+  /**
+   * The snapshot that a run reads.
+   *
+   * @param isConfirmed whether it holds every write that was acknowledged before, for certain
+   */
+  public record Snapshot(long readTs, boolean isConfirmed) {}
+
+  /**
+   * {@inheritDoc}
+   *
+   * <p>A leader asks no other replica and does not wait: the snapshot is validated when the
+   * transaction commits. Another replica lags behind, and asks for the newest snapshot.
+   */
+  @Override
+  public CompletableFuture<Snapshot> begin(Deadline deadline) {
+    group.lifecycle().check();
+    OptionalLong own = group.leaderTimestamp();
+    return own.isPresent()
+        ? CompletableFuture.completedFuture(new Snapshot(own.getAsLong(), false))
+        : newest(deadline);
+  }
+
+  /**
+   * {@inheritDoc}
+   *
+   * <p>A follower that keeps up asks no other replica either.
+   */
+  @Override
+  public CompletableFuture<Snapshot> beginFirst(Deadline deadline) {
+    if (!group.followsClosely()) {
+      return begin(deadline);
+    }
+    group.lifecycle().check();
+    return group.unconfirmedTimestamp(deadline).thenApply(readTs -> new Snapshot(readTs, false));
+  }
+
+  @Override
+  public OpenTransaction open(Snapshot start, Deadline deadline) {
+    return new OpenTransaction(
+        group.store(deadline), writes.checks(), start.readTs(), writes.scheduler());
+  }
+
+  @Override
+  public CompletableFuture<Optional<Snapshot>> confirm(
+      Snapshot start, OpenTransaction run, Deadline deadline) {
+    return start.isConfirmed() && !run.hasReadAhead()
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : newest(deadline).thenCompose(newest -> rerunAt(newest, run, deadline));
+  }
+
+  /* Empty if the body would read the same in the newest snapshot. */
+  private CompletableFuture<Optional<Snapshot>> rerunAt(
+      Snapshot newest, OpenTransaction run, Deadline deadline) {
+    long from = run.snapshotTs();
+    if (newest.readTs() == from) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    } else if (!group.isLocal() || !run.canAdvanceTo(newest.readTs())) {
+      return CompletableFuture.completedFuture(Optional.of(newest));
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          StoreReader store = group.store(deadline);
+          boolean isSame =
+              KeySet.of(run.readSet()).isUnwritten(store, from, newest.readTs())
+                  && StateReads.twoPhases(store).holdingsTs() == 0; // no key was ever moved in
+          return isSame ? Optional.empty() : Optional.of(newest);
+        },
+        threads);
+  }
+
+  @Override
+  public Committer<OpenTransaction> committer() {
+    return new OnePhaseCommitter();
+  }
+
+  private final class OnePhaseCommitter implements Committer<OpenTransaction> {
+
+    private final CallPriority priority =
+        new CallPriority(writes.scheduler(), Request.FULL_RESERVATION_LEVEL);
+    private volatile boolean wasRefused;
+
+    @Override
+    public GroupWrites.Submitted commit(
+        OpenTransaction run,
+        Function<OpenTransaction, TransactionRequest> request,
+        Deadline deadline) {
+      GroupWrites.Submitted tooOld = TransactionPart.makeReady(writes, run, deadline);
+      if (tooOld != null) {
+        return tooOld;
+      }
+      TransactionRequest part = request.apply(run);
+      Priority rank = priority.of(List.of(group), part.startTs(), run.millisOpen());
+      // A first run needs no age, and a client may have to ask for the level.
+      boolean isRanked = wasRefused && writes.hasLevel(Request.FULL_RESERVATION_LEVEL);
+      return new TransactionPart(group, run, threads)
+          .commitAlone(
+              isRanked ? part.with(rank) : part, outcome -> ended(part, outcome), deadline);
+    }
+
+    private void ended(TransactionRequest part, Outcome outcome) {
+      if (outcome instanceof Outcome.Committed) {
+        priority.committedIn(group);
+      } else {
+        wasRefused = true;
+        priority.ended(List.of(part), outcome);
+      }
+      if (outcome instanceof Outcome.Locked locked && Priority.isReservation(locked.holder())) {
+        // Callers of a store of one group expect no other kind of conflict.
+        throw new WriteConflictException(ConflictKind.WRITE, locked.key());
+      }
+    }
+
+    @Override
+    public boolean reserves() {
+      return priority.reserves();
+    }
+
+    @Override
+    public void end() {
+      priority.release();
+    }
+  }
+
+  @Override
+  public Snapshot at(byte[] key, long readTs) {
+    return new Snapshot(readTs, false);
+  }
+
+  @Override
+  public GroupWrites groupOf(byte[] key) {
+    return writes;
+  }
+
+  @Override
+  public Map<GroupWrites, OpenTransaction> parts(OpenTransaction run) {
+    return Map.of(writes, run);
+  }
+
+  private CompletableFuture<Snapshot> newest(Deadline deadline) {
+    return group
+        .timestamps()
+        .find(ReadOptions.linearizable(), deadline)
+        .thenApply(readTs -> new Snapshot(readTs, true));
+  }
+}

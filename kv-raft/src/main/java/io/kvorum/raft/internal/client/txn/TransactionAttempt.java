@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.LargeValueException;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.DeferredUpdates;
+import io.kvorum.api.internal.Prefetching;
+import io.kvorum.store.ArgumentChecks;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of a transaction's body, in one group or over several. It belongs to the thread that made
+ * it, see {@link ThreadConfinement}.
+ */
+public abstract sealed class TransactionAttempt implements Transaction, DeferredUpdates, Prefetching
+    permits OpenTransaction, DistributedTransaction {
+
+  /** Opens values as streams. */
+  public interface Streams {
+
+    LargeValue of(byte[] value);
+
+    @Nullable LargeValue at(byte[] key, long readTs);
+  }
+
+  final ThreadConfinement thread;
+  private final List<Consumer<Commit>> listeners = new ArrayList<>();
+  private @Nullable StoreReads storeReads;
+  private @Nullable Streams streams;
+  private boolean isPinned;
+
+  TransactionAttempt(ThreadConfinement thread) {
+    this.thread = thread;
+  }
+
+  /** The part in the group of a key. The first call for a group chooses its snapshot. */
+  abstract OpenTransaction partFor(byte[] key);
+
+  /** The pieces of a range, each with the part in its group, as in {@link #partFor}. */
+  abstract Map<KeyRange, OpenTransaction> partsFor(KeyRange range);
+
+  /** Call this before the body runs. */
+  public final void openStreamsWith(Streams source) {
+    streams = source;
+  }
+
+  /** Has the {@link StoreReads} of this run use its snapshot. Call this before the body runs. */
+  public final void pinStoreReads() {
+    isPinned = true;
+  }
+
+  /** Whether the body may have read, through the store, a state that is newer than its snapshot. */
+  public final boolean hasReadAhead() {
+    return !isPinned && storeReads != null && !storeReads.isEmpty();
+  }
+
+  final StoreReads storeReads() {
+    if (storeReads == null) {
+      storeReads = new StoreReads(this, isPinned);
+    }
+    return storeReads;
+  }
+
+  @Override
+  public final List<KeyValue> reverseScan(KeyRange range, int limit) {
+    return scan(range, limit, true);
+  }
+
+  @Override
+  public final List<KeyValue> scan(KeyRange range, int limit) {
+    return scan(range, limit, false);
+  }
+
+  abstract List<KeyValue> scan(KeyRange range, int limit, boolean reverse);
+
+  @Override
+  public final @Nullable LargeValue openStream(byte[] key) {
+    Streams source = Objects.requireNonNull(streams);
+    try {
+      byte[] value = get(key);
+      return value == null ? null : source.of(value);
+    } catch (LargeValueException e) {
+      OpenTransaction part = partFor(key);
+      return source.at(part.originOf(key), part.snapshotTs());
+    }
+  }
+
+  @Override
+  public final void putWithExpiryOf(byte[] key, byte[] value, byte[] owner) {
+    long expireAt = expireAt(owner);
+    long millis = partFor(owner).ownTimeToLiveMillis(owner);
+    if (millis != 0) {
+      put(key, value, Duration.ofMillis(millis));
+    } else {
+      put(key, value, expireAt);
+      partFor(key).keepsExpiry(key);
+    }
+  }
+
+  @Override
+  public final void onCommit(Consumer<Commit> listener) {
+    thread.check();
+    ArgumentChecks.notNull(listener, "listener");
+    listeners.add(listener);
+  }
+
+  /** The body has returned or thrown: any reference that it kept to this object is useless now. */
+  public final void end() {
+    thread.end();
+    if (storeReads != null) {
+      storeReads.end();
+    }
+    release();
+  }
+
+  /** Drops the entries that were cached for the body. */
+  abstract void release();
+
+  /**
+   * To be asked after {@link #end}, before anything is committed.
+   *
+   * @throws IllegalStateException if another thread has called this transaction
+   */
+  public final void checkUnspoilt() {
+    thread.checkUnspoilt();
+  }
+
+  /** Whether the run has written nothing. */
+  public abstract boolean isReadOnly();
+
+  /** Whether the body may have learned anything of the snapshot, if only its timestamp. */
+  public abstract boolean hasRead();
+
+  /** Whether the body wants to be told the commit. */
+  public final boolean hasListener() {
+    return !listeners.isEmpty();
+  }
+
+  /** Calls all listeners; returns the first throwable, with the others suppressed, or null. */
+  public final @Nullable Throwable committed(Commit commit) {
+    Throwable first = null;
+    for (Consumer<Commit> listener : listeners) {
+      Throwable thrown = ApplicationCode.failureOf(() -> listener.accept(commit));
+      if (first == null) {
+        first = thrown;
+      } else if (thrown != null && thrown != first) {
+        first.addSuppressed(thrown);
+      }
+    }
+    return first;
+  }
+}

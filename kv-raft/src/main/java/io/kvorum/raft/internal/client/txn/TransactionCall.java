@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.ConflictException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.StaleSnapshotException;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.client.group.GroupWrites;
+import io.kvorum.raft.internal.group.health.Counts;
+import io.kvorum.raft.internal.group.write.PendingWrite;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.UserCode;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of transact: runs the body until it commits, or its deadline passes. The call waits for
+ * a turn after a conflict, and before writing a key on which other calls wait for their turns.
+ *
+ * <p>Invariant: the result of a run, or a throwable of any type, reaches the caller only after the
+ * run has committed or its reads are confirmed. A refusal of its writes counts as thrown by the
+ * run, because it may stem from a stale read.
+ */
+public final class TransactionCall<S, V extends TransactionAttempt, T extends @Nullable Object> {
+
+  private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  private final TransactionBackend<S, V> backend;
+  private final Function<TransactionAttempt, T> body;
+  private final Deadline deadline;
+  private final UserCode place;
+  private final ConflictRetries retries;
+  private final CallTurns<S, V> turns;
+  private final Committer<V> committer;
+  private volatile PendingWrite.@Nullable GiveUp commit;
+  private volatile @Nullable Throwable lastThrown;
+
+  /**
+   * @param place where the body runs
+   */
+  public TransactionCall(
+      TransactionBackend<S, V> backend,
+      Function<TransactionAttempt, T> body,
+      Deadline deadline,
+      UserCode place,
+      Counts counts,
+      Scheduler scheduler) {
+    this.backend = backend;
+    this.body = body;
+    this.deadline = deadline;
+    this.place = place;
+    this.retries = new ConflictRetries(deadline, counts, scheduler);
+    this.turns = new CallTurns<>(backend, deadline);
+    this.committer = backend.committer();
+  }
+
+  /**
+   * A run of the body that has ended.
+   *
+   * @param end for the thread of the user: returns the body's result, or throws its exception
+   */
+  public record Run<S, V extends TransactionAttempt, T extends @Nullable Object>(
+      S start, V transaction, Supplier<T> end, @Nullable Throwable thrown) {
+
+    /** Whether there is something to commit. */
+    boolean writes() {
+      return thrown == null && !transaction.isReadOnly();
+    }
+
+    /** This run as committed. Its end notifies the listeners that the body may have registered. */
+    Run<S, V, T> committed(Commit commit) {
+      Supplier<T> outcome =
+          () -> {
+            Throwable ofListener = transaction.committed(commit);
+            return ofListener == null ? end.get() : Run.<T, RuntimeException>raise(ofListener);
+          };
+      return new Run<>(start, transaction, outcome, thrown);
+    }
+
+    /** A run whose end throws this as it is, a checked exception too. */
+    static <S, V extends TransactionAttempt, T extends @Nullable Object> Run<S, V, T> failed(
+        S start, V transaction, Throwable thrown) {
+      return new Run<>(start, transaction, () -> Run.<T, RuntimeException>raise(thrown), thrown);
+    }
+
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
+    private static <T extends @Nullable Object, E extends Throwable> T raise(Throwable thrown)
+        throws E {
+      throw (E) thrown;
+    }
+  }
+
+  /** Completes with the last run of the body. */
+  public CompletableFuture<Run<S, V, T>> start() {
+    return runAt(backend.beginFirst(deadline))
+        .exceptionallyCompose(
+            error ->
+                CompletableFuture.failedFuture(
+                    CompletionCause.of(error) instanceof KvException why
+                        ? withLastThrown(why)
+                        : error))
+        .whenComplete((last, error) -> end());
+  }
+
+  /* The call ends although its last run was not confirmed. */
+  private KvException withLastThrown(KvException why) {
+    Throwable thrown = lastThrown;
+    if (thrown == null || thrown == why) {
+      return why;
+    }
+    KvException own = // calls that have shared a question to the leader share its failure
+        why instanceof UnavailableException
+            ? new UnavailableException(String.valueOf(why.getMessage()), why.getCause())
+            : why;
+    own.addSuppressed(thrown);
+    return own;
+  }
+
+  private void end() {
+    turns.leave();
+    committer.end();
+  }
+
+  private CompletableFuture<Run<S, V, T>> runAtNewest() {
+    return runAt(backend.begin(deadline));
+  }
+
+  private CompletableFuture<Run<S, V, T>> runAt(CompletableFuture<S> start) {
+    return start
+        .exceptionallyCompose(
+            error -> CompletableFuture.failedFuture(retries.atDeadline(Waiting.forCaller(error))))
+        .thenCompose(found -> runAt(found, false));
+  }
+
+  /* A run that repeats an unconfirmed one is pinned, see StoreReads. */
+  private CompletableFuture<Run<S, V, T>> runAt(S start, boolean isPinned) {
+    return place.run(
+        () -> {
+          try {
+            return after(run(start, isPinned));
+          } catch (Throwable e) {
+            end(); // a calling thread gets this past the future
+            throw e;
+          }
+        },
+        deadline);
+  }
+
+  private CompletableFuture<Run<S, V, T>> after(Run<S, V, T> run) {
+    V transaction = run.transaction();
+    if (turns.isOnPending()) {
+      Function<OpenTransaction, TransactionRequest> requests =
+          run.writes() ? turns.assuming(transaction) : null;
+      if (requests != null) {
+        return commit(run, requests);
+      }
+      turns.refusePending();
+      return runInTurn(turns.key(), transaction);
+    } else if (!run.writes()) {
+      turns.leave();
+      return confirm(run);
+    } else if (!backend.canCommit(transaction)) {
+      return confirm(run);
+    }
+    byte[] contended = committer.reserves() ? null : turns.contendedKey(transaction);
+    return contended == null
+        ? commit(run, OpenTransaction::request)
+        : runInTurn(contended, transaction);
+  }
+
+  private CompletableFuture<Run<S, V, T>> runInTurn(byte @Nullable [] key, V last) {
+    return turns
+        .await(key, last)
+        .thenCompose(start -> start == null ? runAtNewest() : runAt(start, false));
+  }
+
+  private Run<S, V, T> run(S start, boolean isPinned) {
+    V transaction = backend.open(start, deadline);
+    if (isPinned) {
+      transaction.pinStoreReads();
+    }
+    lastThrown = null;
+    long begun = deadline.ticker().nanos();
+    try {
+      T result;
+      try {
+        turns.prepare(transaction);
+        result = body.apply(transaction);
+      } finally {
+        transaction.end();
+        turns.bodyTook(deadline.ticker().nanos() - begun);
+      }
+      transaction.checkUnspoilt();
+      return new Run<>(start, transaction, () -> result, null);
+    } catch (Throwable e) { // Kotlin, Scala and Lombok throw checked exceptions undeclared
+      return failed(start, transaction, e);
+    }
+  }
+
+  private Run<S, V, T> failed(S start, V transaction, Throwable thrown) {
+    lastThrown = thrown;
+    return Run.failed(start, transaction, thrown);
+  }
+
+  private CompletableFuture<Run<S, V, T>> confirm(Run<S, V, T> run) {
+    if (StaleSnapshotException.isReasonOf(run.thrown()) && deadline.remainingNanos() > 0) {
+      return place.pause(CATCH_UP_NANOS).thenCompose(ended -> runAtNewest());
+    } else if (run.thrown() != null && !run.transaction().hasRead()) {
+      return CompletableFuture.completedFuture(run); // such as a lock that is known to be lost
+    }
+    return CompletableFuture.completedFuture(run.start())
+        .thenCompose(start -> backend.confirm(start, run.transaction(), deadline))
+        .thenCompose(
+            next ->
+                next.isEmpty() ? CompletableFuture.completedFuture(run) : runAt(next.get(), true));
+  }
+
+  private CompletableFuture<Run<S, V, T>> commit(
+      Run<S, V, T> run, Function<OpenTransaction, TransactionRequest> request) {
+    GroupWrites.Submitted submitted;
+    try {
+      submitted = committer.commit(run.transaction(), request, deadline);
+    } catch (RuntimeException e) {
+      turns.leave();
+      return again(run, e);
+    }
+    commit = submitted.giveUp();
+    turns.submitted(run.transaction(), submitted.commit(), committer.sent());
+    return submitted
+        .commit()
+        .<Supplier<CompletableFuture<Run<S, V, T>>>>handle(
+            (done, error) ->
+                error == null
+                    ? () -> CompletableFuture.completedFuture(run.committed(done))
+                    : () -> again(run, Waiting.forCaller(error)))
+        .thenCompose(Supplier::get);
+  }
+
+  private CompletableFuture<Run<S, V, T>> again(Run<S, V, T> run, RuntimeException why) {
+    if (why instanceof InvalidArgumentException) {
+      commit = null;
+      return after(failed(run.start(), run.transaction(), why));
+    }
+    // Throws when this was the last run.
+    long pause = committer.reserves() ? retries.shortPauseAfter(why) : retries.pauseAfter(why);
+    commit = null;
+    byte[] key =
+        why instanceof ConflictException conflict && !committer.reserves()
+            ? turns.keyAfter(conflict.key(), run.transaction())
+            : null;
+    if (key != null) {
+      if (turns.isOnPending() && why instanceof WriteConflictException) {
+        // as a rule a caller before it has lost, and has paused
+        return runInTurn(turns.key(), run.transaction());
+      }
+      turns.lost(key);
+    }
+    return place.pause(pause).thenCompose(ended -> runInTurn(key, run.transaction()));
+  }
+
+  /**
+   * Ends the call before its deadline, because no caller waits for it any more.
+   *
+   * @return the exception for the caller
+   */
+  public KvException giveUp(String why, @Nullable Throwable cause) {
+    turns.giveUp();
+    committer.end();
+    PendingWrite.GiveUp pending = commit;
+    return pending == null
+        ? withLastThrown(new UnavailableException(why, cause))
+        : pending.because(why, cause);
+  }
+}

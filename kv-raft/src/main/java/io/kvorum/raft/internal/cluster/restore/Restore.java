@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster.restore;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.Commit;
+import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.SnapshotFormatException;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.interpret.BlobReads;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.backup.BackupBlobs;
+import io.kvorum.raft.internal.backup.BackupManifest;
+import io.kvorum.raft.internal.backup.BackupStream;
+import io.kvorum.raft.internal.backup.BlobIndex;
+import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.backup.Folders;
+import io.kvorum.raft.internal.backup.HistoryName;
+import io.kvorum.raft.internal.backup.RestorePlan;
+import io.kvorum.raft.internal.backup.RestorePoint;
+import io.kvorum.raft.internal.backup.Stage;
+import io.kvorum.raft.internal.group.blob.LocalBlobs;
+import io.kvorum.store.DurableFiles;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Fills an empty store from a backup, and a directory with the blobs that the store refers to. */
+public final class Restore {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Restore.class);
+
+  private Restore() {}
+
+  /**
+   * Fills the store.
+   *
+   * @param blobs gets the bytes of large values that are kept beside the log
+   * @param source a folder of backups, one backup of it, or a file with a backup stream
+   * @param upTo the last commit timestamp that is wanted; {@link MvccStore#LATEST} for everything.
+   *     Only a folder has more than one moment
+   * @param scratch a name for a folder on the store's disk, which is gone on return
+   * @return the last commit that the store holds now
+   * @throws InvalidArgumentException if there is no backup, or no backup that is old enough
+   * @throws StoreCorruptException if a file was cut, changed or lost, naming it; or if the commits
+   *     before the wanted commit are not in the folder
+   */
+  public static Commit fill(
+      CheckpointableStore store, LocalBlobs blobs, Path source, long upTo, Path scratch) {
+    boolean isFolder = Files.isDirectory(source) && !BackupManifest.isBackup(source);
+    if (!isFolder && upTo != MvccStore.LATEST) {
+      throw new InvalidArgumentException(
+          source + " is a single backup, of one moment; name the folder to choose another moment");
+    }
+    if (isFolder) {
+      fromFolder(store, blobs, source, upTo, false, scratch);
+    } else if (Files.isDirectory(source)) {
+      BackupManifest backup = BackupManifest.read(source);
+      try (Scratch copy = new Scratch(scratch)) {
+        backup.copyStore(scratch);
+        store.installCheckpoint(scratch);
+      }
+      fillBlobs(store, blobs, source, backup);
+    } else {
+      stream(store, blobs, source);
+    }
+    return new Commit(store.lastCommitTs(), store.appliedPosition());
+  }
+
+  /**
+   * Fills the store of one of several groups, up to a moment that was noted for all of them.
+   *
+   * @param source its folder of backups
+   * @throws StoreCorruptException as {@link #fill}, and if the folder ends before the moment:
+   *     another group may have the rest of a transaction
+   */
+  public static Commit fillOneOfAll(
+      CheckpointableStore store, LocalBlobs blobs, Path source, long moment, Path scratch) {
+    fromFolder(store, blobs, source, moment, true, scratch);
+    return new Commit(store.lastCommitTs(), store.appliedPosition());
+  }
+
+  /**
+   * The backups of one further group.
+   *
+   * @param source a folder of all groups, or any source of {@link #fill}
+   * @param first the lineage of the first group of the store that is to get the group
+   * @throws InvalidArgumentException if there are none, or the folder is of another store
+   */
+  public static Path ofGroup(Path source, String group, Lineage first) throws IOException {
+    Path own = source;
+    if (RestorePoint.areIn(source)) {
+      UUID root = HistoryName.of(first).root();
+      if (new RestorePlan(RestorePoint.ofFirst(source))
+          .backups().stream()
+              .map(BackupManifest::history)
+              .anyMatch(history -> !history.isNone() && !history.root().equals(root))) {
+        throw new InvalidArgumentException(source + " holds the backups of another store");
+      }
+      own = RestorePoint.of(source, group);
+    }
+    if (!Files.exists(own)) {
+      throw new InvalidArgumentException("there is no backup of group " + group + " in " + source);
+    }
+    return own;
+  }
+
+  /* The store links the table files that it installs, so it gets copies: damage to its files must
+   * not reach the backup. */
+  private record Scratch(Path directory) implements AutoCloseable {
+
+    @Override
+    public void close() {
+      try {
+        DurableFiles.deleteTree(directory);
+      } catch (IOException e) {
+        throw new StoreFailedException(directory + " was not deleted: " + DiskError.reason(e), e);
+      }
+    }
+  }
+
+  private static void fromFolder(
+      CheckpointableStore store,
+      LocalBlobs blobs,
+      Path folder,
+      long upTo,
+      boolean isOfAll,
+      Path scratch) {
+    try {
+      Commit unused =
+          Folders.despitePruning(
+              folder, () -> replay(store, blobs, folder, upTo, isOfAll, scratch), any -> true);
+    } catch (IOException e) {
+      throw Folders.unreadable(folder, e);
+    }
+  }
+
+  private static Commit replay(
+      CheckpointableStore store,
+      LocalBlobs blobs,
+      Path folder,
+      long upTo,
+      boolean isOfAll,
+      Path scratch)
+      throws IOException {
+    RestorePlan plan = new RestorePlan(folder);
+    BackupManifest base;
+    try (Scratch copy = new Scratch(scratch)) {
+      base = plan.base(upTo, backup -> backup.copyStore(scratch)).orElseThrow(() -> noBase(plan));
+      store.installCheckpoint(scratch);
+    }
+    RestorePlan.Walk walk;
+    try (LogReplay replay = new LogReplay(store, upTo)) {
+      walk = plan.walk(base, (file, entry) -> replay.add(entry));
+      replay.finish();
+    }
+    if (!walk.isStopped() && store.lastCommitTs() != upTo) {
+      Optional<String> missing =
+          isOfAll ? Optional.of(beforeMoment(walk, upTo)) : gapBefore(walk, upTo);
+      if (missing.isPresent()) {
+        throw refusal(plan, missing.get());
+      }
+    }
+    fillBlobs(store, blobs, folder, base);
+    plan.damaged().values().forEach(damage -> LOG.warn("restored in spite of this: {}", damage));
+    return walk.end();
+  }
+
+  private static String beforeMoment(RestorePlan.Walk walk, long moment) {
+    return walk.damage().orElse(walk.ends())
+        + "; the moment of all groups is "
+        + CommitTimes.describe(moment);
+  }
+
+  /* The end of a span restores by timestamp, and by time: the last tick of a millisecond. */
+  private static Optional<String> gapBefore(RestorePlan.Walk walk, long upTo) {
+    long end = walk.end().timestamp();
+    boolean isInSpan = upTo <= end || CommitTimes.names(upTo, end);
+    return isInSpan ? Optional.empty() : walk.gap();
+  }
+
+  private static RuntimeException noBase(RestorePlan plan) {
+    if (!plan.damaged().isEmpty()) {
+      return refusal(plan, "no sound backup in " + plan.folder() + " is old enough");
+    } else if (plan.backups().isEmpty()) {
+      return new InvalidArgumentException("there is no backup in " + plan.folder());
+    }
+    return new InvalidArgumentException(
+        "the oldest backup in "
+            + plan.folder()
+            + " is of "
+            + plan.backups().get(0).backup().time()
+            + "; an earlier moment cannot be restored");
+  }
+
+  private static StoreCorruptException refusal(RestorePlan plan, String why) {
+    List<String> reasons = new ArrayList<>(plan.damaged().values());
+    reasons.add(why);
+    return new StoreCorruptException(
+        String.join("; ", reasons) + ". kv check prints the times that can be restored", null);
+  }
+
+  private static void fillBlobs(
+      CheckpointableStore store, LocalBlobs blobs, Path source, BackupManifest base) {
+    Set<Blob> wanted = new LinkedHashSet<>();
+    long unused = BlobReads.visit(store, wanted::add);
+    Set<Blob> lost = new HashSet<>();
+    try (Stage stage = Stage.ofBlobs("restoring", wanted)) {
+      BlobIndex index = new BlobIndex(source);
+      for (Blob blob : wanted) {
+        List<Path> directories = index.directories(blob);
+        Optional<byte[]> content = BackupBlobs.find(blob, directories);
+        if (content.isPresent()) {
+          blobs.store(blob, ByteBuffer.wrap(content.get()));
+        } else if (base.lostBlobs().contains(blob.sha256())) {
+          lost.add(blob);
+        } else {
+          throw BackupBlobs.missing(blob, directories.isEmpty() ? List.of(source) : directories);
+        }
+        stage.advance(blob.length());
+      }
+    } catch (IOException e) {
+      throw Folders.unreadable(source, e);
+    }
+    if (!lost.isEmpty()) {
+      LOG.warn("the restored store {}", BackupBlobs.lacking(BlobReads.keys(store, lost)));
+    }
+  }
+
+  private static void stream(CheckpointableStore store, LocalBlobs blobs, Path file) {
+    try (Stage stage = Stage.begin("restoring", "bytes", Files.size(file));
+        InputStream in =
+            new BufferedInputStream(stage.counting(Files.newInputStream(file)), 1 << 16)) {
+      BackupStream.read(in, store, blobs);
+    } catch (SnapshotFormatException e) {
+      throw new StoreCorruptException(
+          "the backup " + file + " is refused: " + e.getMessage() + "; use another one", e);
+    } catch (IOException e) {
+      throw new KvException("the backup cannot be read: " + DiskError.reason(e), e);
+    }
+  }
+}

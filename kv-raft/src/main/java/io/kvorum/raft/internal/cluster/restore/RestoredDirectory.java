@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster.restore;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.Commit;
+import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.SyncMode;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.backup.RestorePoint;
+import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
+import io.kvorum.raft.internal.group.Audit;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.raft.internal.group.blob.BlobStore;
+import io.kvorum.raft.internal.group.blob.LocalBlobs;
+import io.kvorum.raft.internal.node.resources.GroupFolder;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
+import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
+import io.kvorum.raft.internal.node.resources.StoppedReplica;
+import io.kvorum.raft.internal.node.startup.HistoryFork;
+import io.kvorum.store.DirectoryLock;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Makes the data directory of a replica from a backup, before its first start. The directory is
+ * that of a group of one: empty replicas beside it could elect each other, and the backup would be
+ * lost.
+ */
+public final class RestoredDirectory {
+
+  /* A directory is first marked as in use, and gets its owner last: a start refuses a directory in
+   * between. */
+
+  private static final String LOST_AND_FOUND = "lost+found"; // of a disk that is mounted here
+
+  private static final String SCRATCH = "restoring";
+
+  private final GroupSettings settings;
+  private final Path root;
+
+  private RestoredDirectory(GroupSettings settings, Path root) {
+    this.settings = settings;
+    this.root = root;
+  }
+
+  /**
+   * Fills the directory.
+   *
+   * @param upTo as in {@link Restore#fill}, which documents the other details too
+   * @return the last commit that was restored
+   * @throws InvalidArgumentException if the directory holds something, or the group is not of one;
+   *     nothing was changed
+   */
+  public static Commit fill(GroupSettings settings, Path source, long upTo) {
+    if (!settings.mayFound()) {
+      throw new InvalidArgumentException(
+          "a backup is restored into a group of one: name this replica alone, start it, and let the"
+              + " others join it");
+    }
+    Path root = settings.dataDir().toAbsolutePath().normalize();
+    return new RestoredDirectory(settings, root).fill(source, upTo);
+  }
+
+  /**
+   * Fills the empty directory of a further group, whose cluster goes on, with the newest state in a
+   * backup. Throws as {@link Restore#fill}.
+   *
+   * @param ofGroup name this node alone
+   * @param blobs of the node
+   * @param forkedAt when the newest history of the group began; the new history begins later
+   * @param check sees the store first, and may refuse it
+   * @return the last commit that was restored
+   */
+  public static Commit fillInCluster(
+      GroupSettings ofGroup,
+      LocalBlobs blobs,
+      Path source,
+      long forkedAt,
+      Consumer<CheckpointableStore> check)
+      throws IOException {
+    Path root = ofGroup.dataDir();
+    DurableFiles.create(root);
+    try (DirectoryLock lock = DirectoryLock.take(root);
+        CheckpointableStore store = StoppedReplica.openStore(root, ofGroup.node().environment())) {
+      lock.mark();
+      Commit last = Restore.fill(store, blobs, source, MvccStore.LATEST, root.resolve(SCRATCH));
+      check.accept(store);
+      HistoryFork.beginInCluster(
+          store, root, ofGroup.cluster(), forkedAt, ofGroup.node().scheduler());
+      ReplicaIdentity.write(root, ofGroup);
+      return last;
+    }
+  }
+
+  private Commit fill(Path source, long upTo) {
+    try {
+      DurableFiles.create(root);
+      if (!content().isEmpty()) {
+        throw new InvalidArgumentException(
+            root
+                + " is not empty; a backup is restored only into an empty directory, or a new one");
+      }
+      try (DirectoryLock lock = DirectoryLock.take(root)) {
+        lock.mark();
+        try {
+          return write(source, upTo);
+        } catch (IOException | RuntimeException | Error e) {
+          clear(e);
+          throw e;
+        }
+      }
+    } catch (IOException e) {
+      throw new KvException(
+          "the backup was not restored into " + root + ": " + DiskError.reason(e), e);
+    }
+  }
+
+  private Commit write(Path source, long upTo) throws IOException {
+    RestorePoint moment =
+        RestorePoint.restoresAll(source, upTo) ? RestorePoint.newest(source, upTo) : null;
+    StoreOptions options = settings.node().storeOptions().withFsmSyncMode(SyncMode.SYNC);
+    try (MvccStore local = settings.node().environment().store(root.resolve("local"), options)) {
+      long unused = local.lastCommitTs(); // it is there now, and empty
+    }
+    BlobStore blobs = BlobStore.open(root.resolve("parts"));
+    Commit last;
+    if (moment == null) {
+      last = writeGroup(blobs, source, upTo, false);
+    } else {
+      for (String name : moment.groups()) {
+        writeFurther(name, blobs, RestorePoint.of(source, name), moment.ts());
+      }
+      Commit first = writeGroup(blobs, RestorePoint.ofFirst(source), moment.firstTs(), true);
+      last = new Commit(moment.ts(), first.position());
+    }
+    new Audit(settings.self().id(), settings.cluster(), settings.node().scheduler())
+        .logFor(
+            root,
+            AuditEvent.of("restore", Origin.here())
+                .with("source", source)
+                .with("commit", last.timestamp()));
+    ReplicaIdentity.write(root, settings);
+    return last;
+  }
+
+  /* As a group that this node hosts alone, and starts with itself. */
+  private void writeFurther(String name, BlobStore blobs, Path source, long upTo)
+      throws IOException {
+    GroupFolder folder = GroupFolder.of(root, name);
+    GroupSettings ofGroup =
+        settings.ofGroup(name, folder.path(), List.of(settings.self()), List.of());
+    DurableFiles.create(folder.path());
+    try (DirectoryLock lock = DirectoryLock.take(folder.path())) {
+      lock.mark();
+      Commit unused =
+          new RestoredDirectory(ofGroup, folder.path()).writeGroup(blobs, source, upTo, true);
+    }
+    ReplicaIdentity.write(folder.path(), ofGroup);
+    Member self = settings.self(); // the start puts in where it listens then
+    folder.begin(self.id() + "=" + self.withPort(Math.max(1, self.port())).address());
+  }
+
+  private Commit writeGroup(BlobStore blobs, Path source, long upTo, boolean isOfMany)
+      throws IOException {
+    StoreOptions options = settings.node().storeOptions().withFsmSyncMode(SyncMode.SYNC);
+    try (CheckpointableStore store =
+        settings.node().environment().store(root.resolve("store"), options)) {
+      Commit last =
+          isOfMany
+              ? Restore.fillOneOfAll(store, blobs, source, upTo, root.resolve(SCRATCH))
+              : Restore.fill(store, blobs, source, upTo, root.resolve(SCRATCH));
+      HistoryFork.begin(
+          store,
+          root,
+          settings.cluster(),
+          isOfMany ? upTo : last.timestamp(),
+          forgetPlacement(store),
+          settings.node().scheduler());
+      return last;
+    }
+  }
+
+  /* The new cluster has other nodes. Its placement adopts the groups that were restored. */
+  private static List<Request> forgetPlacement(CheckpointableStore store) {
+    return StateReads.placement(store).stream()
+        .map(stored -> PlacementCatalog.decode(stored.version(), stored.content()))
+        .<Request>map(
+            old -> new Request.Routes(old.version(), old.settingsOnly().toByteArray(), true))
+        .toList();
+  }
+
+  /* The lock's file last: without it, a start would take the rest for whole. */
+  private List<Path> content() throws IOException {
+    try (Stream<Path> files = Files.list(root)) {
+      return files
+          .filter(file -> !file.endsWith(LOST_AND_FOUND))
+          .sorted(Comparator.comparing(file -> file.endsWith("LOCK")))
+          .toList();
+    }
+  }
+
+  /* Deletes the written files, so that the call can be repeated. */
+  private void clear(Throwable failure) {
+    try {
+      for (Path entry : content()) {
+        try (Stream<Path> files = Files.walk(entry)) {
+          for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+            Files.delete(file);
+          }
+        }
+      }
+    } catch (IOException e) {
+      failure.addSuppressed(e);
+    }
+  }
+}

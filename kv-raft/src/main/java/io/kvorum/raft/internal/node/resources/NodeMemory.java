@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.resources;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.store.MemoryBudget;
+
+/**
+ * How a replica spends its memory budget, in bytes:
+ *
+ * <pre>
+ * inFlight       := maxInFlight's bytes                         commands on their way, on the heap
+ * logBuffer      := maxEntryBytes + 64 KiB                      of the log's writer, direct memory
+ * appendBuffers  := (members - 1) * maxEntryBytes               one for each follower
+ * segmentCache   := budget / 16, from 2 to 8 segments of 4 MiB  of all Raft logs, on the heap
+ * local          := budget / 16, at least what a store needs    the node-local store
+ * store          := what is left, at least what a store needs   the replicated store
+ * </pre>
+ *
+ * <p>A smaller group may grow, so it gets the append buffers of three members, as far as the store
+ * can spare them.
+ *
+ * <p>The first three parts follow from limits the user set, so a budget that cannot hold them
+ * beside two stores is refused. These parts are the leader's; a follower has in their place two
+ * appends that it has not answered, and the entries that it has appended and not applied, which
+ * {@code Backlog} limits. Not included: the direct memory in which gRPC keeps bytes on their way
+ * through a socket. That pool belongs to the JVM, not to a replica, and has a bound of its own,
+ * {@code -XX:MaxDirectMemorySize}.
+ */
+public record NodeMemory(
+    long inFlight, long logBuffer, long appendBuffers, long segmentCache, long local, long store) {
+
+  private static final int SMALL_SHARE = 16;
+  private static final long MIN_SEGMENT_CACHE = 2L * NodeSettings.SEGMENT_BYTES;
+  private static final long MAX_SEGMENT_CACHE = 8L * NodeSettings.SEGMENT_BYTES;
+
+  /**
+   * The split of the budget in the settings.
+   *
+   * @throws InvalidArgumentException if it is too little for the limits in the settings
+   */
+  public static NodeMemory of(GroupSettings settings) {
+    long budget = MemoryBudget.of(settings.node().storeOptions());
+    int entry = settings.maxEntryBytes();
+    long logBuffer = settings.logBufferBytes();
+    long appendBuffers = (settings.members().size() - 1L) * entry;
+    long share = budget / SMALL_SHARE;
+    long cache = Math.max(MIN_SEGMENT_CACHE, Math.min(share, MAX_SEGMENT_CACHE));
+    long lowest = MemoryBudget.lowestForStore(settings.node().storeOptions().maxValueBytes());
+    long local = Math.max(lowest, share);
+    long fixed = Math.addExact(logBuffer + appendBuffers, settings.node().maxBytes());
+    long store = budget - fixed - cache - local;
+    if (store < lowest) {
+      throw refused(settings, budget, fixed + cache + local + lowest);
+    }
+    long toGrow = Math.max(0, Math.min(2L * entry - appendBuffers, store - lowest));
+    return new NodeMemory(
+        settings.node().maxBytes(),
+        logBuffer,
+        appendBuffers + toGrow,
+        cache,
+        local,
+        store - toGrow);
+  }
+
+  private static InvalidArgumentException refused(
+      GroupSettings settings, long budget, long needed) {
+    return new InvalidArgumentException(
+        "memoryBudget is "
+            + budget
+            + ", at least "
+            + needed
+            + " are needed for maxInFlight "
+            + settings.node().maxBytes()
+            + " bytes, entries of "
+            + settings.maxEntryBytes()
+            + " bytes, maxValueBytes "
+            + settings.node().storeOptions().maxValueBytes()
+            + " and "
+            + settings.members().size()
+            + " members; raise the one or lower the others");
+  }
+}

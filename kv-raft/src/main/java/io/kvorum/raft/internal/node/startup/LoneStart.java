@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.startup;
+
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.group.member.PeerIncarnations;
+import io.kvorum.raft.internal.node.resources.DataDirectory;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
+import io.kvorum.raft.internal.node.resources.PeerContacts;
+import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The start of a replica whose settings name it alone, at a fixed address. An empty directory may
+ * be that of a new group, or replace the lost disk of a group that has grown since. So the replica
+ * listens for a while before it writes anything: a group that misses a member keeps calling it.
+ */
+public final class LoneStart {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LoneStart.class);
+
+  private final GroupSettings settings;
+  private final CompletableFuture<List<String>> members = new CompletableFuture<>();
+  private volatile @Nullable String caller;
+
+  private LoneStart(GroupSettings settings) {
+    this.settings = settings;
+  }
+
+  /**
+   * The settings with which the replica starts: the given settings, or settings that join a group.
+   *
+   * @throws UnavailableException if a group calls, and does not tell where it is or may not be
+   *     joined
+   */
+  static GroupSettings resolve(GroupSettings settings) {
+    List<String> group =
+        ReplicaIdentity.find(settings.dataDir())
+            .map(ReplicaIdentity::calledBy)
+            .orElseGet(() -> new LoneStart(settings).listen());
+    return group.isEmpty() ? settings : settings.calledBy(group);
+  }
+
+  /**
+   * Prepares the directory of a closed lone founder to join the group that has called it. The
+   * node-local store stays. Durable on return.
+   *
+   * @param isEmpty whether the founder has acknowledged no write
+   * @throws io.kvorum.api.StoreFailedException if the founder has acknowledged a write; its data
+   *     stay, and it starts no more
+   */
+  public static void giveUp(GroupSettings settings, PeerContacts.Call call, boolean isEmpty) {
+    try (DataDirectory directory = DataDirectory.open(settings)) {
+      directory.identity().fence(call.caller()); // half of a directory must not start either
+      if (!isEmpty) {
+        throw directory.identity().fenced(call.caller());
+      }
+      DurableFiles.deleteTree(directory.store());
+      DurableFiles.deleteTree(directory.raft());
+      PeerIncarnations.forget(directory.root());
+      directory.identity().beginToJoin(call.addresses());
+    } catch (IOException e) {
+      throw DataDirectory.unusable(settings.dataDir(), e);
+    }
+    LOG.warn(
+        "{}: {} counts this replica as a member, and nothing was written here: it joins that group at {}",
+        settings.self().id(),
+        call.caller(),
+        call.addresses());
+  }
+
+  private List<String> listen() {
+    long millis = WaitingPort.listeningMillis(settings);
+    WaitingPort port =
+        new WaitingPort(settings, this::called, () -> WaitingPort.starting(""), () -> "");
+    try {
+      List<String> found = await(millis);
+      if (found.isEmpty() && caller != null) {
+        found = await(Math.max(millis, settings.node().requestTimeout().toMillis()));
+        if (found.isEmpty()) {
+          throw new UnavailableException(
+              "replica "
+                  + settings.self().id()
+                  + " has an empty directory, and replica "
+                  + caller
+                  + " counts it as a member of a group that exists; start it with seeds(\"host:port\"), the addresses of the members, and as a rule with replicas(3)",
+              null);
+        }
+      }
+      return found;
+    } finally {
+      port.close();
+    }
+  }
+
+  private List<String> await(long millis) {
+    return settings
+        .node()
+        .scheduler()
+        .completeOnTimeout(members.copy(), List.of(), millis, TimeUnit.MILLISECONDS)
+        .join();
+  }
+
+  private void called(String by, List<String> addresses) {
+    caller = by;
+    if (!addresses.isEmpty() && members.complete(addresses)) {
+      LOG.warn(
+          "{}: the data directory is empty, and {} counts this replica as a member: it joins that group at {}",
+          settings.self().id(),
+          by,
+          addresses);
+    }
+  }
+}

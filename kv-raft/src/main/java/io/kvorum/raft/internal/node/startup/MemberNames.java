@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.startup;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.node.resources.GroupSettings;
+import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks up the host names of a group when a replica starts. A name that is not known yet is no
+ * reason to refuse the start, for its machine may come later: the name is logged once.
+ */
+public final class MemberNames {
+
+  /** A name server that is away must not keep the replica from starting. */
+  private static final long TIMEOUT_MILLIS = 2_000;
+
+  /* The cache of the JVM and the records of a cluster's DNS each live for 30 s by default. */
+  private static final long STALE_MILLIS = 60_000;
+  private static final Logger LOG = LoggerFactory.getLogger(MemberNames.class);
+
+  private static final Backoff PAUSES = Backoff.ofMillis(100, 1_000);
+
+  interface Names {
+    InetAddress[] lookUp(String host) throws UnknownHostException;
+  }
+
+  private MemberNames() {}
+
+  /**
+   * The full name of this host.
+   *
+   * @throws InvalidArgumentException if the name is not known when the time has passed
+   */
+  public static String ownHost(Duration maxWait, Scheduler scheduler) {
+    return await(
+        "the name of this host",
+        maxWait,
+        () -> {
+          InetAddress own = InetAddress.getLocalHost();
+          String full = own.getCanonicalHostName();
+          // Reverse DNS may have no entry, or one such as "localhost" that other hosts have too.
+          return full.startsWith(own.getHostName() + ".") ? full : own.getHostName();
+        },
+        scheduler);
+  }
+
+  /** The id that follows from a host name: its first label. */
+  public static String idOf(String host) {
+    return host.split("\\.", -1)[0];
+  }
+
+  /**
+   * The address of a member's host.
+   *
+   * @throws InvalidArgumentException if the address is not known when the time has passed
+   */
+  public static InetAddress addressOf(Member member, Duration maxWait, Scheduler scheduler) {
+    return await(
+        "host \"" + member.host() + "\" of peer " + member.id(),
+        maxWait,
+        () -> InetAddress.getByName(member.host()),
+        scheduler);
+  }
+
+  /** Warns if a replica is to listen under a name of its host that leads to loopback there. */
+  public static void warnOfLoopback(Member bound, InetAddress address) {
+    loopbackByName(bound, address).ifPresent(why -> LOG.warn("{}: {}", bound.id(), why));
+  }
+
+  static Optional<String> loopbackByName(Member bound, InetAddress address) {
+    return !isDnsName(bound) || !address.isLoopbackAddress()
+        ? Optional.empty()
+        : Optional.of(
+            "the name "
+                + bound.host()
+                + " is "
+                + address.getHostAddress()
+                + " on this host, so other hosts cannot reach the replica; correct /etc/hosts, or"
+                + " set bind to 0.0.0.0:"
+                + bound.port());
+  }
+
+  interface Lookup<T> {
+    T find() throws UnknownHostException;
+  }
+
+  static <T> T await(String what, Duration maxWait, Lookup<T> lookup, Scheduler scheduler) {
+    long end = scheduler.nanos() + maxWait.toNanos();
+    for (int tries = 0; ; tries++) {
+      try {
+        return lookup.find();
+      } catch (UnknownHostException e) {
+        if (scheduler.nanos() - end >= 0) {
+          throw new InvalidArgumentException(
+              what + " is not known" + (maxWait.isZero() ? "" : " after " + maxWait));
+        } else if (tries == 0) {
+          LOG.warn("{} is not known yet; waiting for up to {}", what, maxWait);
+        }
+        scheduler.pause(scheduler.backoffNanos(PAUSES, tries), "while a host name was waited for");
+      }
+    }
+  }
+
+  /**
+   * Refuses a group in which two members are one address by different names.
+   *
+   * @throws InvalidArgumentException naming both
+   */
+  public static void check(GroupSettings settings) {
+    check(
+        settings.self().id(),
+        settings.members(),
+        InetAddress::getAllByName,
+        untilDnsIsFresh(settings),
+        settings.node().scheduler());
+  }
+
+  /** Until when a start waits if stale DNS records could explain a conflict. */
+  static Deadline untilDnsIsFresh(GroupSettings settings) {
+    return settings
+        .node()
+        .scheduler()
+        .deadline(settings.node().startup().timeout())
+        .atMost(STALE_MILLIS);
+  }
+
+  /** Whether a host is reached by a DNS record, which may outlive the host's address. */
+  static boolean isDnsName(Member member) {
+    return !member.host().toLowerCase(Locale.ROOT).matches("(.*\\.)?localhost\\.?|[0-9.]+|.*:.*");
+  }
+
+  static void check(
+      String self, List<Member> members, Names names, Deadline fresh, Scheduler scheduler) {
+    for (int tries = 0; ; tries++) {
+      Clash clash = findClash(self, members, names, scheduler);
+      if (clash == null) {
+        return;
+      } else if (!isDnsName(clash.one()) || !isDnsName(clash.other()) || fresh.hasPassed()) {
+        throw new InvalidArgumentException(clash + "; give each a port or a machine of its own");
+      } else if (tries == 0) {
+        LOG.warn("{}: {}; waiting for DNS to change", self, clash);
+      }
+      scheduler.pause(scheduler.backoffNanos(PAUSES, tries), "while DNS was waited for");
+    }
+  }
+
+  private record Clash(Member one, Member other, InetAddress address) {
+    @Override
+    public String toString() {
+      return "peers "
+          + one.id()
+          + " at "
+          + one.address()
+          + " and "
+          + other.id()
+          + " at "
+          + other.address()
+          + " have the same address "
+          + address.getHostAddress()
+          + ":"
+          + other.port();
+    }
+  }
+
+  private static @Nullable Clash findClash(
+      String self, List<Member> members, Names names, Scheduler scheduler) {
+    if (members.size() == 1) {
+      return null; // no other member looks it up
+    }
+    List<CompletableFuture<InetAddress[]>> found = new ArrayList<>();
+    for (Member member : members) {
+      found.add(lookUp(self, member, names, scheduler));
+    }
+    long deadline = scheduler.nanos() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
+    Map<InetSocketAddress, Member> owners = new HashMap<>();
+    for (int i = 0; i < members.size(); i++) {
+      Member member = members.get(i);
+      for (InetAddress address : await(found.get(i), deadline, scheduler)) {
+        Member owner = owners.putIfAbsent(new InetSocketAddress(address, member.port()), member);
+        if (owner != null && !owner.equals(member)) {
+          return new Clash(owner, member, address);
+        }
+      }
+    }
+    return null;
+  }
+
+  private static CompletableFuture<InetAddress[]> lookUp(
+      String self, Member member, Names names, Scheduler scheduler) {
+    CompletableFuture<InetAddress[]> found = new CompletableFuture<>();
+    scheduler.start(
+        "kvorum-" + self + "-names",
+        () -> {
+          try {
+            found.complete(names.lookUp(member.host()));
+          } catch (UnknownHostException e) {
+            LOG.warn(
+                "{}: the host name \"{}\" of peer {} is not known here; that replica cannot be"
+                    + " reached until it is",
+                self,
+                member.host(),
+                member.id());
+            found.complete(new InetAddress[0]);
+          }
+        });
+    return found;
+  }
+
+  /** Empty if the addresses are not known in time. */
+  private static InetAddress[] await(
+      CompletableFuture<InetAddress[]> found, long deadline, Ticker ticker) {
+    try {
+      return found.get(Math.max(0, deadline - ticker.nanos()), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the start itself sees to it
+      return new InetAddress[0];
+    } catch (ExecutionException | TimeoutException e) {
+      return new InetAddress[0];
+    }
+  }
+}
