@@ -78,7 +78,7 @@ public record LocalGroup(Replica replica) implements GroupClient {
 
   @Override
   public GroupReads reads() {
-    return replica.reads();
+    return replica.readSide().groupReads;
   }
 
   @Override
@@ -88,7 +88,7 @@ public record LocalGroup(Replica replica) implements GroupClient {
 
   @Override
   public CommitSource commits() {
-    return replica.commits();
+    return replica.readSide().commits;
   }
 
   @Override
@@ -135,7 +135,7 @@ public record LocalGroup(Replica replica) implements GroupClient {
 
   @Override
   public BarrierCalls pauses() {
-    return replica.barriers();
+    return replica.writeSide().barriers();
   }
 
   @Override

@@ -38,9 +38,9 @@ record PeerHandlers(
         (all, caller) -> submitter.together(() -> dispatcher.answerEach(all, caller)));
     dispatcher.on(PeerRequest.ReadIndex.class, this::readIndex);
     dispatcher.onOwned(PeerRequest.Turn.class, submitter.turns()::answer);
-    dispatcher.on(PeerRequest.Pause.class, replica::keepBack);
-    dispatcher.on(PeerRequest.Resume.class, replica::keepBack);
-    dispatcher.on(PeerRequest.CloseTimestamp.class, replica::keepBack);
+    dispatcher.on(PeerRequest.Pause.class, replica.writeSide()::answerBarrier);
+    dispatcher.on(PeerRequest.Resume.class, replica.writeSide()::answerBarrier);
+    dispatcher.on(PeerRequest.CloseTimestamp.class, replica.writeSide()::answerBarrier);
     dispatcher.on(PeerRequest.StoreBlob.class, blobs::answer);
     dispatcher.on(PeerRequest.FetchBlob.class, blobs::answer);
     dispatcher.on(PeerRequest.HoldsBlobs.class, groupBlobs::answer);

@@ -5,16 +5,13 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.Router;
-import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.client.group.GroupOutcomes;
-import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.group.LargeReads;
 import io.kvorum.raft.internal.client.txn.StoreId;
@@ -27,26 +24,16 @@ import io.kvorum.raft.internal.group.health.Health;
 import io.kvorum.raft.internal.group.health.ProgressCheck;
 import io.kvorum.raft.internal.group.health.Statistics;
 import io.kvorum.raft.internal.group.maintenance.Maintenance;
-import io.kvorum.raft.internal.group.maintenance.OutageGate;
-import io.kvorum.raft.internal.group.member.AddressLookup;
 import io.kvorum.raft.internal.group.member.EligibilityCheck;
 import io.kvorum.raft.internal.group.member.Handshake;
 import io.kvorum.raft.internal.group.member.Identities;
-import io.kvorum.raft.internal.group.member.VotingEligibility;
-import io.kvorum.raft.internal.group.raft.FirstCommand;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
-import io.kvorum.raft.internal.group.read.ForkCheck;
-import io.kvorum.raft.internal.group.read.ReadIndexes;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.group.read.TimestampSource;
-import io.kvorum.raft.internal.group.watch.CommitSource;
 import io.kvorum.raft.internal.group.watch.Watches;
 import io.kvorum.raft.internal.group.write.HotKeys;
-import io.kvorum.raft.internal.group.write.LeaderRoute;
-import io.kvorum.raft.internal.group.write.ReserveGate;
-import io.kvorum.raft.internal.group.write.Submitter;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -58,7 +45,6 @@ import io.kvorum.raft.internal.node.resources.HostedGroup;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.node.resources.NodeSettings;
 import io.kvorum.raft.internal.node.service.Dispatcher;
-import io.kvorum.raft.internal.node.service.FeedCalls;
 import io.kvorum.raft.internal.node.service.ReadCalls;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
@@ -70,12 +56,8 @@ import io.kvorum.store.MemoryBudget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -85,56 +67,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica of one group, with everything that works on its state. Every group of a node opens
- * and closes here; see {@link io.kvorum.raft.internal.node.resources.GroupProfile} for what sets
- * them apart.
+ * One replica of one group: its {@link WriteSide}, {@link ReadSide} and {@link MemberSide}, and the
+ * client and background work built on them. Every group of a node opens and closes here; see {@link
+ * io.kvorum.raft.internal.node.resources.GroupProfile} for what sets them apart.
  */
 public final class Replica implements Watchdog.Part {
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
-  private static final Duration LEVEL_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration SESSIONS_TIMEOUT = Duration.ofMillis(300);
 
   private static final long SERVER_SECONDS = 60;
   private static final long SUBSCRIBER_SECONDS = 10;
 
   private final ReplicaState state;
   private final RaftGroup server;
-  private final FoundingGate founding;
-  private final Submitter submitter;
-  private final ReadIndexes reads;
-  private final ReadTimestamps readTimestamps;
-  private final Watches watches;
-  private final Leadership leadership;
+  private final WriteSide writeSide;
+  private final ReadSide readSide;
+  private final MemberSide memberSide;
   private final ReplicaDisk disk;
-  private final Membership membership;
-  private final GroupLevel level;
-  private final BlobSource blobSource;
-  private final GroupBlobs groupBlobs;
-  private final LargeReads largeReads;
   private final GroupWrites writes;
-  private final GroupReads groupReads;
   private final GroupOutcomes outcomes;
-  private final CommitSource commits;
   private final Router router;
   private final KvClient kv;
   private final Dispatcher dispatcher;
-  private final ReadCalls readCalls;
   private final GroupHandle handle;
   private final ServerStop stop;
   private final Closer opened;
-  private final WriteBarrier pauses;
-  private final ClosedTimestamps closed;
   private final Maintenance maintenance;
-  private final VotingEligibility eligibility;
-  private final EligibilityCheck eligibilityCheck;
-  private final Removal removal;
   private final DivergenceCheck divergence;
-  private final AddressLookup lookup;
   private final PeerLinks links;
   private final Scheduler scheduler;
   private final NodeContext context;
-  private final FailureDetector detector;
   private final CaughtUp caughtUp;
   private final Health health;
   private final ReplicaProbe probe;
@@ -200,93 +162,25 @@ public final class Replica implements Watchdog.Part {
     this.links = handle.links();
     AutoCloseable unusedLog =
         opened.add(context.logs().add(server, state.machine().checkpointer()));
-    this.closed = new ClosedTimestamps(server, state, this::urgentlyHere);
-    OutageGate log =
-        new OutageGate(
-            state.store(),
-            server::term,
-            state.clock()::millis,
-            closed::propose,
-            context.scheduler());
-    this.founding = opened.add(new FoundingGate(context, state, server));
-    this.submitter =
-        new Submitter(
-            settings
-                .route()
-                .apply(LeaderRoute.of(server, log::propose, founding::obstacleTo, links)),
-            scheduler,
-            new ReserveGate(context.reserve(), new StoreUse(state.store())::bytesOf),
-            context.writes(),
-            context.group().maxCommandBytes(),
-            settings.sessionTimeToLive(),
-            state.observation().times()::applied);
-    Handshake handshake =
-        new Handshake(
-            context.directory().identity(),
-            context.directory().incarnations(),
-            handle.eligibility(),
-            handle.gate()::term,
-            handle.members()::addresses,
-            handle.members()::learners,
-            handle.port().addresses()::announced,
-            state.clock());
-    this.reads = new ReadIndexes(server, links, scheduler, handshake::knownTerm);
+
+    Handshake handshake = newHandshake();
+    this.writeSide = new WriteSide(context, state, handle, opened);
+    this.readSide =
+        new ReadSide(
+            context, state, handle, handshake, () -> membership().others(), this::timestamps);
+    this.memberSide =
+        new MemberSide(context, state, handle, writeSide, readSide, this::ask, owner, limit);
+
+    // The client of this group.
     StoreReader served = ServedStore.of(state);
-    this.readTimestamps =
-        new ReadTimestamps(
-            reads, state.applied(), new ForkCheck(served), scheduler, lifecycle::refusal);
-    this.watches =
-        new Watches(context.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
-    this.leadership =
-        new Leadership(server, links, reads, state.applied(), closed, context.scheduler());
-    this.probe = new ReplicaProbe(this, submitter, reads, log);
-    this.progress =
-        new ProgressCheck(
-            context.id() + " in " + context.group().cluster(),
-            probe,
-            server.electionMaxMillis(),
-            scheduler);
-    this.disk = ReplicaDisk.of(context, state, handle, submitter, leadership, progress);
-    this.membership =
-        new Membership(
-            server,
-            handle.members(),
-            handle.memberView(),
-            links,
-            leadership,
-            () -> FeatureLevel.of(state.store()),
-            this::ask,
-            scheduler,
-            context.audit(),
-            context.group().keepsLearners(),
-            context.directory().incarnations()::hasMet,
-            owner::beforeRemoval);
-    this.level =
-        new GroupLevel(
-            context.id(),
-            () -> FeatureLevel.of(served),
-            limit,
-            this::othersAndLearners,
-            links,
-            server::isReadyLeader,
-            this::raiseLevel,
-            scheduler);
-    this.blobSource = new BlobSource(context.blobs(), true, membership::others, links);
-    this.groupBlobs =
-        new GroupBlobs(context, state, readTimestamps, blobSource, membership::others);
-    this.largeReads =
-        new LargeReads(state.store(), blobSource, context.blobs().readers(), context.scheduler());
-    this.writes = writes(context);
-    this.groupReads =
-        new GroupReads(
-            call -> ServedStore.withUserCursors(state),
-            largeReads,
-            readTimestamps,
-            context.threads().readers(),
-            lifecycle);
+    this.writes = newWrites();
     this.outcomes =
-        new GroupOutcomes(call -> served, submitter, readTimestamps, context.threads(), lifecycle);
-    this.commits = CommitSource.of(state.store());
+        new GroupOutcomes(
+            call -> served,
+            writeSide.submitter,
+            readSide.readTimestamps,
+            context.threads(),
+            lifecycle);
     this.router =
         new Router(
             context.id(),
@@ -297,69 +191,29 @@ public final class Replica implements Watchdog.Part {
             state.observation(),
             settings.skipped());
     this.kv = router.client(settings.requestTimeout());
-    this.pauses = new WriteBarrier(server, submitter, state.store(), state.applied(), scheduler);
-    this.maintenance =
-        new Maintenance(
-            server,
-            log,
-            links,
-            state.store(),
-            () -> state.applied().applied().index(),
-            state.clock(),
-            settings.retention(),
-            watches::haveReached,
-            state.events()::broken,
-            context.scheduler());
-    Identities identities = handle.identities();
-    handle.port().connect(server.group(), handshake, identities);
-    this.eligibility = handle.eligibility();
-    this.eligibilityCheck =
-        new EligibilityCheck(
-            context.id(),
-            settings.self().address(),
-            context.directory().identity().members(),
-            !context.group().join().isEmpty(),
-            context.group()::foundingObjection,
-            context.directory().identity(),
-            context.directory().incarnations(),
-            handle.eligibility(),
-            links,
-            new NoOpBarrier(
-                submitter,
-                state.applied(),
-                membership,
-                context.group().join().isEmpty() ? null : settings.self().address()),
-            state.clock(),
-            server::isElected,
-            state.events()::broken,
-            settings.electionMax(),
-            context.scheduler());
-    handle.port().checks().add(context.group().cluster(), eligibilityCheck);
-    this.removal =
-        new Removal(
-            server,
-            context.group().profile().wayBack(),
-            context.directory().identity()::isAdmitted,
-            membership::others,
-            links,
-            state.events()::broken);
-    this.lookup =
-        new AddressLookup(
-            context.id(),
-            settings.addresses(),
-            () -> handle.members().known().keySet(),
-            handle.port().addresses()::lookedUp,
-            context.scheduler());
+
+    // Background work and health.
+    this.probe = new ReplicaProbe(this, writeSide.submitter, readSide.indexes, writeSide.log);
+    this.progress =
+        new ProgressCheck(
+            context.id() + " in " + context.group().cluster(),
+            probe,
+            server.electionMaxMillis(),
+            scheduler);
+    this.disk =
+        ReplicaDisk.of(
+            context, state, handle, writeSide.submitter, memberSide.leadership, progress);
+    this.maintenance = newMaintenance();
+    this.divergence = newDivergenceCheck();
     this.caughtUp =
         new CaughtUp(
             server,
             state.applied(),
-            readTimestamps,
-            eligibility::isComplete,
-            groupBlobs,
+            readSide.readTimestamps,
+            handle.eligibility()::isComplete,
+            readSide.groupBlobs,
             this::whyNoLeader,
             context.scheduler());
-    this.detector = new FailureDetector(server, links, scheduler);
     this.health =
         new Health(
             server,
@@ -367,49 +221,76 @@ public final class Replica implements Watchdog.Part {
             caughtUp,
             disk.fitness(),
             progress,
-            detector::brokenLink,
+            memberSide.detector::brokenLink,
             lifecycle,
             owner::furtherGroups,
-            () -> owner.unready().or(founding::obstacle));
+            () -> owner.unready().or(writeSide.founding::obstacle));
+    this.statistics = newStatistics();
+
+    // The requests of other nodes.
+    Identities identities = handle.identities();
+    handle.port().connect(server.group(), handshake, identities);
+    handle.port().checks().add(context.group().cluster(), memberSide.eligibilityCheck);
     this.dispatcher = new Dispatcher(identities, handle.port().first().identities(), owner::mark);
-    this.readCalls =
-        new ReadCalls(
-            state.store(),
-            state.applied(),
-            this::timestamps,
-            new FeedCalls(
-                watches::feed,
-                state.applied(),
-                settings.retention(),
-                context.answerers(),
-                scheduler),
-            context.answerers(),
-            scheduler);
-    readCalls.register(dispatcher);
-    this.divergence =
-        new DivergenceCheck(
-            context.id(),
-            state.machine().checksums(),
-            context.directory().identity()::history,
-            server::voters,
-            links,
-            new DivergenceNote(context.directory().root()),
-            state.events()::broken,
-            scheduler);
+    readSide.readCalls.register(dispatcher);
     dispatcher.atOnce(PeerRequest.Checksums.class, (ask, sender) -> divergence.answer(ask));
-    new PeerHandlers(this, submitter, reads, handshake, identities, context.blobs(), groupBlobs)
+    new PeerHandlers(
+            this,
+            writeSide.submitter,
+            readSide.indexes,
+            handshake,
+            identities,
+            context.blobs(),
+            readSide.groupBlobs)
         .register(dispatcher);
-    this.statistics = statistics(context);
   }
 
-  private Statistics statistics(NodeContext context) {
+  private Handshake newHandshake() {
+    return new Handshake(
+        context.directory().identity(),
+        context.directory().incarnations(),
+        handle.eligibility(),
+        handle.gate()::term,
+        handle.members()::addresses,
+        handle.members()::learners,
+        handle.port().addresses()::announced,
+        state.clock());
+  }
+
+  private Maintenance newMaintenance() {
+    return new Maintenance(
+        server,
+        writeSide.log,
+        links,
+        state.store(),
+        () -> state.applied().applied().index(),
+        state.clock(),
+        context.settings().retention(),
+        readSide.watches::haveReached,
+        state.events()::broken,
+        context.scheduler());
+  }
+
+  private DivergenceCheck newDivergenceCheck() {
+    return new DivergenceCheck(
+        context.id(),
+        state.machine().checksums(),
+        context.directory().identity()::history,
+        server::voters,
+        links,
+        new DivergenceNote(context.directory().root()),
+        state.events()::broken,
+        scheduler);
+  }
+
+  private Statistics newStatistics() {
     Path log = context.directory().log(context.group());
     return new Statistics(
         context.group().cluster(),
         server,
         state.applied(),
-        submitter,
-        watches,
+        writeSide.submitter,
+        readSide.watches,
         state.observation().counts(),
         () ->
             new NodeStatistics.Memory(
@@ -428,10 +309,10 @@ public final class Replica implements Watchdog.Part {
         context.settings().transport()::expires);
   }
 
-  private GroupWrites writes(NodeContext context) {
+  private GroupWrites newWrites() {
     return new GroupWrites(
-        submitter,
-        level,
+        writeSide.submitter,
+        memberSide.level,
         () -> Math.max(LogTime.ofMillis(state.clock().millis()), state.applied().lastCommitTs()),
         context.group().writeLimits(context.writes()),
         state.lifecycle(),
@@ -446,7 +327,7 @@ public final class Replica implements Watchdog.Part {
           "replica " + context.id() + " of " + context.group().cluster() + " cannot answer yet",
           null);
     }
-    return scope == ReadProto.Scope.GROUP ? readTimestamps : owner.timestamps(scope);
+    return scope == ReadProto.Scope.GROUP ? readSide.readTimestamps : owner.timestamps(scope);
   }
 
   /** Begins what the replica does by itself, and answers others; once. */
@@ -470,30 +351,23 @@ public final class Replica implements Watchdog.Part {
             this::whyRaftClosed,
             this::failed,
             () -> {
-              scheduler.later(0, reads::followLeader);
+              scheduler.later(0, readSide.indexes::followLeader);
               logLeader();
               owner.statusChanged();
             },
             owner::catalogChanged);
     logLeader(); // a group of one may have elected it already
 
-    founding.start();
-    lookup.start();
-    eligibilityCheck.start();
-
-    if (context.group().keepsLearners()) {
-      new Standby(context.group(), handle, removal).begin(scheduler);
-    } else {
-      removal.begin(scheduler);
-    }
+    writeSide.founding.start();
+    memberSide.start();
     maintenance.start();
     disk.start(scheduler);
     progress.start();
-    context.blobRepair().add(context.group().cluster(), groupBlobs);
+    context.blobRepair().add(context.group().cluster(), readSide.groupBlobs);
     state.events().watchTerms(caughtUp::termApplied);
     caughtUp.start(scheduler);
-    level.start();
-    detector.start();
+    memberSide.level.start();
+    memberSide.detector.start();
   }
 
   private String whyNoLeader() {
@@ -515,29 +389,12 @@ public final class Replica implements Watchdog.Part {
   private CompletableFuture<PeerAnswer> ask(String replica, PeerRequest request) {
     if (replica.equals(server.self())) {
       if (request instanceof PeerRequest.HoldsBlobs holds) {
-        return groupBlobs.answer(holds);
+        return readSide.groupBlobs.answer(holds);
       } else if (request instanceof PeerRequest.AskNodeStatus) {
         return CompletableFuture.completedFuture(health.nodeStatus());
       }
     }
     return links.ask(replica, request);
-  }
-
-  private Set<String> othersAndLearners() {
-    Set<String> others = new TreeSet<>(membership.all().keySet());
-    others.remove(server.self());
-    return others;
-  }
-
-  private CompletableFuture<?> raiseLevel(int to) {
-    List<Request> raise = new ArrayList<>();
-    if (to >= Request.HISTORY_LEVEL && !level.has(Request.HISTORY_LEVEL)) {
-      raise.add(new Request.BeginHistory(scheduler.uuid(), 0, FirstCommand.time(server)));
-    }
-    if (raise.isEmpty() || to > Request.HISTORY_LEVEL) {
-      raise.add(new Request.RaiseLevel(to));
-    }
-    return submitter.submit(Commands.of(raise), scheduler.deadline(LEVEL_TIMEOUT));
   }
 
   // ---- its parts -----------------------------------------------------------------------------
@@ -561,16 +418,16 @@ public final class Replica implements Watchdog.Part {
     return handle;
   }
 
-  GroupReads reads() {
-    return groupReads;
+  WriteSide writeSide() {
+    return writeSide;
+  }
+
+  ReadSide readSide() {
+    return readSide;
   }
 
   GroupOutcomes outcomes() {
     return outcomes;
-  }
-
-  CommitSource commits() {
-    return commits;
   }
 
   /** The way of its writes into the log. */
@@ -583,25 +440,7 @@ public final class Replica implements Watchdog.Part {
    * is under way, and may be carried out twice.
    */
   public CompletableFuture<Reply> urgently(Request request, Deadline deadline) {
-    return submitter.urgent(Commands.of(request), deadline);
-  }
-
-  private CompletableFuture<Reply> urgentlyHere(Request request, Deadline deadline) {
-    return submitter.urgentHere(Commands.of(request), deadline);
-  }
-
-  /** Has the leader keep the writes of the group back, wherever it is. */
-  BarrierCalls barriers() {
-    return new BarrierCalls(
-        () -> server.leader().orElse(server.self()),
-        (leader, request) ->
-            leader.equals(server.self()) ? keepBack(request) : links.ask(leader, request),
-        scheduler);
-  }
-
-  /** Answers those calls as the leader. */
-  CompletableFuture<PeerAnswer> keepBack(PeerRequest request) {
-    return request instanceof PeerRequest.CloseTimestamp ? closed.answer() : pauses.answer(request);
+    return writeSide.submitter.urgent(Commands.of(request), deadline);
   }
 
   /** The id of the leader that this replica knows; empty while it knows none. */
@@ -615,7 +454,7 @@ public final class Replica implements Watchdog.Part {
     while (true) {
       state.lifecycle().check();
       // What a linearizable read needs is just that; who leads may be known a little later.
-      long unused = readTimestamps.awaitNewest(deadline);
+      long unused = readSide.readTimestamps.awaitNewest(deadline);
       caughtUp.confirm();
       Optional<String> leader = leader();
       if (leader.isPresent()) {
@@ -647,7 +486,7 @@ public final class Replica implements Watchdog.Part {
   public boolean getsData() {
     boolean joins =
         !context.group().join().isEmpty() && !context.directory().identity().isAdmitted();
-    return (joins || eligibility.isLearning()) && !server.isElected();
+    return (joins || handle.eligibility().isLearning()) && !server.isElected();
   }
 
   /** Whether its directory has been that of a member. */
@@ -673,28 +512,28 @@ public final class Replica implements Watchdog.Part {
   }
 
   public ReadTimestamps readTimestamps() {
-    return readTimestamps;
+    return readSide.readTimestamps;
   }
 
   public Leadership leadership() {
-    return leadership;
+    return memberSide.leadership;
   }
 
   /** Greets the other replicas, and finds out whether this one may vote. */
   public EligibilityCheck admission() {
-    return eligibilityCheck;
+    return memberSide.eligibilityCheck;
   }
 
   public Membership membership() {
-    return membership;
+    return memberSide.membership;
   }
 
   public FoundingGate founding() {
-    return founding;
+    return writeSide.founding;
   }
 
   public GroupLevel level() {
-    return level;
+    return memberSide.level;
   }
 
   /** The context in which the replica runs. */
@@ -704,28 +543,30 @@ public final class Replica implements Watchdog.Part {
 
   /** Finds the bytes of large values, here or on other replicas. */
   public BlobSource blobs() {
-    return blobSource;
+    return readSide.blobSource;
   }
 
   public LargeReads largeReads() {
-    return largeReads;
+    return readSide.largeReads;
   }
 
   public ReadCalls readCalls() {
-    return readCalls;
+    return readSide.readCalls;
   }
 
   /** The replica's status for an operator, by the name of each fact. */
   public Map<String, String> report() {
-    return new ReplicaReport(context, state, server, membership, health, level).lines();
+    return new ReplicaReport(
+            context, state, server, memberSide.membership, health, memberSide.level)
+        .lines();
   }
 
   public HotKeys hotKeys() {
-    return submitter.hotKeys();
+    return writeSide.submitter.hotKeys();
   }
 
   public Watches watches() {
-    return watches;
+    return readSide.watches;
   }
 
   /** The voters that have applied other entries than this replica, each with a differing index. */
@@ -747,7 +588,7 @@ public final class Replica implements Watchdog.Part {
 
   /** Whether the calling thread runs code of a user for this group. */
   public boolean isOwn() {
-    return watches.isOwn();
+    return readSide.watches.isOwn();
   }
 
   // ---- its end -------------------------------------------------------------------------------
@@ -757,7 +598,7 @@ public final class Replica implements Watchdog.Part {
     return state
         .machine()
         .failure()
-        .or(() -> removal.find(handle.gate().wasToldRemoved()))
+        .or(() -> memberSide.removal.find(handle.gate().wasToldRemoved()))
         .orElseGet(
             () ->
                 new StoreFailedException(
@@ -826,7 +667,7 @@ public final class Replica implements Watchdog.Part {
 
   private void awaitSubscribers() {
     try {
-      if (!watches.awaitEnd(TimeUnit.SECONDS.toMillis(SUBSCRIBER_SECONDS))) {
+      if (!readSide.watches.awaitEnd(TimeUnit.SECONDS.toMillis(SUBSCRIBER_SECONDS))) {
         LOG.warn(
             "{}: a subscriber still held its watch {} s after closing",
             context.id(),
@@ -837,51 +678,32 @@ public final class Replica implements Watchdog.Part {
     }
   }
 
-  /**
-   * Ends the sessions of its writes, and then hands leadership over. Both are bounded, and left out
-   * when they are of no use. Here the entry that ends the sessions is the nearest; without a leader
-   * they just expire.
-   */
+  /* The sessions end first, while their last entry need not travel to another leader. */
   private void leave() {
     Lifecycle lifecycle = state.lifecycle();
     if (lifecycle.failure().isPresent()) {
       return;
     }
-    if (server.leader().isPresent()) {
-      submitter.sessions().close(lifecycle::refusal, SESSIONS_TIMEOUT);
-    }
-    if (membership.addresses().size() == 1 || !server.isReadyLeader()) {
-      return;
-    }
-    try {
-      Deadline deadline = scheduler.deadline(Leadership.BEFORE_CLOSE);
-      Object unused =
-          Waiting.until(deadline, leadership.handOverBeforeClose(), UnavailableException::new);
-    } catch (KvException e) {
-      // Then the others elect one when they miss this one.
-      LOG.info(
-          "{}: leadership was not handed over before closing: {}", server.self(), e.getMessage());
-    }
+    writeSide.endSessions(lifecycle);
+    memberSide.handOver();
   }
 
   /** Refuses new calls, and settles those under way. */
   private void settle() {
     Supplier<KvException> reason = state.lifecycle()::refusal;
-    submitter.stop(reason);
-    reads.stop(reason);
-    watches.stop(reason);
+    writeSide.submitter.stop(reason);
+    readSide.stop(reason);
     state.applied().stop(reason);
   }
 
   /** Ends the threads that write by themselves. */
   private void endThreads() {
     context.blobRepair().remove(context.group().cluster());
-    founding.close();
-    lookup.close();
+    writeSide.founding.close();
     divergence.close();
-    eligibilityCheck.close();
+    memberSide.close();
     maintenance.close();
     disk.close();
-    readCalls.close();
+    readSide.readCalls.close();
   }
 }

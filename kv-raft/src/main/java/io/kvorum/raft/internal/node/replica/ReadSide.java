@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node.replica;
+
+import io.kvorum.api.KvException;
+import io.kvorum.raft.internal.client.group.GroupReads;
+import io.kvorum.raft.internal.client.group.LargeReads;
+import io.kvorum.raft.internal.group.blob.BlobSource;
+import io.kvorum.raft.internal.group.member.Handshake;
+import io.kvorum.raft.internal.group.read.ForkCheck;
+import io.kvorum.raft.internal.group.read.ReadIndexes;
+import io.kvorum.raft.internal.group.read.ReadTimestamps;
+import io.kvorum.raft.internal.group.read.TimestampSource;
+import io.kvorum.raft.internal.group.watch.CommitSource;
+import io.kvorum.raft.internal.group.watch.Watches;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.node.resources.GroupHandle;
+import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.service.FeedCalls;
+import io.kvorum.raft.internal.node.service.ReadCalls;
+import io.kvorum.raft.internal.runtime.Lifecycle;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** A replica's read path: finds read timestamps, and serves values, blobs and watches. */
+final class ReadSide {
+
+  final ReadIndexes indexes;
+  final ReadTimestamps readTimestamps;
+  final Watches watches;
+  final BlobSource blobSource;
+  final GroupBlobs groupBlobs;
+  final LargeReads largeReads;
+  final GroupReads groupReads;
+  final CommitSource commits;
+  final ReadCalls readCalls;
+
+  /**
+   * @param others returns the other members, from which missing blobs are fetched
+   * @param remoteTimestamps chooses the timestamps for a read that another node or a client sends
+   */
+  ReadSide(
+      NodeContext context,
+      ReplicaState state,
+      GroupHandle handle,
+      Handshake handshake,
+      Supplier<Set<String>> others,
+      Function<ReadProto.Scope, TimestampSource> remoteTimestamps) {
+    Scheduler scheduler = context.scheduler();
+    Lifecycle lifecycle = state.lifecycle();
+    this.indexes =
+        new ReadIndexes(handle.server(), handle.links(), scheduler, handshake::knownTerm);
+    this.readTimestamps =
+        new ReadTimestamps(
+            indexes,
+            state.applied(),
+            new ForkCheck(ServedStore.of(state)),
+            scheduler,
+            lifecycle::refusal);
+    this.watches =
+        new Watches(context.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
+    this.blobSource = new BlobSource(context.blobs(), true, others, handle.links());
+    this.groupBlobs = new GroupBlobs(context, state, readTimestamps, blobSource, others);
+    this.largeReads =
+        new LargeReads(state.store(), blobSource, context.blobs().readers(), scheduler);
+    this.groupReads =
+        new GroupReads(
+            call -> ServedStore.withUserCursors(state),
+            largeReads,
+            readTimestamps,
+            context.threads().readers(),
+            lifecycle);
+    this.commits = CommitSource.of(state.store());
+    this.readCalls =
+        new ReadCalls(
+            state.store(),
+            state.applied(),
+            remoteTimestamps,
+            new FeedCalls(
+                watches::feed,
+                state.applied(),
+                context.settings().retention(),
+                context.answerers(),
+                scheduler),
+            context.answerers(),
+            scheduler);
+  }
+
+  /** Refuses new calls, and fails those that wait. */
+  void stop(Supplier<KvException> reason) {
+    indexes.stop(reason);
+    watches.stop(reason);
+  }
+}
