@@ -33,7 +33,7 @@ public final class CodecException extends KvException {
             + part
             + " of the entry "
             + KeyText.of(key)
-            + " cannot be decoded, so another codec has written it: "
+            + " cannot be decoded; it was probably written with another codec: "
             + cause.getMessage(),
         cause);
     this.key = key.clone();

@@ -446,7 +446,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
     @Override
     public void remove() {
       if (last == null) {
-        throw new IllegalStateException("next has not returned an entry since the last remove");
+        throw new IllegalStateException("call next() before each remove()");
       }
       Commit unused = map.removeStored(last.stored().key());
       last = null;

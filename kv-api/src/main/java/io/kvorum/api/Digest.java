@@ -21,7 +21,7 @@ final class Digest {
       }
       return Arrays.copyOf(digest.digest(), length);
     } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JVM has SHA-256", e);
+      throw new AssertionError("this JVM does not support SHA-256", e);
     }
   }
 }

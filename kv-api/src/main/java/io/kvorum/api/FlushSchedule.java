@@ -39,23 +39,19 @@ public record FlushSchedule(long maxBytes, long maxEntries, Duration maxAge) {
     Preconditions.notNull(maxAge, "maxAge");
     if (maxBytes < MIN_BYTES) {
       throw new InvalidArgumentException(
-          "maxBytes of a flush schedule is "
-              + maxBytes
-              + ", at least "
-              + MIN_BYTES
-              + " is allowed");
+          "maxBytes of a flush schedule is " + maxBytes + "; it must be at least " + MIN_BYTES);
     }
     if (maxEntries < 1) {
       throw new InvalidArgumentException(
-          "maxEntries of a flush schedule is " + maxEntries + ", at least 1 is allowed");
+          "maxEntries of a flush schedule is " + maxEntries + "; it must be at least 1");
     }
     if (maxAge.compareTo(MIN_AGE) < 0 || maxAge.compareTo(MAX_AGE) > 0) {
       throw new InvalidArgumentException(
           "maxAge of a flush schedule is "
               + maxAge
-              + ", allowed are "
+              + "; it must be between "
               + MIN_AGE
-              + " to "
+              + " and "
               + MAX_AGE);
     }
   }

@@ -24,9 +24,11 @@ import org.jspecify.annotations.Nullable;
 record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLifeCycle {
 
   private static final String NO_STREAM =
-      "a stream cannot be guarded; write it under a new key, then put the name of that key";
+      "a stream cannot be guarded by a lock; write it under a new key, then store"
+          + " that key's name with a guarded put";
   private static final String NO_PREFIX =
-      "deletePrefix cannot be guarded; scan the range and delete its keys in a transaction";
+      "deletePrefix cannot be guarded by a lock; scan the range and delete its keys"
+          + " in a transaction";
 
   /**
    * A guard checks a transaction once: a second check would judge the transaction's own writes. The
@@ -68,8 +70,8 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLif
       throw new InvalidArgumentException(
           "the keys \""
               + keys.get()
-              + "\" belong to another store than the transaction; make maps, leases and"
-              + " transactions from the same group, or all from sharded()");
+              + "\" belong to another store than the transaction; create maps, leases and"
+              + " transactions from the same group, or all from kv()");
     }
   }
 
@@ -149,7 +151,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLif
   }
 
   private static Commit known(AtomicReference<Commit> commit) {
-    return Objects.requireNonNull(commit.get(), "a write has a commit");
+    return Objects.requireNonNull(commit.get(), "the write returned no commit");
   }
 
   private static Function<Transaction, AtomicReference<Commit>> written(

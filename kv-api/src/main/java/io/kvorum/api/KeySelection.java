@@ -51,7 +51,7 @@ final class KeySelection {
   KeySelection under(@Nullable Object[] components) {
     checkGiven(components);
     if (!bounds.equals(KeyRange.all())) {
-      throw new InvalidArgumentException("call under before from and to");
+      throw new InvalidArgumentException("call under() before from() and to()");
     }
     Codec<?> keys = format.keys();
     List<Boolean> allNulls = new ArrayList<>(nulls);
@@ -67,7 +67,8 @@ final class KeySelection {
       longer = wholeKey(format, components);
     } else {
       throw new InvalidArgumentException(
-          "under needs keys of Codec.ofRecord, utf8 or bytes; use from and to for other keys");
+          "under() needs keys encoded with Codec.ofRecord, utf8 or bytes; use from()"
+              + " and to() for other keys");
     }
     return new KeySelection(
         format, index, longer, allNulls, scope.intersection(KeyRange.prefix(longer)), bounds);
@@ -88,7 +89,8 @@ final class KeySelection {
       if (value instanceof Enum<?> constant) {
         throw new InvalidArgumentException(
             constant.name()
-                + " cannot bound a range, because enum constants sort by name; select one with under, or store a number for the rank");
+                + " cannot be a range bound, because enum constants sort by name; select one"
+                + " constant with under(), or store a number that gives the order");
       }
     }
     return bound(components);
@@ -138,7 +140,7 @@ final class KeySelection {
       return format.bound((K) OrderedCodec.widen(key, format.keys()));
     } catch (ClassCastException e) {
       throw new InvalidArgumentException(
-          "a " + key.getClass().getTypeName() + " is not a key of this listing");
+          key.getClass().getTypeName() + " is not the key type of this listing");
     }
   }
 

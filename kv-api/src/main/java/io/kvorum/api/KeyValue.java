@@ -30,9 +30,9 @@ public record KeyValue(byte[] key, byte[] value, long largeLength) {
       throw new InvalidArgumentException(
           "largeLength is "
               + largeLength
-              + " beside "
+              + " and value has "
               + value.length
-              + " bytes; it is -1, or there are none");
+              + " bytes; either largeLength must be -1, or value must be empty");
     }
   }
 

@@ -236,7 +236,10 @@ public final class KvMirror<K, V> implements AutoCloseable {
           throw new UnavailableException(
               timestamp < 0
                   ? "the map could not be read within " + timeout
-                  : "the mirror has only come to timestamp " + timestamp + " within " + timeout,
+                  : "the mirror did not catch up: it had only reached timestamp "
+                      + timestamp
+                      + " after "
+                      + timeout,
               trouble);
         }
         if (System.nanoTime() - nudgeAt >= 0
@@ -348,7 +351,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
     StackReserve.check();
     Preconditions.notNull(other, "other");
     if (!other.format().range().equals(map.format().range())) {
-      throw new InvalidArgumentException("the other map has another prefix");
+      throw new InvalidArgumentException(
+          "the other map has a different prefix; both maps must have the same one");
     }
     synchronized (this) {
       if (isClosed) {
@@ -428,7 +432,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
             cursor,
             (key, at) -> {
               if (!isCurrent(next)) {
-                throw new UnavailableException("the mirror was closed, or moved", null);
+                throw new UnavailableException(
+                    "the mirror was closed, or moved to another replica", null);
               }
               return mirrored(from, key, at);
             });
@@ -563,7 +568,9 @@ public final class KvMirror<K, V> implements AutoCloseable {
         if (!(why instanceof KvException known)) {
           failure =
               new KvException(
-                  "the mirror cannot follow the store: " + ApplicationCode.describe(why), why);
+                  "the mirror cannot follow the changes of the store: "
+                      + ApplicationCode.describe(why),
+                  why);
         } else if (why instanceof OverloadedException || why instanceof StoreFailedException) {
           failure = known;
         }

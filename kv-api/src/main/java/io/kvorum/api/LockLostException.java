@@ -18,8 +18,8 @@ public final class LockLostException extends ConflictException {
     super(
         "the lock \""
             + name
-            + "\" is no longer held, so nothing was written: it was released, or its holder gave no"
-            + " sign of life for too long");
+            + "\" is no longer held, so nothing was written: it was released, or its lease"
+            + " was not renewed in time");
     this.key = key.clone();
   }
 

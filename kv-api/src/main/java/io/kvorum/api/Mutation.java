@@ -55,9 +55,9 @@ public sealed interface Mutation permits Mutation.Put, Mutation.Delete {
       throw new InvalidArgumentException(
           "timeToLive is "
               + timeToLive
-              + ", allowed are 1 ms to "
+              + "; it must be between 1 ms and "
               + LONGEST_LIFE_YEARS
-              + " years; for a value that never expires, name none");
+              + " years. Omit it for a value that never expires");
     }
     return new Put(copy(key), copy(value), 0, timeToLive.toMillis());
   }

@@ -27,8 +27,7 @@ public interface MvccCursor extends AutoCloseable {
    * third-party cursor may throw UnsupportedOperationException.
    */
   default long readTimestamp() {
-    throw new UnsupportedOperationException(
-        "this cursor does not tell at which timestamp it reads");
+    throw new UnsupportedOperationException("this cursor does not report its read timestamp");
   }
 
   /** The current key, in a fresh array. */
@@ -64,7 +63,7 @@ public interface MvccCursor extends AutoCloseable {
    * throw UnsupportedOperationException.
    */
   default long expireAt() {
-    throw new UnsupportedOperationException("this cursor does not tell when a value expires");
+    throw new UnsupportedOperationException("this cursor does not report when a value expires");
   }
 
   /** Idempotent. */

@@ -109,7 +109,7 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
   public T decode(byte[] bytes) {
     if (length >= 0 && bytes.length != length) {
       throw new InvalidArgumentException(
-          "there are " + bytes.length + " bytes instead of " + length);
+          "cannot decode the value: there are " + bytes.length + " bytes instead of " + length);
     }
     return decoder.apply(ByteBuffer.wrap(bytes));
   }
@@ -121,7 +121,7 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
   private static boolean toBoolean(ByteBuffer in) {
     byte value = in.get();
     if (value != 0 && value != 1) {
-      throw new InvalidArgumentException("the byte " + value + " is no boolean");
+      throw new InvalidArgumentException("the byte " + value + " is not a valid boolean");
     }
     return value == 1;
   }
@@ -129,7 +129,8 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
   private static int nanos(ByteBuffer in) {
     int nanos = in.getInt();
     if (nanos < 0 || nanos > 999_999_999) {
-      throw new InvalidArgumentException(nanos + " nanoseconds are not a fraction of a second");
+      throw new InvalidArgumentException(
+          "the nanosecond field is " + nanos + "; it must be between 0 and 999999999");
     }
     return nanos;
   }

@@ -34,7 +34,7 @@ public interface RaftBatch extends AutoCloseable {
    * UnsupportedOperationException.
    */
   default long expiryAt(byte[] key, long ts) {
-    throw new UnsupportedOperationException("this batch does not tell when a value expires");
+    throw new UnsupportedOperationException("this batch does not report when a value expires");
   }
 
   /** As {@link MvccStore#latestCommitTs}, the batch's own earlier writes included. */

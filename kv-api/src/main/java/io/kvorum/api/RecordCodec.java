@@ -88,7 +88,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
                 + name
                 + " of the key has the type "
                 + type.getTypeName()
-                + ", but got "
+                + ", but the argument is "
                 + (given == null ? "null" : given.getClass().getTypeName()));
       }
       return component;
@@ -148,10 +148,9 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     } catch (InaccessibleObjectException e) {
       throw new InvalidArgumentException(
           type.getName()
-              + " cannot be reached; let its module open its package to io.kvorum.api, or use"
-              + " Codec.of");
+              + " is not accessible; open its package to io.kvorum.api, or use Codec.of");
     } catch (NoSuchMethodException e) {
-      throw new AssertionError("a record without its constructor", e);
+      throw new AssertionError("the record has no canonical constructor", e);
     }
   }
 
@@ -170,8 +169,8 @@ final class RecordCodec<R extends Record> implements Codec<R> {
               + component.getDeclaringRecord().getName()
               + " is a "
               + part.getName()
-              + "; allowed are String, byte[], boolean, int, long, double, BigDecimal, UUID,"
-              + " Instant, LocalDate, Duration, enums, and records of them");
+              + "; the supported types are String, byte[], boolean, int, long, double,"
+              + " BigDecimal, UUID, Instant, LocalDate, Duration, enums, and records of them");
     }
     return (Codec<Object>) codec;
   }
@@ -232,7 +231,11 @@ final class RecordCodec<R extends Record> implements Codec<R> {
   byte[] encodeComponents(int first, @Nullable Object[] components, boolean isBound) {
     if (first + components.length > parts.size()) {
       throw new InvalidArgumentException(
-          "the key has " + parts.size() + " components, but got " + (first + components.length));
+          "the key has "
+              + parts.size()
+              + " components, but "
+              + (first + components.length)
+              + " were given");
     }
     int last = components.length - 1;
     while (last > 0 && components[last] == null) {
@@ -285,7 +288,8 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     for (Part part : parts) {
       int end = part.length() >= 0 ? at + part.length() : end(bytes, at);
       if (end > bytes.length) {
-        throw new InvalidArgumentException("the bytes end within component " + part.name());
+        throw new InvalidArgumentException(
+            "the encoded record is truncated in component " + part.name());
       }
       byte[] own = Arrays.copyOfRange(bytes, at, end);
       encoded.add(part.length() >= 0 ? own : plain(own));
@@ -326,7 +330,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
         i++;
         if (i == bytes.length || bytes[i] != ESCAPED) {
           throw new InvalidArgumentException(
-              "a byte 0 is followed by a byte that is not allowed there");
+              "the encoded record has an invalid escape sequence after a zero byte");
         }
       }
     }

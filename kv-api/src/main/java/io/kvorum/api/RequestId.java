@@ -25,11 +25,11 @@ public record RequestId(long session, long sequence) implements Serializable {
   public RequestId {
     if (session < 0 || sequence < 1) {
       throw new InvalidArgumentException(
-          "a request id of session "
+          "invalid request id with session "
               + session
               + " and sequence "
               + sequence
-              + "; sessions begin at 0, sequences at 1");
+              + "; the session must be at least 0, and the sequence at least 1");
     }
   }
 

@@ -42,7 +42,7 @@ public record ScanToken(KeyRange remaining, long timestamp, boolean reverse) {
   public ScanToken {
     Preconditions.notNull(remaining, "remaining");
     if (timestamp < 0) {
-      throw new InvalidArgumentException("a scan token's timestamp is " + timestamp);
+      throw new InvalidArgumentException("the scan token has the invalid timestamp " + timestamp);
     }
   }
 
@@ -102,6 +102,6 @@ public record ScanToken(KeyRange remaining, long timestamp, boolean reverse) {
 
   private static InvalidArgumentException damaged() {
     return new InvalidArgumentException(
-        "these bytes are no scan token of version " + VERSION + "; begin the scan anew");
+        "the bytes are not a scan token of version " + VERSION + "; begin the scan anew");
   }
 }

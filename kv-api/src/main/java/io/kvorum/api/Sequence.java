@@ -34,7 +34,7 @@ public final class Sequence {
 
   Sequence(Counter counter, int blockSize) {
     if (blockSize < 1) {
-      throw new InvalidArgumentException("blockSize is " + blockSize + ", allowed are 1 and more");
+      throw new InvalidArgumentException("blockSize is " + blockSize + "; it must be positive");
     }
     this.counter = counter;
     this.blockSize = blockSize;
@@ -79,7 +79,7 @@ public final class Sequence {
       return own.addBesideBody(1);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new UnavailableException("interrupted while a block of numbers was reserved", e);
+      throw new UnavailableException("interrupted while reserving a block of sequence numbers", e);
     }
   }
 }

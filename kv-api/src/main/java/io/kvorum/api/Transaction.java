@@ -71,7 +71,7 @@ public interface Transaction {
    * must close the stream. A third-party transaction may throw UnsupportedOperationException.
    */
   default @Nullable LargeValue openStream(byte[] key) {
-    throw new UnsupportedOperationException("this transaction does not open streams");
+    throw new UnsupportedOperationException("this transaction does not support streams");
   }
 
   /**

@@ -128,7 +128,8 @@ public final class Update {
    */
   public Update withTimeToLive(Duration timeToLive) {
     if (kind == Kind.COMPARE_AND_DELETE) {
-      throw new InvalidArgumentException("compareAndDelete leaves no value that could expire");
+      throw new InvalidArgumentException(
+          "compareAndDelete cannot have a time to live, because it leaves no value");
     }
     return new Update(kind, key, expected, value, millis(timeToLive), false);
   }

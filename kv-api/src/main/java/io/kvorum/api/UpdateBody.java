@@ -48,7 +48,8 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
     Preconditions.notNull(mutations, "mutations");
     Preconditions.notNull(updates, "updates");
     if (updates.isEmpty()) {
-      throw new InvalidArgumentException("updates is empty; without one, call write(mutations)");
+      throw new InvalidArgumentException(
+          "updates is empty; to write only mutations, call write(mutations)");
     }
     Set<ByteBuffer> keys = new HashSet<>();
     for (Update update : updates) {

@@ -42,7 +42,7 @@ public final class UpdateResult {
    */
   public static UpdateResult unmet(int index, byte @Nullable [] found) {
     if (index < 0) {
-      throw new InvalidArgumentException("index is " + index + ", allowed are 0 and more");
+      throw new InvalidArgumentException("index is " + index + "; it must not be negative");
     }
     return new UpdateResult(null, List.of(), index, found == null ? null : found.clone());
   }

@@ -75,7 +75,8 @@ public final class Bench extends BenchCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         spec().commandLine(),
-        "name a benchmark: " + String.join(", ", spec().commandLine().getSubcommands().keySet()));
+        "specify a benchmark: "
+            + String.join(", ", spec().commandLine().getSubcommands().keySet()));
   }
 
   private static int badOption(ParameterException e) {

@@ -148,7 +148,7 @@ public final class Kv implements Runnable {
 
   private CommandSpec spec() {
     if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
+      throw new IllegalStateException("the command must be run through picocli");
     }
     return spec;
   }

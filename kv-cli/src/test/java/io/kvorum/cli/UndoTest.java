@@ -447,15 +447,15 @@ final class UndoTest {
     String now = "--timestamp=" + kv.readTimestamp();
     Map.of(
             "--prefix=a",
-            "name the moment",
+            "specify a time before",
             "--prefix=a --time=2999-01-01T00:00:00Z",
             "in the future",
             "--prefix=a --time=2001-01-01T00:00:00Z --overwrite",
             "--backups FOLDER",
             "--prefix=a --time=yesterday",
-            "no time with a zone",
+            "not a time with a zone",
             "--prefix=a --timestamp=1780000000000",
-            "no commit timestamp",
+            "not a commit timestamp",
             "--prefix=a --until=2001-01-01T00:00:00Z " + now,
             "earlier",
             "--prefix=kvorum.lock/ " + now,

@@ -452,7 +452,9 @@ public final class KvStateMachine extends BaseStateMachine {
     try {
       if (!loop.close(CLOSE_TIMEOUT_MILLIS)) {
         throw new IOException(
-            "the group being written was not finished in " + CLOSE_TIMEOUT_MILLIS + " ms");
+            "the current batch of log entries was not applied within "
+                + CLOSE_TIMEOUT_MILLIS
+                + " ms");
       }
       if (!checkpointer.close(CLOSE_TIMEOUT_MILLIS)) {
         throw new IOException(

@@ -69,7 +69,7 @@ final class LeaderClock {
               + ts
               + ", "
               + ((ts - now) >>> LOGICAL_BITS)
-              + " ms ahead of this replica's clock; allowed are "
+              + " ms ahead of this replica's clock; the limit is "
               + MAX_AHEAD_MILLIS
               + " ms. Check the clocks of the client's host and of this one");
     }

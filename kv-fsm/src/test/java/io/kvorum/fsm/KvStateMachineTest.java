@@ -207,7 +207,7 @@ final class KvStateMachineTest {
       try (Replica replica = new Replica(store, dir).start()) {
         assertThatThrownBy(() -> replica.apply(0, put(0)))
             .hasRootCauseInstanceOf(StoreCorruptException.class)
-            .hasMessageContaining("do not belong together");
+            .hasMessageContaining("does not match the Raft log");
       }
     }
   }

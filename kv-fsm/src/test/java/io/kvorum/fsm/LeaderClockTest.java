@@ -57,7 +57,7 @@ final class LeaderClockTest {
 
     assertThatThrownBy(() -> clock.hintFor(command(ahead + 1, 0)))
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("allowed are 1000 ms");
+        .hasMessageContaining("the limit is 1000 ms");
     assertThatThrownBy(() -> clock.hintFor(command(0, Long.MAX_VALUE)))
         .isInstanceOf(InvalidArgumentException.class);
     Command once = new Command(0, List.of(new Request.Once(1, 1, 0, new Request.Clock(ahead + 1))));

@@ -419,7 +419,7 @@ final class Backlog {
 
     @Override
     public void onComplete() {
-      onError(new IllegalStateException("the watch has completed"));
+      onError(new IllegalStateException("the watch of the queue ended unexpectedly"));
     }
   }
 }

@@ -70,7 +70,8 @@ final class Binder {
   void renamed(String from, String to) {
     String parent = parent(Arguments.notNull(to, "to"));
     if (!parent(Arguments.notNull(from, "from")).equals(parent)) {
-      throw new InvalidArgumentException(from + " and " + to + " are not in the same record");
+      throw new InvalidArgumentException(
+          "cannot rename " + from + " to " + to + ": the fields are not in the same record");
     }
     formerNames.computeIfAbsent(to, any -> new ArrayList<>()).add(from.substring(parent.length()));
   }

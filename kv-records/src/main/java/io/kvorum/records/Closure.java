@@ -32,7 +32,8 @@ final class Closure {
     replace(
         stored -> {
           if (!expected.test(stored)) {
-            throw new SchemaException(name, "the schema has changed meanwhile");
+            throw new SchemaException(
+                name, "the schema has changed while this command was running; run it again");
           }
           return schema.closedBytes(overwrites, owner);
         });
@@ -44,7 +45,8 @@ final class Closure {
     if (schema == null || !schema.isClosedBy(owner)) {
       throw new SchemaException(
           name,
-          "another command has taken over, so this one has stopped; see the audit log before you repeat it");
+          "another command has taken over the table or queue, so this one has stopped;"
+              + " check the audit log before you run it again");
     }
     return schema;
   }

@@ -77,7 +77,8 @@ final class CronTimes {
         && !weekdays.equals("*")
         && (days.startsWith("*") || weekdays.startsWith("*"))) {
       throw new IllegalArgumentException(
-          "versions of cron disagree on whether both day fields must match if one begins with *; write it as a range");
+          "a day field that begins with * is ambiguous when both day fields are set,"
+              + " because versions of cron disagree on it; write it as a range");
     }
     // Spring counts steps from Monday, and crontab from Sunday.
     fields[fields.length - 1] = fields.length == 6 ? weekdays.replace("*/", "1/") : weekdays;

@@ -161,7 +161,9 @@ final class IndexCheck {
     try {
       Map<String, Object> fields = row.fields();
       damage =
-          Arrays.equals(rows.keyOf(fields), row.key()) ? null : "its key field names another row";
+          Arrays.equals(rows.keyOf(fields), row.key())
+              ? null
+              : "its key field does not match the key that it is stored under";
       if (entry.valueLength() > MvccStore.MAX_KEY_BYTES / 4) {
         rows.draft(fields, null); // refuses values that are too long for an index
       }

@@ -56,7 +56,7 @@ public final class Job<J> {
     }
     if (!job.isSettled && job.failedSettlement != null) {
       throw new KvException(
-          "the completion failed: " + ApplicationCode.describe(job.failedSettlement),
+          "the job could not be completed: " + ApplicationCode.describe(job.failedSettlement),
           job.failedSettlement);
     }
     return job.isSettled;
@@ -139,7 +139,9 @@ public final class Job<J> {
     Arguments.notNull(body, "body");
     if (isSettled || hasReturned) {
       throw new IllegalStateException(
-          "job " + id() + " can be completed or postponed once, before its handler returns");
+          "job "
+              + id()
+              + " can be completed or postponed only once, and only before its handler returns");
     }
     try {
       queue.kv.transact(

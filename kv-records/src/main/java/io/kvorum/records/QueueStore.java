@@ -310,7 +310,8 @@ final class QueueStore {
         tickets.put(requireNonNull(wanted.get(path)), Ticket.parse(found.value()));
       } catch (NumberFormatException | IndexOutOfBoundsException damaged) {
         // It stays, and shows in the age. A failed round would hold up all other jobs.
-        LOG.warn("queue {}: skipping the job at {}, whose ticket is damaged", name, path);
+        LOG.warn(
+            "queue {}: skipping the job at {}, because its queue entry is damaged", name, path);
         continue;
       }
       tx.delete(found.key());

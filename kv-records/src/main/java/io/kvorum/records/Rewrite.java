@@ -67,8 +67,9 @@ final class Rewrite {
           table,
           "the write would lose field "
               + String.join(", ", rewrite.droppedFields.values())
-              + ", which this version does not know, by changing or moving the record that has it;"
-              + " if no version needs the field any more, declare it as removed");
+              + ", which this version of the application does not know, because it changes or"
+              + " moves the enclosing record; if no version needs the field any more, declare"
+              + " it as removed");
     }
     return merged;
   }

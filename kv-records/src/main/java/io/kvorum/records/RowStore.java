@@ -315,8 +315,7 @@ final class RowStore {
 
   private SchemaException dropped(String index) {
     return new SchemaException(
-        name,
-        "index \"" + index + "\" was dropped, or was not yet built in the state that is read");
+        name, "index \"" + index + "\" was dropped, or was not yet built at the read timestamp");
   }
 
   byte[] primaryKey(byte[] rowKey) {

@@ -82,7 +82,8 @@ final class Schema {
       json.put("row", Map.of());
       schema = new Schema(name, json, null);
     } else {
-      throw new SchemaException(name, "other keys begin with " + name + "/; choose another name");
+      throw new SchemaException(
+          name, "the prefix " + name + "/ is already used by other keys; choose another name");
     }
     schema.fix("kind", kind, "choose another name");
     return schema;

@@ -141,7 +141,7 @@ final class Trees {
   /* The JDK's parsers read "yes" as false, "1-1-1-1-1" as a UUID, and "1e999" as infinity. */
   private static Object parse(String type, Shape shape, Object input, String path) {
     if (input instanceof Map || input instanceof List) {
-      throw new IllegalArgumentException("not a scalar");
+      throw new IllegalArgumentException("expected a single value, not a list or an object");
     }
     String text = input.toString();
     if (type.equals("enum") && !shape.constants.contains(text)) {

@@ -157,7 +157,8 @@ public final class Workers implements AutoCloseable {
                   + queue.name
                   + ": "
                   + hanging
-                  + " handlers ignore their interrupt, and no more threads are replaced; give their calls a timeout, and restart the process"));
+                  + " handlers ignore interrupts, and the limit of replacement threads is"
+                  + " reached; give their calls a timeout, and restart the process"));
     }
     return Optional.ofNullable(ofStore);
   }
@@ -381,7 +382,8 @@ public final class Workers implements AutoCloseable {
       Exception where = new Exception("the stack of " + attempt.thread().getName());
       where.setStackTrace(attempt.thread().getStackTrace());
       LOG.warn(
-          "queue {}: job {} ignores its interrupt, so its thread was replaced; give its calls a timeout",
+          "queue {}: job {} did not stop when interrupted, so its thread was replaced;"
+              + " give its calls a timeout",
           queue.name,
           attempt.job(),
           where);

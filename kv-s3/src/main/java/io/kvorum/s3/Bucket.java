@@ -152,7 +152,8 @@ final class Bucket implements AutoCloseable {
         found
             .sdkHttpResponse()
             .firstMatchingHeader("Date")
-            .orElseThrow(() -> failed("read", key, "the server does not tell its time", null));
+            .orElseThrow(
+                () -> failed("read", key, "the server's response has no valid Date header", null));
     return Duration.between(
         found.lastModified(), DateTimeFormatter.RFC_1123_DATE_TIME.parse(now, Instant::from));
   }
@@ -216,7 +217,11 @@ final class Bucket implements AutoCloseable {
     ListObjectsV2Request last = listing.build();
     String token = page.nextContinuationToken();
     if (token == null || token.isEmpty() || token.equals(last.continuationToken())) {
-      throw failed("listed", last.prefix(), "the server names no next page of its list", null);
+      throw failed(
+          "listed",
+          last.prefix(),
+          "the server truncated the listing, but named no next page",
+          null);
     }
     listing.continuationToken(token);
     return true;
@@ -230,14 +235,15 @@ final class Bucket implements AutoCloseable {
                 failed(
                     "listed",
                     request.prefix(),
-                    "the server has no such list (" + server() + ")",
+                    "the server answered the listing with Not Found (" + server() + ")",
                     null));
   }
 
   /* The SDK takes an answer that was cut after its headers for an empty list. */
   private static ListObjectsV2Response whole(ListObjectsV2Response page) {
     if (page.isTruncated() == null && page.name() == null) {
-      throw SdkClientException.create("no list", new EOFException("the answer has ended early"));
+      throw SdkClientException.create(
+          "no list", new EOFException("the response of the S3 server is truncated"));
     }
     return page;
   }
@@ -263,7 +269,8 @@ final class Bucket implements AutoCloseable {
         throw new InvalidArgumentException(
             "the server of s3://"
                 + name
-                + " refuses a write whose If-Match holds, with quotes and without");
+                + " rejects conditional writes although the If-Match ETag is correct, quoted or"
+                + " not; use a server that supports them");
       }
     }
     if (written.isPresent()) {
@@ -341,7 +348,8 @@ final class Bucket implements AutoCloseable {
                                 timeFor(body.optionalContentLength().orElseThrow())),
                     body))
         .map(part -> CompletedPart.builder().partNumber(number).eTag(part.eTag()).build())
-        .orElseThrow(() -> failed("written", key, "the server has dropped the upload", null));
+        .orElseThrow(
+            () -> failed("written", key, "the server has discarded the multipart upload", null));
   }
 
   /** Joins the parts, on the condition of {@link #put}. */
@@ -471,7 +479,7 @@ final class Bucket implements AutoCloseable {
 
   private String advice(S3Exception refusal, @Nullable String code) {
     if (refusal.statusCode() == 403) {
-      return "; check the keys, their rights and the region";
+      return "; check the access keys, their permissions and the region";
     } else if (refusal.statusCode() != 301 && !"AuthorizationHeaderMalformed".equals(code)) {
       return "";
     }
@@ -578,7 +586,7 @@ final class Bucket implements AutoCloseable {
         throw failed("read", key, DiskError.reason(e), new Outages.Outage(e));
       }
       if (count < 0 && offset < bytes) {
-        String why = "the connection has ended " + (bytes - offset) + " bytes early";
+        String why = "the connection was closed with " + (bytes - offset) + " bytes left to read";
         throw failed("read", key, why, new Outages.Outage(null));
       }
       isBroken = false;
@@ -597,7 +605,7 @@ final class Bucket implements AutoCloseable {
                   () -> client.getObject(get -> get.bucket(name).key(key).range(range)))
               .orElseThrow(() -> new NoSuchFileException("s3://" + name + "/" + key));
       if (!etag.equals(String.valueOf(in.response().eTag()))) {
-        throw failed("read", key, "it was replaced meanwhile", null);
+        throw failed("read", key, "the object was replaced during the read", null);
       }
       return in.response().contentRange() == null ? offset : 0;
     }

@@ -112,8 +112,8 @@ final class BucketLease implements BackupStorage.Lock {
         throw new InvalidArgumentException(
             "the server of "
                 + directory
-                + " ignores If-Match or If-None-Match on a write, so it cannot keep two writers"
-                + " apart");
+                + " ignores If-Match or If-None-Match on a write, so it cannot prevent"
+                + " concurrent writers; use a server that supports conditional writes");
       }
     }
   }
@@ -167,9 +167,11 @@ final class BucketLease implements BackupStorage.Lock {
       renew();
     }
     if (isLost) {
-      throw new StoreLockedException(directory + " has passed to another writer", null);
+      throw new StoreLockedException(
+          "another writer has taken over the lock of " + directory, null);
     } else if (!isRecent(renewedNanos) && !renewer.isStopping()) {
-      throw new UnavailableException("the bucket answers too slowly to hold " + directory, null);
+      throw new UnavailableException(
+          "the bucket responds too slowly to keep the lock of " + directory, null);
     }
   }
 
@@ -180,7 +182,7 @@ final class BucketLease implements BackupStorage.Lock {
   private StoreLockedException inUse() {
     return new StoreLockedException(
         directory
-            + " is in use by another writer; the lock of a writer that has died ends after "
+            + " is in use by another writer; if that writer has crashed, its lock expires after "
             + TERM.toSeconds()
             + " s",
         null);
@@ -202,7 +204,7 @@ final class BucketLease implements BackupStorage.Lock {
     try {
       Optional<String> unused = write(() -> FREE.getBytes(US_ASCII), Optional.of(etag));
     } catch (IOException | UnavailableException e) {
-      LOG.debug("the lock of {} was not released, and ends with its term", directory, e);
+      LOG.debug("could not release the lock of {}; it will expire", directory, e);
     }
   }
 }

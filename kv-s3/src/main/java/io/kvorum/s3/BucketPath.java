@@ -21,7 +21,7 @@ record BucketPath(BucketFileSystem bucket, boolean isAbsolute, List<String> name
   static BucketPath parse(BucketFileSystem bucket, String text) {
     List<String> names = Arrays.stream(text.split("/")).filter(name -> !name.isEmpty()).toList();
     if (names.contains("..")) {
-      throw new InvalidArgumentException("a path in a bucket must not contain ..");
+      throw new InvalidArgumentException("a path in a bucket must not contain \"..\"");
     }
     return new BucketPath(
         bucket, text.startsWith("/"), names.stream().filter(name -> !name.equals(".")).toList());
@@ -122,7 +122,7 @@ record BucketPath(BucketFileSystem bucket, boolean isAbsolute, List<String> name
     try {
       return new URI("s3", bucket.name(), "/" + key(), null, null);
     } catch (URISyntaxException e) {
-      throw new IllegalStateException("the name of the bucket was checked", e);
+      throw new IllegalStateException("the bucket name does not form a valid URI", e);
     }
   }
 

@@ -38,7 +38,9 @@ final class BucketProvider extends FileSystemProvider {
   private BucketProvider() {}
 
   static UnsupportedOperationException unsupported() {
-    return new UnsupportedOperationException("a path in a bucket is only for Kvorum's backups");
+    return new UnsupportedOperationException(
+        "this operation is not supported: a path in a bucket can be used only for"
+            + " Kvorum's backups");
   }
 
   @Override

@@ -69,7 +69,7 @@ final class BucketWrites {
       if (Outages.isOutage(e)) {
         throw e;
       }
-      LOG.debug("a plainer request follows", e);
+      LOG.debug("the S3 server rejected the request; retrying with a simpler one", e);
       return Optional.empty();
     }
   }
@@ -114,7 +114,7 @@ final class BucketWrites {
         digests = Digests.of(in);
       }
       if (!digests.sha256().equals(sha256)) {
-        throw new IOException(local + " is damaged: its SHA-256 is not that of the manifest");
+        throw new IOException(local + " is damaged: its SHA-256 does not match the manifest");
       }
       String etag = etag(key);
       if (Files.size(local) <= PART_BYTES || !isSentInParts(local, key, digests, etag, cancel)) {
@@ -169,7 +169,10 @@ final class BucketWrites {
     try {
       bucket.dropParts(key, upload);
     } catch (UnavailableException e) {
-      LOG.debug("the parts of an upload are left to the lifecycle rules", e);
+      LOG.debug(
+          "could not abort a multipart upload; the bucket's lifecycle rules must remove"
+              + " its parts",
+          e);
     }
   }
 
@@ -186,7 +189,7 @@ final class BucketWrites {
       @Override
       public int read(byte[] target, int offset, int length) throws IOException {
         if (cancel.isCancelled()) {
-          throw new CancelledException("a backup was broken off");
+          throw new CancelledException("the backup was cancelled");
         }
         return in.read(target, offset, length);
       }

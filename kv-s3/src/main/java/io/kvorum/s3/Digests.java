@@ -39,7 +39,7 @@ record Digests(String sha256, String md5) {
     try {
       return MessageDigest.getInstance(algorithm);
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has " + algorithm, e);
+      throw new IllegalStateException("this JVM does not support " + algorithm, e);
     }
   }
 }

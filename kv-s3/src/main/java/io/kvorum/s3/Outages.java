@@ -64,7 +64,7 @@ final class Outages {
           isLogged = true;
           LOG.warn("{}; trying again for up to {} s", e.getMessage(), patience.toSeconds());
         }
-        ticker.pause(pause, "while a bucket was away");
+        ticker.pause(pause, "while waiting for an unavailable bucket");
       }
     }
   }

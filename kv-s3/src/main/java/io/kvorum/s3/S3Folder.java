@@ -62,8 +62,9 @@ public final class S3Folder implements AutoCloseable {
     if (!parts.matches() || Arrays.asList(parts.group(2).split("/")).contains("..")) {
       // The URL is not repeated: a key may have been put into it.
       throw new InvalidArgumentException(
-          "a folder in a bucket is s3://BUCKET/PREFIX, without keys or options; the name of a"
-              + " bucket has 3 to 63 small letters, digits, dots and hyphens");
+          "a folder in a bucket must have the form s3://BUCKET/PREFIX, without"
+              + " credentials or options; the name of a bucket must have 3 to 63 lowercase"
+              + " letters, digits, dots and hyphens");
     }
     return new Builder(parts.group(1), parts.group(2));
   }
@@ -129,13 +130,15 @@ public final class S3Folder implements AutoCloseable {
         // Refused below, without the message that quotes the URL.
       }
       throw new InvalidArgumentException(
-          "the endpoint of a bucket is https://HOST:PORT or http://HOST:PORT, without keys");
+          "the endpoint of a bucket must be https://HOST:PORT or http://HOST:PORT,"
+              + " without credentials");
     }
 
     /** The region of the bucket. Most servers without regions take {@code us-east-1}. */
     public Builder region(String name) {
       if (name == null || !name.strip().matches("[A-Za-z0-9]+(-[A-Za-z0-9]+)*")) {
-        throw new InvalidArgumentException("the region of a bucket is a name such as eu-west-1");
+        throw new InvalidArgumentException(
+            "the region of a bucket must be a name such as eu-west-1");
       }
       region = Region.of(name.strip());
       return this;
@@ -145,7 +148,7 @@ public final class S3Folder implements AutoCloseable {
     public Builder keys(String accessKey, String secretKey) {
       if (!isKey(accessKey) || !isKey(secretKey)) {
         throw new InvalidArgumentException(
-            "a bucket needs both an access key and a secret key, each one word of ASCII");
+            "a bucket needs both an access key and a secret key, in ASCII and without spaces");
       }
       keys = AwsBasicCredentials.create(accessKey.strip(), secretKey.strip());
       return this;
@@ -166,7 +169,8 @@ public final class S3Folder implements AutoCloseable {
     public Builder encryptionKey(String key) {
       if (!isKey(key)) {
         throw new InvalidArgumentException(
-            "the encryption key of a bucket is AES256, aws:kms, or the id, ARN or alias of a KMS key");
+            "the encryption key of a bucket must be AES256, aws:kms, or the id, ARN or"
+                + " alias of a KMS key");
       }
       encryptionKey =
           Stream.of(Bucket.SERVER_KEYS, Bucket.KMS)
@@ -199,7 +203,9 @@ public final class S3Folder implements AutoCloseable {
           || interval.compareTo(Duration.ofSeconds(1)) < 0
           || interval.compareTo(Duration.ofMinutes(1)) > 0) {
         throw new InvalidArgumentException(
-            "the commit interval of a bucket is " + interval + ", it must be 1 second to 1 minute");
+            "the commit interval of a bucket is "
+                + interval
+                + "; it must be between 1 second and 1 minute");
       }
       commitInterval = interval;
       return this;
@@ -252,7 +258,7 @@ public final class S3Folder implements AutoCloseable {
         return client.build();
       } catch (SdkClientException e) {
         throw new InvalidArgumentException(
-            "s3://" + bucket + " cannot be opened; name its region. " + e.getMessage());
+            "s3://" + bucket + " cannot be opened; specify its region. " + e.getMessage());
       }
     }
 

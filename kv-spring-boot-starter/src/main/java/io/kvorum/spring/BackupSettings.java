@@ -66,7 +66,7 @@ final class BackupSettings implements AutoCloseable {
         return listed(values.withClaimed());
       } catch (InvalidArgumentException e) {
         LOG.warn(
-            "Kvorum keeps no backups: kvorum.ignore-unknown lists backup.folder, and {}",
+            "Kvorum backups are disabled: kvorum.ignore-unknown lists backup.folder, and {}",
             e.getMessage());
       }
     }
@@ -80,8 +80,9 @@ final class BackupSettings implements AutoCloseable {
         throw refused("backup.folder", "holds other files");
       }
       LOG.warn(
-          "Kvorum keeps backups in kvorum.backup.folder although kvorum.ignore-unknown lists it;"
-              + " if the property is your service's own, rename it");
+          "Kvorum writes backups to kvorum.backup.folder although kvorum.ignore-unknown"
+              + " lists it; if your service uses this property for something else, rename"
+              + " yours");
     }
     return settings;
   }
@@ -176,7 +177,8 @@ final class BackupSettings implements AutoCloseable {
       String accessKey = confidential(values, "backup.s3.access-key");
       String secretKey = confidential(values, "backup.s3.secret-key");
       if ((accessKey == null) != (secretKey == null)) {
-        throw refused("backup.s3.access-key", "and kvorum.backup.s3.secret-key go together");
+        throw refused(
+            "backup.s3.access-key", "and kvorum.backup.s3.secret-key must be set together");
       }
       String endpoint = confidential(values, "backup.s3.endpoint");
       String region = confidential(values, "backup.s3.region");

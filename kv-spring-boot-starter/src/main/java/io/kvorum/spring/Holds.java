@@ -153,7 +153,7 @@ final class Holds<C> {
   }
 
   private static IllegalStateException closed() {
-    return new IllegalStateException("the locks are closed");
+    return new IllegalStateException("the lock registry or provider is closed");
   }
 
   /** Ends the waits. Granted holds keep the lease until the last of them ends. */
@@ -186,7 +186,9 @@ final class Holds<C> {
       KvException failure = attempt(write, isNeeded, then);
       if (failure != null) {
         LOG.warn(
-            "{} has failed, and is repeated while the store runs: {}", what, failure.toString());
+            "{} has failed, and will be retried while the store is running: {}",
+            what,
+            failure.toString());
       }
     } finally {
       if (wasInterrupted) {
@@ -270,7 +272,7 @@ final class Holds<C> {
 
     /** Ends the hold once the release has succeeded, see {@link #persist}. */
     void release(Runnable release) {
-      persist("The release of the lock \"" + key + "\"", release, this::isCurrent, this::leave);
+      persist("Releasing the lock \"" + key + "\"", release, this::isCurrent, this::leave);
     }
 
     /**
@@ -281,7 +283,7 @@ final class Holds<C> {
       synchronized (Holds.this) {
         cancelAlarm();
       }
-      String what = "Taking back the lock \"" + key + "\"";
+      String what = "Undoing the acquisition of the lock \"" + key + "\"";
       calls.execute(() -> persist(what, undo, () -> !isClosed(), this::leave));
     }
 

@@ -85,7 +85,10 @@ final class KvorumEndpoint {
       problems.addAll(found.problems());
       status.putAll(found.facts());
     } catch (KvException e) {
-      problems.add("No node tells what is wrong: " + e.getMessage() + ". Check that nodes run.");
+      problems.add(
+          "No node returned a diagnosis: "
+              + e.getMessage()
+              + ". Check that the nodes are running.");
     }
   }
 

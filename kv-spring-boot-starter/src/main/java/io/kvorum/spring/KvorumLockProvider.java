@@ -82,7 +82,7 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
     List<Job> running = holds.claims();
     if (!running.isEmpty()) {
       holds.persist(
-          "Keeping the locks of the running jobs beyond the stop",
+          "Extending the locks of running jobs past the shutdown",
           () -> detach(running),
           () -> !holds.claims().isEmpty(),
           lease::close);
@@ -163,9 +163,9 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
       isInDoubt = true;
       if (!kv.transact(tx -> locks.release(tx, name, run)) && !wasInDoubt) {
         LOG.warn(
-            "The job {} has lost its lock before its end, and may have run twice at once. It took"
-                + " longer than lockAtMostFor, or this process was silent for longer than its time"
-                + " to live (kvorum.shedlock.time-to-live)",
+            "The job {} has lost its lock before finishing, and may have run twice at"
+                + " once. It took longer than lockAtMostFor, or this process did not renew its"
+                + " lease within kvorum.shedlock.time-to-live",
             name);
       }
     }

@@ -417,7 +417,7 @@ public final class KvorumLockRegistry
 
     @Override
     public Condition newCondition() {
-      throw new UnsupportedOperationException("a distributed lock has no conditions");
+      throw new UnsupportedOperationException("a distributed lock does not support conditions");
     }
 
     private KvorumLockRegistry registry() {

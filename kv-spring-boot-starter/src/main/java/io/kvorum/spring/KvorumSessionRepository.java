@@ -197,7 +197,8 @@ public final class KvorumSessionRepository
   @Override
   public void save(Session session) {
     if (!(session instanceof StoredSession own)) {
-      throw new InvalidArgumentException("session is not one of a KvorumSessionRepository");
+      throw new InvalidArgumentException(
+          "the session was not created by a KvorumSessionRepository");
     } else if (!own.hasChanges()) {
       return;
     }
@@ -213,7 +214,9 @@ public final class KvorumSessionRepository
                     ? whole.save(tx, changes, Objects.requireNonNullElse(shared, Instant.EPOCH))
                     : split.save(tx, changes));
     if (!isSaved && !changes.written().isEmpty()) {
-      LOG.info("A session has ended under a request, which set {}", changes.written().keySet());
+      LOG.info(
+          "A session expired or was deleted during a request; the changes to {} were not saved",
+          changes.written().keySet());
     }
     own.saved();
   }
@@ -329,7 +332,7 @@ public final class KvorumSessionRepository
     } catch (ExecutionException | RuntimeException e) {
       if (RequestOutage.in(e) == null && !hasCleanUpFailed) {
         hasCleanUpFailed = true;
-        LOG.warn("Expired sessions were not removed; each round tries again", e);
+        LOG.warn("Could not remove expired sessions; the next cleanup will try again", e);
       }
     }
   }
@@ -350,7 +353,8 @@ public final class KvorumSessionRepository
                   return body.apply(tx);
                 });
           } catch (WriteConflictException | KeyLockedException e) {
-            throw new UnavailableException("the session was busy for the whole timeout", e);
+            throw new UnavailableException(
+                "timed out waiting for concurrent updates of the session", e);
           }
         });
   }
@@ -385,7 +389,7 @@ public final class KvorumSessionRepository
       return bytes == null ? null : conversion(session.key() == null).convert(bytes, BYTES, OBJECT);
     } catch (ConversionException e) { // else each request of this user would fail
       LOG.warn(
-          "The attribute {} of a session counts as absent, because it cannot be read: {}",
+          "Ignoring the attribute {} of a session, because it cannot be read: {}",
           name,
           String.valueOf(e.getMostSpecificCause()));
       return null;

@@ -53,7 +53,7 @@ final class OutageFilter implements Filter {
           || !(response instanceof HttpServletResponse http)) {
         throw e;
       }
-      LOG.warn("A request is answered with 503: {}", cause.toString());
+      LOG.warn("Responding to a request with status 503: {}", cause.toString());
       answer(http, cause instanceof TryLaterException later ? later.retryAfter() : Duration.ZERO);
     } finally {
       leave.run();

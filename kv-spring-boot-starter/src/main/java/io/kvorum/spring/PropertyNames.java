@@ -204,7 +204,8 @@ final class PropertyNames {
     if (!found.isEmpty()) {
       throw new InvalidArgumentException(
           String.join("; ", found)
-              + ". A KvNodeCustomizer changes settings without a property. List names of your own in "
+              + ". For settings that have no property, use a KvNodeCustomizer. List your own"
+              + " properties in "
               + full(IGNORED));
     }
   }

@@ -117,7 +117,7 @@ final class PropertyValues {
     }
     Matcher size = SIZE.matcher(text.strip().toLowerCase(Locale.ROOT));
     if (!size.matches()) {
-      throw refused(PropertyNames.full(name), text, "allowed are sizes such as 512MB or 2Gi");
+      throw refused(PropertyNames.full(name), text, "it must be a size such as 512MB or 2Gi");
     }
     int power = size.group(2) == null ? 0 : "kmgt".indexOf(size.group(2)) + 1;
     BigDecimal bytes = new BigDecimal(size.group(1)).multiply(BigDecimal.valueOf(1024).pow(power));
@@ -140,7 +140,7 @@ final class PropertyValues {
       return (text.startsWith("file:") ? ResourceUtils.getFile(text).toPath() : Path.of(text))
           .toString();
     } catch (FileNotFoundException | InvalidPathException e) {
-      throw refused(PropertyNames.full(name), text, "that is no path");
+      throw refused(PropertyNames.full(name), text, "it is not a valid path");
     }
   }
 
@@ -162,7 +162,8 @@ final class PropertyValues {
           own.stream().anyMatch(item -> item.isNumericIndex(list.getNumberOfElements()));
       if (((isText || isList) && !items.isEmpty()) || (isText && !own.isEmpty())) {
         throw new InvalidArgumentException(
-            list + " is given in two forms; write it as a text, a list or a map in all places");
+            list
+                + " is given in two forms; use the same form everywhere: a string, a list or a map");
       }
       if (isText) {
         return text(list);

@@ -40,7 +40,8 @@ final class RequestOutage {
     RequestOutage request = CURRENT.get();
     KvException earlier = request == null ? null : request.failure;
     if (earlier != null) {
-      throw new UnavailableException("the store has failed this request before", earlier);
+      throw new UnavailableException(
+          "the store was already unavailable earlier in this HTTP request", earlier);
     }
     try {
       return call.get();

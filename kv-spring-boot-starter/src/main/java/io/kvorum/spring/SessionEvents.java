@@ -109,10 +109,12 @@ final class SessionEvents implements AutoCloseable {
 
   private void resume(Throwable why) {
     if (why instanceof ReadTimestampCompactedException) {
-      LOG.warn("Some events of sessions are lost: this instance was behind for the retention");
+      LOG.warn(
+          "Some session events were lost: this instance fell behind by more than the"
+              + " retention period");
       published.set(UNKNOWN);
     } else {
-      LOG.debug("The watch of sessions has ended, and begins again", why);
+      LOG.debug("The watch for session events has ended; restarting it", why);
       later(PAUSE_MILLIS, this::watch);
     }
   }

@@ -74,7 +74,11 @@ record SessionHead(
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
     int version = in.readUnsignedByte();
     if (version != VERSION) {
-      throw new IOException("a session has format " + version + ", known is " + VERSION);
+      throw new IOException(
+          "a stored session has format "
+              + version
+              + ", but this release supports only format "
+              + VERSION);
     }
     UUID key = new UUID(in.readLong(), in.readLong());
     String id = text(in);

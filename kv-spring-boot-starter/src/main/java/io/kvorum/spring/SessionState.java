@@ -74,7 +74,11 @@ record SessionState(
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
     int version = in.readUnsignedByte();
     if (version != VERSION) {
-      throw new IOException("a session has format " + version + ", known is " + VERSION);
+      throw new IOException(
+          "a stored session has format "
+              + version
+              + ", but this release supports only format "
+              + VERSION);
     }
     Instant created = Instant.ofEpochMilli(in.readLong());
     Instant accessed = Instant.ofEpochMilli(in.readLong());
@@ -91,7 +95,7 @@ record SessionState(
   static byte[] field(DataInputStream in) throws IOException {
     int length = in.readInt();
     if (length < 0 || length > in.available()) {
-      throw new IOException("a session is cut short");
+      throw new IOException("a stored session is truncated");
     }
     return in.readNBytes(length);
   }

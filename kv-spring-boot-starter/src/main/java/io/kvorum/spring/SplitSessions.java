@@ -184,7 +184,8 @@ final class SplitSessions {
 
   private void refuseIfTaken(Transaction tx, String id) {
     if (accesses.in(tx).containsKey(id)) {
-      throw new IllegalStateException("the SessionIdGenerator has repeated the id of a session");
+      throw new IllegalStateException(
+          "the SessionIdGenerator returned a session id that is already in use");
     }
     delete(tx, id, Kind.EXPIRED);
   }

@@ -70,7 +70,8 @@ final class TrainingRun {
                   yield InvocationHandler.invokeDefault(store, method, arguments);
                 }
                 throw new UnavailableException(
-                    "a training run (spring.context.exit=onRefresh) has no store", null);
+                    "the store is not available in a training run (spring.context.exit=onRefresh)",
+                    null);
               }
             };
     Class<?>[] types = {ReplicatedKv.class, StoreLifeCycle.class};

@@ -220,7 +220,7 @@ public final class ArgumentChecks {
           staging + " exists; a checkpoint needs that name while it is written");
     } catch (IOException e) {
       if (!DiskError.isFull(e)) { // no mistake of the caller; the write that follows reports it
-        throw new InvalidArgumentException(dir + " cannot be made: " + DiskError.reason(e));
+        throw new InvalidArgumentException("cannot create " + dir + ": " + DiskError.reason(e));
       }
     }
   }

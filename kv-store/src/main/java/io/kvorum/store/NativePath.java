@@ -35,9 +35,9 @@ public final class NativePath {
       // Java then takes another directory for the working directory, and parts of it do not work at
       // all.
       throw new InvalidArgumentException(
-          "the working directory "
+          "the name of the working directory "
               + here
-              + " has a name that cannot be read in "
+              + " cannot be decoded as "
               + encoding
               + "; start the process with LC_ALL=C.UTF-8, or in another directory");
     }
@@ -54,8 +54,8 @@ public final class NativePath {
       throw new InvalidArgumentException(
           "the path "
               + path
-              + " cannot be used: RocksDB takes characters beyond ASCII only where file names are"
-              + " in UTF-8, and here they are in "
+              + " cannot be used: RocksDB supports non-ASCII paths only if file names are"
+              + " encoded in UTF-8, but this process uses "
               + encoding
               + "; start the process with LC_ALL=C.UTF-8, or use another path");
     }
@@ -63,8 +63,8 @@ public final class NativePath {
       throw new InvalidArgumentException(
           "the path "
               + path
-              + " cannot be used: RocksDB takes no emoji or other character above U+FFFF in it; use"
-              + " another path");
+              + " cannot be used: RocksDB does not support emoji or other characters above"
+              + " U+FFFF in paths; use another path");
     }
     return text;
   }

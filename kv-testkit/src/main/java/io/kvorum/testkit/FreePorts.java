@@ -60,7 +60,7 @@ public final class FreePorts {
       }
       return ports;
     } catch (IOException e) {
-      throw new UncheckedIOException("choosing free ports", e);
+      throw new UncheckedIOException("cannot find free ports", e);
     }
   }
 

@@ -55,7 +55,8 @@ public record GeneratedValue(long seed, long length) {
         byte[] next = found.readNBytes(BUFFER_BYTES);
         int count = stream.readNBytes(expected, 0, BUFFER_BYTES);
         if (!Arrays.equals(next, 0, next.length, expected, 0, count)) {
-          throw new AssertionError("the value of " + length + " bytes differs behind byte " + at);
+          throw new AssertionError(
+              "the value of " + length + " bytes differs from the expected one after byte " + at);
         }
         if (count < BUFFER_BYTES) {
           return;

@@ -152,7 +152,7 @@ public final class LocalCluster implements AutoCloseable {
   public KvNode node(String id) {
     KvNode node = find(id);
     if (node == null) {
-      throw new IllegalStateException("replica " + id + " does not run");
+      throw new IllegalStateException("replica " + id + " is not running");
     }
     return node;
   }
@@ -219,7 +219,7 @@ public final class LocalCluster implements AutoCloseable {
   /** Starts a stopped node on its directory as it is. */
   public KvNode start(String id) {
     if (find(id) != null) {
-      throw new IllegalStateException("replica " + id + " runs already");
+      throw new IllegalStateException("replica " + id + " is already running");
     }
     return start(id, described(id));
   }
@@ -333,6 +333,6 @@ public final class LocalCluster implements AutoCloseable {
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
-    throw new IllegalStateException("waited a minute for " + what);
+    throw new IllegalStateException("timed out after a minute waiting for " + what);
   }
 }

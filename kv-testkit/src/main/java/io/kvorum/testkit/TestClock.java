@@ -90,7 +90,8 @@ public final class TestClock {
    */
   public synchronized void advance(Duration step) {
     if (step == null || step.isNegative() || step.compareTo(left()) > 0) {
-      throw new InvalidArgumentException("step is " + step + ", allowed are 0 to " + left());
+      throw new InvalidArgumentException(
+          "step is " + step + "; it must be between 0 and " + left());
     }
     if (!hasMajority()) {
       skipped.skip(step.plus(MARGIN).toNanos());
@@ -173,7 +174,7 @@ public final class TestClock {
       Thread.currentThread().interrupt();
       throw new UnavailableException("interrupted while waiting for " + what, e);
     } catch (ExecutionException | TimeoutException e) {
-      throw new UnavailableException("waited a minute for " + what, e);
+      throw new UnavailableException("timed out after a minute waiting for " + what, e);
     }
   }
 }

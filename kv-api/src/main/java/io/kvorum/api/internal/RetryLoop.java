@@ -83,7 +83,7 @@ public final class RetryLoop implements BackgroundTask {
   @Override
   public void join() throws InterruptedException {
     if (Thread.currentThread() == thread) {
-      throw new IllegalStateException("a task cannot wait for its own end");
+      throw new IllegalStateException("a background task cannot wait for itself to finish");
     }
     thread.join();
   }

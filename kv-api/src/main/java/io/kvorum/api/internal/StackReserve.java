@@ -73,7 +73,7 @@ public final class StackReserve {
       return defined.findStatic(
           defined.lookupClass(), "length", MethodType.methodType(int.class, byte[].class));
     } catch (IOException | ReflectiveOperationException e) {
-      throw new LinkageError("the probe of the stack cannot be defined", e);
+      throw new LinkageError("cannot define the class that checks for free stack space", e);
     }
   }
 

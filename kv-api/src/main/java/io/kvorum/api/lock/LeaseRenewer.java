@@ -255,11 +255,16 @@ final class LeaseRenewer implements SkippedTime.Renewer {
       Entry entry, LeaseStep step, StepResult result, Validity validity, boolean attaches) {
     boolean leaves = step instanceof LeaseStep.Release || step instanceof LeaseStep.Withdraw;
     switch (result.kind()) {
-      case LOCKED -> failed(entry, new UnavailableException("a transaction locks the key", null));
+      case LOCKED ->
+          failed(
+              entry,
+              new UnavailableException("the key is locked by a transaction; try again", null));
       case DETACHED -> {
         entry.isAttached = false;
         entry.channel = null;
-        failed(entry, new UnavailableException("the key is on its way to another group", null));
+        failed(
+            entry,
+            new UnavailableException("the key is being moved to another group; try again", null));
       }
       case INVALID -> failed(entry, new InvalidArgumentException(result.why()));
       default -> {
@@ -448,7 +453,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   static RuntimeException nothingDone(RuntimeException why) {
     return why instanceof TryLaterException
         ? why
-        : new UnavailableException("the lock was not taken: " + why.getMessage(), why);
+        : new UnavailableException("the lock could not be acquired: " + why.getMessage(), why);
   }
 
   void noteTrouble(RuntimeException why) {

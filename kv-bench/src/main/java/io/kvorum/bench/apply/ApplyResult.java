@@ -117,6 +117,8 @@ record ApplyResult(String name, Score sync, Score nosync, Score nowal) {
         .map(RunResult::getPrimaryResult)
         .map(result -> new Score(result.getScore(), result.getScoreError()))
         .findFirst()
-        .orElseThrow(() -> new IllegalStateException("no result of " + method + " in " + mode));
+        .orElseThrow(
+            () ->
+                new IllegalStateException("there is no result for " + method + " in mode " + mode));
   }
 }

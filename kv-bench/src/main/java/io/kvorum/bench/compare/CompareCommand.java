@@ -171,14 +171,14 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     options.checkForComparison();
     check("--warehouses", warehouses, 1, MAX_WAREHOUSES);
     check("--rows", rowsPercent, 1, 100);
-    options.check(mebibytes >= 0, "--memory is " + mebibytes + ", it cannot be below 0");
+    options.check(mebibytes >= 0, "--memory is " + mebibytes + "; it must not be negative");
     options.check(
         heap.matches("[1-9][0-9]{0,5}[mg]"),
-        "--heap is " + heap + ", expected is a size such as 256m");
+        "--heap is " + heap + "; it must be a size such as 256m");
     check("--warmup-limit", warmupLimit, 1, MAX_WARMUP_SECONDS);
     options.check(
         !(isGiven("--warmup") && isGiven("--warmup-limit")),
-        "--warmup is a fixed time, so it takes no --warmup-limit");
+        "--warmup is a fixed time, so it cannot be combined with --warmup-limit");
     earlier.check(spec());
     Delays delays = delays();
     try (DelayProgram program = new DelayProgram()) {

@@ -129,7 +129,8 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
       int end = text.indexOf(END, begin);
       // Without its own end, a block would swallow the text up to the end of the next one.
       if (begin < 0 || end < 0 || text.lastIndexOf("<!-- measured: ", end) != begin) {
-        throw new BenchmarkFailedException(file + " lacks " + mark + " or its " + END, null);
+        throw new BenchmarkFailedException(
+            file + " lacks the marker " + mark + " or its end marker " + END, null);
       }
       text =
           text.substring(0, begin)

@@ -100,7 +100,8 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
   public Integer call() throws Exception {
     if (saved && !parts.isEmpty()) {
       throw new ParameterException(
-          spec().commandLine(), "--saved measures nothing, so it takes no --parts");
+          spec().commandLine(),
+          "--saved runs no benchmarks, so it cannot be combined with --parts");
     }
     // Checked here, because a part begins by discarding its saved results.
     check("--rounds", rounds, 1, MAX_ROUNDS);
@@ -109,7 +110,8 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     earlier.check(spec());
     String tree = System.getProperty(PeerClassPath.ROOT_PROPERTY);
     if (tree == null) {
-      throw new BenchmarkFailedException("run it by the kv script of a source tree", null);
+      throw new BenchmarkFailedException(
+          "run this command with the kv script of a source tree", null);
     }
     Path root = Path.of(tree);
     Path results = out != null ? out : Path.of("bench-out", trial ? "page-trial" : "page");
@@ -120,7 +122,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
       write(results, root, trial ? results : root);
       return 0;
     } catch (IOException e) {
-      throw new BenchmarkFailedException("the page could not be made: " + e, e);
+      throw new BenchmarkFailedException("the page could not be generated: " + e, e);
     }
   }
 
@@ -224,7 +226,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     if (!git.waitFor(GIT_SECONDS, TimeUnit.SECONDS) || git.exitValue() != 0) {
       git.destroyForcibly();
-      throw new BenchmarkFailedException("git does not tell the commit of " + root, null);
+      throw new BenchmarkFailedException("cannot determine the Git commit of " + root, null);
     }
     return new String(git.getInputStream().readAllBytes(), UTF_8).strip();
   }

@@ -37,7 +37,8 @@ final class PeerClassPath {
     }
     String root = System.getProperty(ROOT_PROPERTY);
     if (root == null) {
-      throw new LoadFailedException("run it by the kv script, which builds it", null);
+      throw new LoadFailedException(
+          "this system is not built; run the benchmark with the kv script, which builds it", null);
     }
     Path target = Path.of(root, "kv-bench", "peers", system.module(), "target");
     try {
@@ -47,7 +48,9 @@ final class PeerClassPath {
           + Files.readString(target.resolve("kv").resolve("dependencies")).strip();
     } catch (IOException e) {
       throw new LoadFailedException(
-          "it was not built, see " + Path.of(root, "kv-bench", "target", "kv", "build.log"), e);
+          "the build of this system failed; see "
+              + Path.of(root, "kv-bench", "target", "kv", "build.log"),
+          e);
     }
   }
 

@@ -270,7 +270,7 @@ final class RunningSystem implements AutoCloseable {
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
-    throw new LoadFailedException("no replica led within a minute", null);
+    throw new LoadFailedException("no leader was elected within a minute", null);
   }
 
   @Override

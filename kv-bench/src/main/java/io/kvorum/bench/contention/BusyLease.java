@@ -54,7 +54,8 @@ record BusyLease(
     try (Lease lease = Lease.open(node.kv(), TIME_TO_LIVE)) {
       return new Run(node, lease, threads).measure(locks, Math.min(locks, callers), seconds);
     } catch (ExecutionException e) {
-      throw new LoadFailedException("the busy lease failed: " + e.getCause(), e);
+      throw new LoadFailedException(
+          "the lease that generates background load failed: " + e.getCause(), e);
     } finally {
       threads.shutdownNow();
     }

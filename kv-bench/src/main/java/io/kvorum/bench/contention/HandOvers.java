@@ -113,7 +113,8 @@ record HandOvers(
         return before;
       }
     }
-    throw new TimeoutException("the log does not come to rest while they wait");
+    throw new TimeoutException(
+        "the Raft log kept growing while the clients were waiting for the lock");
   }
 
   private static double median(List<HandOvers> rounds, ToDoubleFunction<HandOvers> figure) {

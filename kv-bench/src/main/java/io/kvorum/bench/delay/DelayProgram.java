@@ -78,7 +78,7 @@ public final class DelayProgram implements AutoCloseable {
             .start();
     try {
       if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-        throw new IOException(command.get(0) + " did not end within " + PATIENCE_SECONDS + " s");
+        throw new IOException(command.get(0) + " did not finish within " + PATIENCE_SECONDS + " s");
       }
       if (process.exitValue() != 0) {
         throw new IOException(Files.readString(output).strip());

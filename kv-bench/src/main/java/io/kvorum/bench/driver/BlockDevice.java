@@ -98,7 +98,7 @@ public record BlockDevice(Path folder, @Nullable Path stat, String source) {
     Process sync = new ProcessBuilder("sync", "-f", folder.toString()).inheritIO().start();
     if (!sync.waitFor(SYNC_MINUTES, TimeUnit.MINUTES)) {
       sync.destroyForcibly();
-      throw new IOException("the file system of " + folder + " was not written within 5 minutes");
+      throw new IOException("the file system of " + folder + " was not synced within 5 minutes");
     }
     if (sync.exitValue() != 0) {
       throw new IOException("sync -f " + folder + " ended with exit code " + sync.exitValue());

@@ -50,7 +50,8 @@ final class Loading {
 
   private static void take(Semaphore places, int count) throws InterruptedException {
     if (!places.tryAcquire(count, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-      throw new LoadFailedException("loading the keys: a write did not end within a minute", null);
+      throw new LoadFailedException(
+          "loading the keys: a write did not finish within a minute", null);
     }
   }
 

@@ -58,7 +58,7 @@ final class Loop {
     long patience = time.nanos() + PATIENCE_NANOS;
     while (underWay > 0) {
       if (!takeUntil(patience)) {
-        throw new TimeoutException(underWay + " requests did not end within a minute");
+        throw new TimeoutException(underWay + " requests did not finish within a minute");
       }
     }
     return tally;

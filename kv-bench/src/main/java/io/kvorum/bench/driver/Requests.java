@@ -48,7 +48,8 @@ final class Requests {
       case TABLE_INSERT -> new Request.InsertRow();
       case TABLE_LOOKUP -> new Request.LookUpRow(random.nextInt(keys.loaded()));
       case JOBS, SLOW_JOBS, TPCC, TPCC_FOLLOWERS, TPCC_SPREAD, TPCC_CLIENT ->
-          throw new IllegalStateException(workload + " does not consist of requests");
+          throw new IllegalStateException(
+              "the workload " + workload + " cannot be run as single requests");
     };
   }
 

@@ -119,12 +119,12 @@ public interface Target extends AutoCloseable {
 
   /** Starts workers that take jobs and complete them durably, until they are closed. */
   default AutoCloseable work(int workers, JobHandler handler) {
-    throw new UnsupportedOperationException(Access.WORK + " is not offered here");
+    throw new UnsupportedOperationException("this system does not support " + Access.WORK);
   }
 
   /** Opens the tables of the workload derived from TPC-C. Called at most once. */
   default Database openDatabase() {
-    throw new UnsupportedOperationException(Access.TPCC + " is not offered here");
+    throw new UnsupportedOperationException("this system does not support " + Access.TPCC);
   }
 
   @Override
@@ -132,6 +132,6 @@ public interface Target extends AutoCloseable {
 
   private static <T> CompletableFuture<T> notOffered(Access access) {
     return CompletableFuture.failedFuture(
-        new UnsupportedOperationException(access + " is not offered here"));
+        new UnsupportedOperationException("this system does not support " + access));
   }
 }

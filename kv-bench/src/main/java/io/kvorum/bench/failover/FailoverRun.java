@@ -61,7 +61,11 @@ final class FailoverRun {
     while (writers.acknowledgedSince(since) < SETTLED) {
       if (System.nanoTime() - end > 0) {
         throw new BenchmarkFailedException(
-            "the group acknowledged no " + SETTLED + " writes in " + RECOVERY.toSeconds() + " s",
+            "the group did not acknowledge "
+                + SETTLED
+                + " writes within "
+                + RECOVERY.toSeconds()
+                + " s",
             null);
       }
       TimeUnit.MILLISECONDS.sleep(1);

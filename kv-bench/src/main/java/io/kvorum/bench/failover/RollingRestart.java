@@ -116,7 +116,14 @@ final class RollingRestart implements AutoCloseable {
     while (!Boolean.parseBoolean(ask(id, question))) {
       if (System.nanoTime() - end > 0) {
         throw new BenchmarkFailedException(
-            id + " has denied " + question + " for " + PATIENCE.toSeconds() + " s", null);
+            "replica "
+                + id
+                + " still answers no to \""
+                + question
+                + "\" after "
+                + PATIENCE.toSeconds()
+                + " s",
+            null);
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }

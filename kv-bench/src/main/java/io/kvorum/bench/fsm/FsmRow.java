@@ -55,13 +55,13 @@ record FsmRow(String name, String benchmark) {
     return results.stream()
         .filter(result -> result.getParams().getBenchmark().endsWith("." + benchmark))
         .findFirst()
-        .orElseThrow(() -> new IllegalStateException("no result of " + this));
+        .orElseThrow(() -> new IllegalStateException("there is no benchmark result for " + this));
   }
 
   private static double allocated(RunResult result) {
     Result<?> allocated = result.getSecondaryResults().get(ALLOCATED);
     if (allocated == null) {
-      throw new IllegalStateException("JMH has counted no allocation");
+      throw new IllegalStateException("JMH reported no allocation figures");
     }
     return allocated.getScore();
   }

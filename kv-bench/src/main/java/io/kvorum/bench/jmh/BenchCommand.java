@@ -15,7 +15,7 @@ public abstract class BenchCommand {
 
   protected final CommandSpec spec() {
     if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
+      throw new IllegalStateException("the command must be run through picocli");
     }
     return spec;
   }

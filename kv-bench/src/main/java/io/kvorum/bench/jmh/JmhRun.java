@@ -49,10 +49,11 @@ public final class JmhRun {
 
   /** Refuses values that are not allowed. */
   public void check() {
-    check(forks >= 1 && forks <= MAX_FORKS, "--forks is " + forks + ", allowed are 1 to 100");
+    check(
+        forks >= 1 && forks <= MAX_FORKS, "--forks is " + forks + "; it must be between 1 and 100");
     check(
         seconds >= 1 && seconds <= MAX_SECONDS,
-        "--seconds is " + seconds + ", allowed are 1 to 3600");
+        "--seconds is " + seconds + "; it must be between 1 and 3600");
   }
 
   /**
@@ -112,7 +113,7 @@ public final class JmhRun {
 
   private CommandSpec spec() {
     if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
+      throw new IllegalStateException("the command must be run through picocli");
     }
     return spec;
   }

@@ -67,7 +67,7 @@ public final class RunFolders {
 
   private CommandSpec spec() {
     if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
+      throw new IllegalStateException("the command must be run through picocli");
     }
     return spec;
   }

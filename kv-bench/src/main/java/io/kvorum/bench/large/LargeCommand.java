@@ -75,10 +75,11 @@ public final class LargeCommand extends BenchCommand implements Callable<Integer
   @Override
   public Integer call() {
     options.check();
-    options.check(values >= 1 && values <= 64, "--values is " + values + ", allowed are 1 to 64");
+    options.check(
+        values >= 1 && values <= 64, "--values is " + values + "; it must be between 1 and 64");
     options.check(
         mebibytes >= 1 && mebibytes <= MAX_MEBIBYTES,
-        "--mib is " + mebibytes + ", allowed are 1 to " + MAX_MEBIBYTES);
+        "--mib is " + mebibytes + "; it must be between 1 and " + MAX_MEBIBYTES);
     Path folder = options.newFolder("large");
     try {
       try (KvorumTarget target = KvorumTarget.start(folder, REPLICAS, SyncMode.SYNC)) {

@@ -132,7 +132,7 @@ public final class LoadOptions {
     rates.forEach(each -> range("--rates", each, 1, MAX_PER_SECOND));
     check(
         rates.isEmpty() || workloads.stream().noneMatch(Workload::isJobs),
-        "jobs take --in-flight, the number of workers, and no --rates");
+        "the job workloads take --in-flight, the number of workers, and no --rates");
     for (LoadCase load : cases()) {
       if (load.workload().isTpcc()) {
         check(
@@ -225,7 +225,7 @@ public final class LoadOptions {
 
   private CommandSpec spec() {
     if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
+      throw new IllegalStateException("the command must be run through picocli");
     }
     return spec;
   }

@@ -96,7 +96,8 @@ final class MirrorRun {
     }
     long nanos = System.nanoTime() - begun;
     if (sum < 0) {
-      throw new IllegalStateException("the values are none of those that were put");
+      throw new IllegalStateException(
+          "the values that were read differ from those that were written");
     }
     return (double) nanos / GETS;
   }

@@ -50,7 +50,8 @@ final class Echo implements AutoCloseable {
         long start = System.nanoTime();
         socket.getOutputStream().write(1);
         if (socket.getInputStream().read() < 0) {
-          throw new IOException("the echo at " + host + ":" + port + " has ended");
+          throw new IOException(
+              "the echo server at " + host + ":" + port + " closed the connection");
         }
         micros[i] = (System.nanoTime() - start) / 1e3;
       }

@@ -70,7 +70,8 @@ public final class PeerProcess implements AutoCloseable {
     try {
       return new PeerProcess(new ProcessBuilder(command).redirectError(log.toFile()).start());
     } catch (IOException e) {
-      throw new LoadFailedException("it could not be started: " + e.getMessage(), e);
+      throw new LoadFailedException(
+          "the benchmark process could not be started: " + e.getMessage(), e);
     }
   }
 
@@ -170,7 +171,7 @@ public final class PeerProcess implements AutoCloseable {
 
   private static <T> T found(@Nullable T part) {
     if (part == null) {
-      throw new LoadFailedException("it answered something else", null);
+      throw new LoadFailedException("the benchmark process sent an unexpected reply", null);
     }
     return part;
   }
@@ -191,13 +192,15 @@ public final class PeerProcess implements AutoCloseable {
       return answer;
     } catch (TimeoutException e) {
       process.destroyForcibly();
-      throw new LoadFailedException("it did not answer within " + seconds + " s", e);
+      throw new LoadFailedException(
+          "the benchmark process did not answer within " + seconds + " s", e);
     } catch (ExecutionException e) {
       process.destroyForcibly();
       if (e.getCause() instanceof LoadFailedException ended) {
         throw ended;
       }
-      throw new LoadFailedException("its answer cannot be read: " + e.getCause(), e);
+      throw new LoadFailedException(
+          "the reply of the benchmark process cannot be read: " + e.getCause(), e);
     }
   }
 
@@ -205,7 +208,7 @@ public final class PeerProcess implements AutoCloseable {
     try {
       @Nullable String line = answers.readLine();
       if (line == null) {
-        throw new LoadFailedException("it has ended; its log says why", null);
+        throw new LoadFailedException("the benchmark process has exited; see its log", null);
       }
       return Json.read(line, PeerLine.class);
     } catch (IOException e) {

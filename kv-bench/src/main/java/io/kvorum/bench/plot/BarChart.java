@@ -33,11 +33,12 @@ public record BarChart(String title, String unit, List<String> series, List<Grou
     groups = List.copyOf(groups);
     if (series.size() > COLOURS.size()) {
       throw new IllegalArgumentException(
-          series.size() + " series, there are colours for " + COLOURS.size());
+          "the chart has " + series.size() + " series, but only " + COLOURS.size() + " colours");
     }
     for (Group group : groups) {
       if (group.bars().size() != series.size()) {
-        throw new IllegalArgumentException(group + " has not one bar for each of " + series);
+        throw new IllegalArgumentException(
+            group + " must have exactly one bar for each of " + series);
       }
     }
   }

@@ -49,7 +49,7 @@ public final class StoreCommand extends BenchCommand implements Callable<Integer
   public Integer call() {
     run.check(
         keys >= MIN_KEYS && keys <= MAX_KEYS,
-        "--keys is " + keys + ", allowed are " + MIN_KEYS + " to " + MAX_KEYS);
+        "--keys is " + keys + "; it must be between " + MIN_KEYS + " and " + MAX_KEYS);
     run.check();
     RunFolders.Places places = folders.prepare();
     try {
@@ -66,7 +66,7 @@ public final class StoreCommand extends BenchCommand implements Callable<Integer
         Folders.delete(stores);
       }
     } catch (IOException e) {
-      throw new BenchmarkFailedException("the stores could not be made: " + e, e);
+      throw new BenchmarkFailedException("the stores could not be created: " + e, e);
     }
   }
 

@@ -33,7 +33,7 @@ record StoreRow(String name, Case store, Case ceiling, double target) {
           .filter(result -> parameter.isEmpty() || hasParameter(result.getParams()))
           .map(RunResult::getPrimaryResult)
           .findFirst()
-          .orElseThrow(() -> new IllegalStateException("no result of " + this));
+          .orElseThrow(() -> new IllegalStateException("there is no benchmark result for " + this));
     }
 
     private boolean hasParameter(BenchmarkParams params) {

@@ -51,7 +51,7 @@ public final class SelfSigned {
             .start();
     if (keytool.waitFor() != 0) {
       String output = Files.readString(folder.resolve("keytool.txt")).strip();
-      throw new BenchmarkFailedException("keytool made no certificate: " + output, null);
+      throw new BenchmarkFailedException("keytool did not create a certificate: " + output, null);
     }
   }
 

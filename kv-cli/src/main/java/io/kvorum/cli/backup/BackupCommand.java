@@ -62,7 +62,8 @@ public final class BackupCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (sharded && group.name() != null) {
-      throw new InvalidInputException("--sharded is for all groups: leave out --group");
+      throw new InvalidInputException(
+          "--sharded covers all groups, so it cannot be combined with --group");
     }
     return bucket.in(typedFolder, this::backUp);
   }

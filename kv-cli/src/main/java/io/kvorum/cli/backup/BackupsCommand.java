@@ -95,7 +95,7 @@ public final class BackupsCommand {
               description = "keep each moment up to this age, such as 30d, 12h or 90min")
           @Nullable String olderThan) {
     if (keep == null && olderThan == null) {
-      throw new InvalidInputException("name --keep, --older-than, or both");
+      throw new InvalidInputException("specify --keep, --older-than, or both");
     }
     Duration age = olderThan == null ? Duration.ZERO : Times.age(olderThan);
     return bucket.in(folder, path -> prune(path, keep == null ? 1 : keep, age));

@@ -69,7 +69,8 @@ public final class BucketOptions {
     if (!folder.regionMatches(true, 0, "s3:", 0, 3)) {
       if (Stream.of(endpoint, region, accessKey, secretKeyFile, ca, encryptionKey)
           .anyMatch(Objects::nonNull)) {
-        throw new InvalidInputException("the options --s3-* are for a folder s3://BUCKET/PREFIX");
+        throw new InvalidInputException(
+            "the --s3-* options apply only to a folder of the form s3://BUCKET/PREFIX");
       }
       return command.applyAsInt(onDisk(folder));
     }
@@ -88,7 +89,8 @@ public final class BucketOptions {
 
   private S3Folder open(String url) {
     if ((accessKey == null) != (secretKeyFile == null)) {
-      throw new InvalidInputException("--s3-access-key and --s3-secret-key-file go together");
+      throw new InvalidInputException(
+          "--s3-access-key and --s3-secret-key-file must be given together");
     }
     try {
       S3Folder.Builder builder = S3Folder.builder(url);
@@ -114,7 +116,7 @@ public final class BucketOptions {
       return builder.open();
     } catch (IOException e) {
       // Without the name of the file: the key itself may have been typed there.
-      throw new InvalidInputException("--s3-secret-key-file names no file that can be read");
+      throw new InvalidInputException("the file given with --s3-secret-key-file cannot be read");
     } catch (InvalidArgumentException e) {
       throw new InvalidInputException(String.valueOf(e.getMessage()));
     }

@@ -122,11 +122,14 @@ public final class ChaosCommand implements Callable<Integer> {
   public Integer call() {
     if (!(minutes > 0 && minutes <= MAX_MINUTES)) { // NaN too
       throw new InvalidInputException(
-          "--minutes is " + minutes + ", allowed is more than 0 and up to " + MAX_MINUTES);
+          "--minutes is " + minutes + "; it must be greater than 0 and at most " + MAX_MINUTES);
     }
     if (calls < 1 || calls > ChaosOptions.MOST_CALLS_PER_SECOND) {
       throw new InvalidInputException(
-          "--calls is " + calls + ", allowed are 1 to " + ChaosOptions.MOST_CALLS_PER_SECOND);
+          "--calls is "
+              + calls
+              + "; it must be between 1 and "
+              + ChaosOptions.MOST_CALLS_PER_SECOND);
     }
     long chosen = seed == null ? ThreadLocalRandom.current().nextInt(SEEDS) : seed;
     ChaosSetup setup = setup(chosen);
@@ -179,7 +182,7 @@ public final class ChaosCommand implements Callable<Integer> {
 
   private void print(ChaosReport report) {
     if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
+      throw new IllegalStateException("the command must be run through picocli");
     }
     report.lines().forEach(spec.commandLine().getOut()::println);
     spec.commandLine().getOut().flush();

@@ -101,7 +101,7 @@ final class ConsoleServer implements AutoCloseable {
     if (host == null
         || !host.matches("(127\\.0\\.0\\.1|localhost)(:\\d+)?")
         || (origin != null && !origin.equals("http://" + host))) {
-      return new Reply(403, "requests of other sites are refused");
+      return new Reply(403, "cross-site requests are refused");
     }
     String path = exchange.getRequestURI().getRawPath();
     if (!MessageDigest.isEqual(

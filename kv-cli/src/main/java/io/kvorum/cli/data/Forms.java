@@ -100,7 +100,7 @@ public final class Forms {
       throw new InvalidInputException(
           "the "
               + what
-              + " has characters that the language settings of this terminal do not know; set"
+              + " has characters that this terminal's locale cannot decode; set"
               + " LC_ALL=C.UTF-8, or write it in hex with --"
               + what
               + "s hex");

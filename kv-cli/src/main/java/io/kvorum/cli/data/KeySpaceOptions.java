@@ -108,8 +108,8 @@ public final class KeySpaceOptions {
   private @Nullable Path stopped() {
     if ((dir == null) == addresses.isEmpty()) {
       throw new InvalidInputException(
-          "say where the keys are: --at HOST:PORT for a running group, or --dir DIR for a replica"
-              + " that is not running");
+          "specify the store: --at HOST:PORT for a running group, or --dir DIR for a"
+              + " replica that is not running");
     }
     if (sharded && (dir != null || group.name() != null)) {
       throw new InvalidInputException(
@@ -118,7 +118,7 @@ public final class KeySpaceOptions {
       throw new InvalidInputException("there is no directory " + dir);
     } else if (dir != null && group.name() != null) {
       throw new InvalidInputException(
-          "--group is for a running group; name the group's own directory with --dir "
+          "--group needs a running cluster; to read the group offline, use --dir "
               + dir.resolve("groups").resolve(group.name()));
     }
     return dir;

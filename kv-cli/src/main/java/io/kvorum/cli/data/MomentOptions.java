@@ -49,7 +49,7 @@ public final class MomentOptions {
     if (ts < LogTime.ofMillis(Duration.ofDays(365).toMillis())
         || CommitTimes.time(ts).isAfter(LATEST)) {
       throw new InvalidInputException(
-          ts + " is no commit timestamp; for a time, write 2026-05-31T18:30:00Z");
+          ts + " is not a commit timestamp; for a time, write 2026-05-31T18:30:00Z");
     }
     return ts;
   }
@@ -57,7 +57,8 @@ public final class MomentOptions {
   private static long ofTime(String text) {
     Instant time = Times.parse(text);
     if (time.isBefore(Instant.EPOCH) || time.isAfter(LATEST)) {
-      throw new InvalidInputException("no commit can have the time " + time);
+      throw new InvalidInputException(
+          "the time " + time + " is outside the range of commit timestamps");
     }
     return LogTime.ofMillis(time.toEpochMilli() + 1) - 1;
   }

@@ -73,7 +73,8 @@ public final class SizesCommand implements Callable<Integer> {
     if (limit < 1) {
       throw new InvalidInputException("--limit is " + limit + ", it must be positive");
     } else if (sharded && group.name() != null) {
-      throw new InvalidInputException("--sharded is for all groups: use it without --group");
+      throw new InvalidInputException(
+          "--sharded covers all groups, so it cannot be combined with --group");
     }
     byte[] start = start();
     List<PrefixSize> sizes;

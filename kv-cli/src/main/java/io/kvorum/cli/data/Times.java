@@ -21,7 +21,8 @@ public final class Times {
   public static Duration age(String text) {
     Matcher age = AGE.matcher(text.strip().toLowerCase(Locale.ROOT));
     if (!age.matches()) {
-      throw new InvalidInputException("\"" + text + "\" is no age; write it as 30d, 12h or 90min");
+      throw new InvalidInputException(
+          "\"" + text + "\" is not a valid age; write it as 30d, 12h or 90min");
     }
     long count = Long.parseLong(age.group(1));
     return switch (age.group(2)) {
@@ -39,7 +40,7 @@ public final class Times {
       throw new InvalidInputException(
           "\""
               + text
-              + "\" is no time with a zone; write it as 2026-05-31T18:30:00Z or"
+              + "\" is not a time with a zone; write it as 2026-05-31T18:30:00Z or"
               + " 2026-05-31T20:30:00+02:00");
     }
   }

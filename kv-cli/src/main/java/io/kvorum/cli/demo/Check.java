@@ -51,7 +51,14 @@ final class Check {
         Verification found = Verification.by(child, index, list);
         if (found.checked() != acknowledged.size()) {
           throw new DemoFailedException(
-              child.id() + " checked " + found.checked() + " of " + acknowledged.size(), null);
+              "replica "
+                  + child.id()
+                  + " checked only "
+                  + found.checked()
+                  + " of "
+                  + acknowledged.size()
+                  + " acknowledged writes",
+              null);
         }
         lost += found.lost();
       }
@@ -74,7 +81,7 @@ final class Check {
       long furthest = hashes.stream().mapToLong(hash -> hash.position().index()).max().orElse(-1);
       group.embedded().awaitApplied(furthest, CATCH_UP);
     }
-    throw new DemoFailedException("the replicas did not come to rest at one log position", null);
+    throw new DemoFailedException("the replicas did not converge on the same log position", null);
   }
 
   private static long lostToReaders(ReplicatedKv kv, List<KeyValue> acknowledged) {

@@ -97,11 +97,12 @@ public final class DemoCommand implements Callable<Integer> {
       throw new InvalidInputException(
           "--replicas is "
               + replicas
-              + ", allowed are 1, 3, 5 and 7 (an even number survives no more failures than the odd"
-              + " one below it)");
+              + "; it must be 1, 3, 5 or 7 (an even number tolerates no more failures than"
+              + " the odd one below it)");
     }
     if (groups < 1 || groups > MAX_GROUPS) {
-      throw new InvalidInputException("--groups is " + groups + ", allowed are 1 to " + MAX_GROUPS);
+      throw new InvalidInputException(
+          "--groups is " + groups + "; it must be between 1 and " + MAX_GROUPS);
     }
     if (console && (groups > 1 || file != null)) {
       throw new InvalidInputException("--console cannot be combined with --groups or --file");
@@ -175,7 +176,7 @@ public final class DemoCommand implements Callable<Integer> {
 
   private CommandSpec spec() {
     if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
+      throw new IllegalStateException("the command must be run through picocli");
     }
     return spec;
   }

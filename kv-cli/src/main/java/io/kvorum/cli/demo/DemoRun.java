@@ -108,7 +108,7 @@ final class DemoRun {
     try {
       Void unused = change.join(); // each step of it has a deadline
     } catch (CompletionException e) {
-      throw new DemoFailedException("the members were not changed: " + e.getCause(), e);
+      throw new DemoFailedException("the membership change failed: " + e.getCause(), e);
     }
   }
 

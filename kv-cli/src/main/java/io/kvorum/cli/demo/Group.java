@@ -130,7 +130,7 @@ final class Group implements AutoCloseable {
       } catch (KvException e) {
         // A follower that has just started lags briefly, and cannot take over yet: ask again.
         if (System.nanoTime() - deadline > 0) {
-          throw new DemoFailedException("leadership did not move: " + e.getMessage(), e);
+          throw new DemoFailedException("the leadership transfer failed: " + e.getMessage(), e);
         }
         pause();
       }
@@ -184,7 +184,7 @@ final class Group implements AutoCloseable {
   private ReplicaProcess child(String id) {
     ReplicaProcess child = children.get(id);
     if (child == null) {
-      throw new IllegalArgumentException("no child " + id);
+      throw new IllegalArgumentException("there is no child process for replica " + id);
     }
     return child;
   }
@@ -201,7 +201,7 @@ final class Group implements AutoCloseable {
   private static ReplicaAddress spec(Map<String, ReplicaAddress> specs, String id) {
     ReplicaAddress spec = specs.get(id);
     if (spec == null) {
-      throw new IllegalArgumentException("no replica " + id);
+      throw new IllegalArgumentException("there is no replica " + id);
     }
     return spec;
   }

@@ -104,7 +104,7 @@ final class Loader {
   private void acquire(int permits) {
     try {
       if (!window.tryAcquire(permits, 2 * GIVE_UP.toSeconds(), TimeUnit.SECONDS)) {
-        throw new DemoFailedException("writes are stuck: none has ended for too long", null);
+        throw new DemoFailedException("timed out waiting for any write to complete", null);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

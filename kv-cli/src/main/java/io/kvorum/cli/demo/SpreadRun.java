@@ -159,7 +159,9 @@ final class SpreadRun {
       move.join();
     } catch (CompletionException e) {
       throw new DemoFailedException(
-          "the keys did not move: " + Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
+          "the keys could not be moved: "
+              + Objects.requireNonNullElse(e.getCause(), e).getMessage(),
+          e);
     }
   }
 }

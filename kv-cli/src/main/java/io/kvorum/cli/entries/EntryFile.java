@@ -73,11 +73,11 @@ public final class EntryFile {
     }
     if (key.length > MvccStore.MAX_KEY_BYTES) {
       throw new InvalidInputException(
-          where + "the key has " + key.length + " bytes, allowed are " + MvccStore.MAX_KEY_BYTES);
+          where + "the key has " + key.length + " bytes; the limit is " + MvccStore.MAX_KEY_BYTES);
     }
     if (value.length > MAX_VALUE_BYTES) {
       throw new InvalidInputException(
-          where + "the value has " + value.length + " bytes, allowed are " + MAX_VALUE_BYTES);
+          where + "the value has " + value.length + " bytes; the limit is " + MAX_VALUE_BYTES);
     }
     return new KeyValue(key, value);
   }
@@ -87,7 +87,7 @@ public final class EntryFile {
       throw new InvalidInputException("there is no file " + file);
     }
     if (Files.isDirectory(file)) {
-      throw new InvalidInputException(file + " is a directory, a file is needed");
+      throw new InvalidInputException(file + " is a directory, not a file");
     }
     try {
       // Not by the size alone: a pipe has none.
@@ -97,7 +97,7 @@ public final class EntryFile {
       }
       if (bytes.length > MAX_FILE_BYTES) {
         throw new InvalidInputException(
-            file + " is larger than " + MAX_FILE_BYTES + " bytes, the most that is read");
+            file + " is larger than the limit of " + MAX_FILE_BYTES + " bytes");
       }
       if (bytes.length == 0) {
         throw new InvalidInputException(file + " is empty");

@@ -39,7 +39,7 @@ public record RunFolder(Path path, boolean temporary) {
       }
       Path path = named.toAbsolutePath().normalize();
       if (Files.exists(path) && !Files.isDirectory(path)) {
-        throw new InvalidInputException("--dir " + named + " is a file, a folder is needed");
+        throw new InvalidInputException("--dir " + named + " is a file, not a folder");
       }
       DurableFiles.create(path);
       try (Stream<Path> inside = Files.list(path)) {
@@ -68,7 +68,7 @@ public record RunFolder(Path path, boolean temporary) {
       return new RunFolder(Files.createTempDirectory(parent, prefix), true);
     } catch (IOException e) {
       throw new InvalidInputException(
-          "no temporary folder can be made in " + parent + ": " + DiskError.reason(e));
+          "no temporary folder can be created in " + parent + ": " + DiskError.reason(e));
     }
   }
 

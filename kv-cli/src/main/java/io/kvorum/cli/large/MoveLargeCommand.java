@@ -67,7 +67,8 @@ public final class MoveLargeCommand implements Callable<Integer> {
       return 0;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new KvException("interrupted; the replica goes on", e);
+      throw new KvException(
+          "interrupted; the replica continues the migration in the background", e);
     }
   }
 }

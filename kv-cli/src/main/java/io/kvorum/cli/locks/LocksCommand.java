@@ -80,7 +80,7 @@ public final class LocksCommand {
           @Nullable Integer permit) {
     if (permit != null && (permit < 0 || permit >= LockKeys.MOST_PERMITS)) {
       throw new InvalidInputException(
-          "--permit is " + permit + ", allowed are 0 to " + (LockKeys.MOST_PERMITS - 1));
+          "--permit is " + permit + "; it must be between 0 and " + (LockKeys.MOST_PERMITS - 1));
     }
     String lock = name(shown);
     Terminal terminal = Terminal.of(spec);
@@ -109,7 +109,7 @@ public final class LocksCommand {
     try {
       return new String(Shown.read(shown), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      throw new InvalidInputException("the name of the lock: " + e.getMessage());
+      throw new InvalidInputException("invalid lock name: " + e.getMessage());
     }
   }
 

@@ -104,7 +104,7 @@ public final class RecoverCommand implements Callable<Integer> {
   public Integer call() {
     CommandSpec command = spec;
     if (command == null) {
-      throw new IllegalStateException("not run through picocli");
+      throw new IllegalStateException("the command must be run through picocli");
     }
     PrintWriter out = command.commandLine().getOut();
     for (Path source : valuesFrom) {
@@ -115,7 +115,9 @@ public final class RecoverCommand implements Callable<Integer> {
     if (group != null) {
       if (cluster != null || !members.isEmpty()) {
         throw new ParameterException(
-            command.commandLine(), "--group keeps the cluster: leave out --cluster and --members");
+            command.commandLine(),
+            "--group recovers one group within the existing cluster, so it cannot be"
+                + " combined with --cluster or --members");
       }
       return recoverGroup(out, group);
     }
@@ -126,7 +128,7 @@ public final class RecoverCommand implements Callable<Integer> {
       if (address == null) {
         throw new ParameterException(
             command.commandLine(),
-            dir + " is the directory of replica " + replica + ": name it in --members, too");
+            dir + " is the directory of replica " + replica + "; add that replica to --members");
       }
       String name = cluster != null ? cluster : next(recovery.cluster());
       out.printf(

@@ -61,7 +61,7 @@ public final class ShellCommand implements Callable<Integer> {
   public Integer call() {
     CommandSpec own = spec;
     if (own == null) {
-      throw new IllegalStateException("not run through picocli");
+      throw new IllegalStateException("the command must be run through picocli");
     }
     CommandLine commands = own.root().commandLine();
     List<KeySpaceOptions.Argument> unused = keySpace.arguments(); // refuses bad options now

@@ -93,7 +93,8 @@ final class Words {
 
   private static InvalidInputException notEscaped() {
     return new InvalidInputException(
-        "a closing quote must end its word, and a backslash escapes no quote; put the word between"
-            + " quotes of the other kind, as in '{\"a\":\"b\"}'");
+        "a closing quote must be at the end of an argument (a backslash escapes no"
+            + " quote); enclose the argument in the other kind of quotes, as in"
+            + " '{\"a\":\"b\"}'");
   }
 }

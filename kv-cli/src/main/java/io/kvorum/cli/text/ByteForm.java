@@ -57,7 +57,8 @@ public enum ByteForm {
     for (int i = 0; i < text.length(); i++) {
       if (Character.isSurrogate(text.charAt(i))
           && Character.isBmpCodePoint(text.codePointAt(i++))) {
-        throw new IllegalArgumentException("it holds half of a character (a lone surrogate)");
+        throw new IllegalArgumentException(
+            "it contains an incomplete Unicode character (a lone surrogate)");
       }
     }
     return text.getBytes(UTF_8);
@@ -68,7 +69,8 @@ public enum ByteForm {
     try {
       return HexFormat.of().parseHex(digits);
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("it is not hex, which has two digits 0-9 a-f a byte", e);
+      throw new IllegalArgumentException(
+          "it is not hex; write two digits (0-9, a-f) for each byte", e);
     }
   }
 

@@ -75,7 +75,7 @@ public final class Shown {
     for (int at = shown.indexOf('\\'); at >= 0; at = shown.indexOf('\\', from)) {
       if (!escape.region(at, shown.length()).lookingAt()) {
         throw new IllegalArgumentException(
-            "a backslash must begin one of \\\\ \\n \\r \\t \\xff \\u00ff");
+            "invalid escape; a backslash must begin one of \\\\ \\n \\r \\t \\xff \\u00ff");
       }
       bytes.writeBytes(ByteForm.TEXT.read(shown.substring(from, at)));
       from = escape.end();

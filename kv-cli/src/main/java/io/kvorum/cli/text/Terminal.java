@@ -28,7 +28,7 @@ public record Terminal(PrintWriter out, PrintWriter err) {
   /** The terminal of a running command. */
   public static Terminal of(@Nullable CommandSpec command) {
     if (command == null) {
-      throw new IllegalStateException("not run through picocli");
+      throw new IllegalStateException("the command must be run through picocli");
     }
     return new Terminal(command.commandLine().getOut(), command.commandLine().getErr());
   }

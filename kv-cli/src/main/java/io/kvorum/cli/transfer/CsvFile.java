@@ -110,7 +110,7 @@ final class CsvFile {
       reading.notices().add(row.place(), "skipped, because it repeats the header");
     } else {
       throw row.place()
-          .refused("a further header names other columns; import the files one by one");
+          .refused("a second header names different columns; import the files one by one");
     }
   }
 

@@ -174,7 +174,7 @@ record CsvHeader(
   private static int only(Place place, List<String> names, Predicate<String> fits, String what) {
     int[] found = IntStream.range(0, names.size()).filter(i -> fits.test(names.get(i))).toArray();
     if (found.length > 1) {
-      throw place.refused("two columns hold the " + what + "; leave one");
+      throw place.refused("two columns hold the " + what + "; remove one");
     }
     return found.length == 0 ? -1 : found[0];
   }

@@ -116,8 +116,8 @@ final class CsvRows implements CsvFile.Rows {
       take(text, "; or does a quoted cell lack its closing quote?");
     }
     throw row.refused(
-        "a quoted cell does not end as one: a quote within it must be doubled, and one must follow"
-            + " it");
+        "a quoted cell is malformed: it must end with a quote, and each quote inside"
+            + " it must be doubled");
   }
 
   private boolean skipSpaces() throws IOException {

@@ -131,9 +131,9 @@ final class JsonLines {
         visitor.visit(parser);
       } catch (StreamConstraintsException e) {
         throw place(file, parser)
-            .refused("this is too long, or nested too deeply; " + Reading.limit(maxValueBytes));
+            .refused("the JSON is too long, or nested too deeply; " + Reading.limit(maxValueBytes));
       } catch (JsonProcessingException e) {
-        throw place(file, parser).refused("this is no JSON: " + Shown.json(why(e)));
+        throw place(file, parser).refused("invalid JSON: " + Shown.json(why(e)));
       }
     }
   }
@@ -177,7 +177,8 @@ final class JsonLines {
       if (name.equals(ETCD_ENTRIES) && token == JsonToken.START_ARRAY) {
         list(true);
       } else if (Field.named(name).isPresent()) {
-        throw place().refused("an entry follows an answer of etcd; import the files one by one");
+        throw place()
+            .refused("an entry follows the output of etcdctl; import the files one by one");
       } else if (name.equals("more") && token == JsonToken.VALUE_TRUE) {
         reading.notices().add(place(), "etcd says that it has more entries than this file");
       } else if (!name.equals(ETCD_HEADER) && !name.equals("count")) {
@@ -200,7 +201,7 @@ final class JsonLines {
   private void entry(boolean inAnswerOfEtcd) throws IOException {
     Place start = place();
     if (parser.currentToken() != JsonToken.START_OBJECT) {
-      throw start.refused("an entry is written {\"key\":\"k\",\"value\":\"v\"}");
+      throw start.refused("an entry must have the form {\"key\":\"k\",\"value\":\"v\"}");
     }
     Text key = null;
     Text value = null;
@@ -258,7 +259,8 @@ final class JsonLines {
 
   private Text text(Field field) throws IOException {
     if (parser.currentToken() != JsonToken.VALUE_STRING) {
-      throw place().refused("the " + field.name() + " is no text; put it between double quotes");
+      throw place()
+          .refused("the " + field.name() + " is not a string; put it between double quotes");
     }
     Place place = place();
     // Before it is copied. Base64, of etcd too, has four characters for three bytes.

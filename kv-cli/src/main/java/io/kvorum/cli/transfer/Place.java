@@ -64,8 +64,8 @@ record Place(String file, long line) {
       throw refused(
           "the "
               + JsonEntry.EXPIRY
-              + " is no time with a zone, such as 2030-01-31T12:00:00Z; leave it empty for an entry"
-              + " that never expires");
+              + " is not a time with a zone, such as 2030-01-31T12:00:00Z; leave it empty for"
+              + " an entry that never expires");
     }
   }
 }

@@ -49,7 +49,7 @@ record Reading(String file, int maxValueBytes, Notices notices, EntryVisitor vis
     }
     if (key.length > MvccStore.MAX_KEY_BYTES) {
       throw place.refused(
-          "the key has " + key.length + " bytes, allowed are " + MvccStore.MAX_KEY_BYTES);
+          "the key has " + key.length + " bytes; the limit is " + MvccStore.MAX_KEY_BYTES);
     }
     if (value == null) {
       throw place.refused("there is no value");

@@ -113,7 +113,9 @@ final class RecordsGuard {
         long earlier = values.putIfAbsent(entry.key(), value);
         if (earlier != HashFile.ABSENT && earlier != value) {
           throw place.refused(
-              "this key of " + whole.description() + " has two values; import one export alone");
+              "this key of "
+                  + whole.description()
+                  + " has two values; import one export at a time");
         }
       } catch (IOException e) {
         throw Source.noTemporaryFile(e);

@@ -137,9 +137,9 @@ final class RowDrafts {
     input.refuse(
         column,
         requireNonNull(column.get(input.fields)),
-        "a spreadsheet may have made of the stored "
+        "may be a spreadsheet's conversion of the stored "
             + InputRow.quoted(stored)
-            + "; if you mean it, put it in double quotes or in a cell of the format Text");
+            + "; if the change is intended, put it in double quotes or in a cell formatted as Text");
   }
 
   /* The key 007, saved as 7, would add a second row. */

@@ -272,7 +272,7 @@ final class RowReader implements Source.Content {
       notices.add(place, "skipped, because it repeats the header");
       return null;
     } else if (cells.containsAll(names)) {
-      throw place.refused("a further header has other columns; import the files one by one");
+      throw place.refused("a second header has different columns; import the files one by one");
     }
     for (int i = 0; i < cells.size(); i++) {
       if ((i >= names.size() || names.get(i).isBlank()) && !cells.get(i).isBlank()) {

@@ -74,7 +74,7 @@ final class SharedStrings implements Closeable {
     ByteBuffer bytes = ByteBuffer.allocate(length);
     while (bytes.hasRemaining()) {
       if (file.read(bytes, start + bytes.position()) < 0) {
-        throw new EOFException("a temporary file was cut");
+        throw new EOFException("a temporary file is truncated");
       }
     }
     return bytes.flip();

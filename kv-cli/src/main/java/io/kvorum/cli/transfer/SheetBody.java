@@ -64,7 +64,7 @@ final class SheetBody {
                   + Shown.text(sheet.name())
                   + " both have "
                   + columns
-                  + "; leave one");
+                  + "; remove one");
         } else {
           found = sheet.name();
           titles.forEach(title -> notices.add(title, CsvHeader.TITLE));

@@ -178,7 +178,7 @@ final class SheetRows implements Closeable {
   private Matcher address(String text) {
     Matcher address = ADDRESS.matcher(text);
     if (!address.matches()) {
-      throw xml.damaged("has a wrong address of a cell");
+      throw xml.damaged("has a wrong address for a cell");
     }
     return address;
   }

@@ -35,7 +35,9 @@ final class Target {
     this.file = file;
     this.isStdout = file.equals("-");
     if (isStdout && printsJson) {
-      throw new InvalidInputException("--json prints to standard output, where the entries go");
+      throw new InvalidInputException(
+          "--json cannot be used while the entries are written to standard output;"
+              + " export to a file");
     }
   }
 

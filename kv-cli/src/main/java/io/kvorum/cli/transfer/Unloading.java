@@ -68,8 +68,8 @@ final class Unloading implements KeySpace.Visitor {
     }
     if (expireAt < 0) {
       throw new KvException(
-          "the member runs version 0.2.0, which does not tell expiries; upgrade it, or stop it and"
-              + " use --dir");
+          "the member runs version 0.2.0, which does not report expiry times; upgrade"
+              + " it, or stop it and use --dir");
     }
     return expireAt == 0 ? null : Instant.ofEpochMilli(LogTime.millisOf(expireAt));
   }
@@ -79,10 +79,10 @@ final class Unloading implements KeySpace.Visitor {
       throw new KvException(
           "the value of "
               + Shown.bytes(entry.key())
-              + " is a large one of "
+              + " is a large value of "
               + entry.valueLength()
-              + " bytes, which no export holds; add --without-large to leave those out, or use kv"
-              + " backup",
+              + " bytes, which cannot be exported; add --without-large to skip large values,"
+              + " or use kv backup",
           null);
     }
     left++;

@@ -106,7 +106,7 @@ final class XmlPart implements Closeable {
         return number;
       }
     } catch (NumberFormatException e) {
-      throw damaged("has an index that is no number");
+      throw damaged("has an index that is not a number");
     }
     throw damaged("has a negative index");
   }
@@ -151,7 +151,7 @@ final class XmlPart implements Closeable {
       throw notXml(e);
     }
     if (event == XMLStreamConstants.DTD) {
-      throw damaged("has a document type");
+      throw damaged("has a document type declaration, which is not allowed");
     } else if (event == XMLStreamConstants.END_ELEMENT) {
       depth--;
     } else if (event == XMLStreamConstants.START_ELEMENT && ++depth > MAX_DEPTH) {
@@ -164,7 +164,7 @@ final class XmlPart implements Closeable {
     if (e.getNestedException() instanceof IOException failure) {
       throw failure;
     }
-    return damaged("is no XML");
+    return damaged("is not valid XML");
   }
 
   InvalidInputException damaged(String why) {

@@ -45,7 +45,7 @@ record Expected(long commitTs, byte[] digest) {
     try {
       return MessageDigest.getInstance("SHA-256").digest(entry.value());
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
+      throw new IllegalStateException("this JVM does not support SHA-256", e);
     }
   }
 }

@@ -62,7 +62,7 @@ final class TableUndo {
     if (old.filter(then -> then.closure() == Closure.RESET || (then.isClosed() && then.isQueue()))
         .isPresent()) {
       throw new InvalidInputException(
-          table + " was being undone at that moment; choose an earlier one");
+          "an undo of " + table + " was in progress at that time; choose an earlier one");
     } else if (closure == Closure.RESET && !states.overwrites()) {
       throw needsOverwrite(table, "an undo with --overwrite was interrupted");
     }

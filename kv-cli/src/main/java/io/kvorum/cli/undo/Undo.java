@@ -91,9 +91,9 @@ final class Undo implements AutoCloseable {
     for (Description table : found.values()) {
       if (!range.intersection(table.keys()).equals(table.keys())) {
         throw new InvalidInputException(
-            "the prefix is a part of "
+            "the prefix covers only a part of "
                 + table
-                + ", whose keys belong together; use --prefix "
+                + ", which must be undone as a whole; use --prefix "
                 + table.name()
                 + "/");
       }

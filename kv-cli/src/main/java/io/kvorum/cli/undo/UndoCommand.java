@@ -120,13 +120,15 @@ public final class UndoCommand implements Callable<Integer> {
     long after = until == null ? 0 : MomentOptions.parse(until);
     if (named.isEmpty() && (backups == null || until != null)) {
       throw new InvalidInputException(
-          "name the moment before the mistake, with --time or --timestamp");
+          "specify a time before the mistake, with --time or --timestamp");
     } else if (until != null && after < before) {
-      throw new InvalidInputException("--until is earlier than the moment to go back to");
+      throw new InvalidInputException("--until must not be earlier than --time or --timestamp");
     } else if (Comparison.isOfLock(keys)) {
-      throw new InvalidInputException("locks are not brought back; their holders take them again");
+      throw new InvalidInputException(
+          "locks are not restored by kv undo; their holders must acquire them again");
     } else if (json && (list || !(yes || dryRun))) {
-      throw new InvalidInputException("--json needs --yes or --dry-run, and takes no --list");
+      throw new InvalidInputException(
+          "--json needs --yes or --dry-run, and cannot be combined with --list");
     }
     return backups == null
         ? run(keys, before, after, null)
@@ -166,7 +168,8 @@ public final class UndoCommand implements Callable<Integer> {
       }
     } catch (ReadTimestampCompactedException e) {
       throw new KvException(
-          "the moment has left the cluster's history; run the command again with --backups FOLDER",
+          "that time is no longer in the cluster's history; run the command again with"
+              + " --backups FOLDER",
           e);
     } catch (IOException | UncheckedIOException e) {
       throw new KvException("the undo has failed: " + DiskError.reason(e), e);
@@ -192,7 +195,8 @@ public final class UndoCommand implements Callable<Integer> {
       throw new InvalidInputException(
           "below feature level "
               + Request.CONDITIONAL_UPLOAD_LEVEL
-              + " a large value cannot be written without risking a newer one; raise the level, or use --overwrite");
+              + ", restoring a large value could overwrite a newer value; raise the level, or"
+              + " use --overwrite");
     } else if (!yes && !terminal.isConfirmed()) {
       terminal.print("Nothing was changed.");
       return 1;

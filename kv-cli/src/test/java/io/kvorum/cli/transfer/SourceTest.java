@@ -69,16 +69,16 @@ class SourceTest {
     refused("key,value\na,1\nb,2,3\n", "line 3: there are more cells than columns");
     refused("title\nkey,value\n\"a\nb\",1\n,2\n", "line 5: the key is empty");
     refused("key,value\na,1\nb\n", "line 3: there is no value");
-    refused("key,value\na,\"1\nb,2\n", "line 2: a quoted cell does not end");
+    refused("key,value\na,\"1\nb,2\n", "line 2: a quoted cell is malformed");
     refused("key,value_hex\n\na,0g\n", "line 3: the value_hex cannot be used: it is not hex");
     refused("key,key_hex,value\na,00,1\n", "line 1: two columns hold the key");
     refused("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\"}", "line 2: there is no value");
-    refused("{\"key\":\"a\",\"value\":1}\n", "line 1: the value is no text");
+    refused("{\"key\":\"a\",\"value\":1}\n", "line 1: the value is not a string");
     refused("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":", "line 2: this is no JSON");
     assertThatThrownBy(() -> read("{".getBytes(UTF_8), null))
         .hasMessageEndingWith("expected close marker for Object");
     assertThatThrownBy(() -> read("{\"key\":NaN}")).hasMessageEndingWith("token 'NaN'");
-    refused("{\"key\":\"a\",\"value\":\"\\ud800\"}", "half of a character");
+    refused("{\"key\":\"a\",\"value\":\"\\ud800\"}", "a lone surrogate");
     assertThatThrownBy(() -> read("key,value\na,1\nb,\u00fc\n".getBytes(WINDOWS), null))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining("line 3: the value has bytes that are not UTF-8");
@@ -137,7 +137,7 @@ class SourceTest {
         .as("an export with such an entry")
         .containsExactly("a=1", "key=value", "z=2");
     assertThat(said).singleElement().asString().contains("line 3: looks like a header");
-    refused("key,value\na,1\nvalue,key\n2,b\n", "line 3: a further header names other columns");
+    refused("key,value\na,1\nvalue,key\n2,b\n", "line 3: a second header names different columns");
     refused("key,value\na,1\nkey_hex,value\n62,2\n", "line 3: a further header");
   }
 
@@ -167,7 +167,7 @@ class SourceTest {
 
     assertThat(read("{\"a\":\"1\",\"kvs\":\"2\"}")).containsExactly("a=1", "kvs=2");
     assertThat(said).containsExactly("file, line 1: the names of this object are taken as keys");
-    refused("{\"a\":\"1\",\n\"b\":{}}", "line 2: the value is no text");
+    refused("{\"a\":\"1\",\n\"b\":{}}", "line 2: the value is not a string");
     refused(
         "{\"id\":\"1\",\"name\":\"x\"}\n{\"id\":\"2\",\"name\":\"y\"}", "line 1: there is no key");
     refused("{\"name\":\"a\",\"value\":\"1\"}", "line 1: there is no key");
@@ -194,10 +194,11 @@ class SourceTest {
     for (String time : List.of("17:30:00.25+0530", "10:00:00.25-02", "17:30:00.25+05:30")) {
       assertThat(read("key,value,expire_at\na,1,2030-01-31T" + time)).containsExactly(expected);
     }
-    refused("key,value,expire_at\na,1,2030-02-30T12:00Z\n", "line 2: the expire_at is no time");
-    refused("key,value,expire_at\na,1,2030-01-31 12:00\n", "line 2: the expire_at is no time");
-    refused("{\"key\":\"a\",\"value\":\"1\",\"expire_at\":1900000000}", "the expire_at is no time");
-    refused("{\"key\":\"a\",\"value\":\"1\",\"expire_at\":{}}", "the expire_at is no time");
+    refused("key,value,expire_at\na,1,2030-02-30T12:00Z\n", "line 2: the expire_at is not a time");
+    refused("key,value,expire_at\na,1,2030-01-31 12:00\n", "line 2: the expire_at is not a time");
+    refused(
+        "{\"key\":\"a\",\"value\":\"1\",\"expire_at\":1900000000}", "the expire_at is not a time");
+    refused("{\"key\":\"a\",\"value\":\"1\",\"expire_at\":{}}", "the expire_at is not a time");
   }
 
   @Test

@@ -254,12 +254,12 @@ public final class ApplyLoop {
     boolean other = position.index() == held.index() && position.term() != held.term();
     if (other || position.term() > held.term()) {
       throw new StoreCorruptException(
-          "the store has applied the entry at "
+          "the store does not match the Raft log: the store has applied the entry at "
               + held
-              + ", but the log holds one of another term at or below it: "
+              + ", but the log has an entry of another term at or before it, at "
               + position
-              + ". Store and log do not belong together. Move this replica's data directory away"
-              + " and start it again: it gets a copy from the other replicas",
+              + ". Move this replica's data directory away and start it again: it gets a copy"
+              + " from the other replicas",
           null);
     }
     observer.skipped(position);
@@ -316,7 +316,7 @@ public final class ApplyLoop {
     refuse(group);
     refuse(rest);
     if (first) {
-      LOG.error("{}: stopped for good", name, cause);
+      LOG.error("{}: the state machine has stopped after a fatal error", name, cause);
       observer.failed(cause);
     }
   }

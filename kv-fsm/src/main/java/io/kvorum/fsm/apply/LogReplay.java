@@ -82,7 +82,10 @@ public final class LogReplay implements AutoCloseable {
     LogPosition next = entry.position();
     if (next.index() != last.index() + 1 || next.term() < last.term()) {
       throw new StoreCorruptException(
-          "the log goes on at " + next + ", the store is at " + last + ": entries are missing",
+          "log entries are missing: the log continues at "
+              + next
+              + ", but the store has applied only up to "
+              + last,
           null);
     }
     EntryBatch open = batch;

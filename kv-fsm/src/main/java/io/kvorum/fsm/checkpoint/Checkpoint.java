@@ -58,7 +58,11 @@ record Checkpoint(Path dir, CheckpointManifest manifest) {
   static Checkpoint listed(Path dir) throws IOException {
     CheckpointManifest manifest = CheckpointManifest.read(dir);
     if (!positionOf(dir).equals(Optional.of(manifest.position()))) {
-      throw new IOException(dir + " holds a manifest of another position: " + manifest.position());
+      throw new IOException(
+          "the checkpoint "
+              + dir
+              + " has a manifest for another log position: "
+              + manifest.position());
     }
     manifest.checkSizes(dir);
     return new Checkpoint(dir, manifest);

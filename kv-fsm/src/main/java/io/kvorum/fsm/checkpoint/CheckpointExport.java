@@ -276,7 +276,7 @@ public final class CheckpointExport {
   public static byte[] note(Path copy, String noteName) throws IOException {
     Path file = copy.resolve(noteName);
     if (!CheckpointManifest.read(copy).files().contains(CheckpointManifest.entry(noteName, file))) {
-      throw new IOException(file + " is damaged: its SHA-256 is not that of the manifest");
+      throw new IOException(file + " is damaged: its SHA-256 does not match the manifest");
     }
     return Files.readAllBytes(file);
   }
@@ -333,7 +333,7 @@ public final class CheckpointExport {
 
   private static void check(Cancellation cancel) {
     if (cancel.isCancelled()) {
-      throw new CancelledException("the copy of a checkpoint was broken off");
+      throw new CancelledException("the checkpoint copy was cancelled");
     }
   }
 
@@ -372,7 +372,7 @@ public final class CheckpointExport {
     if (!HexFormat.of().formatHex(sha256.digest()).equals(expected.sha256())) {
       throw new IOException(
           expected.path()
-              + " of the checkpoint is damaged: its SHA-256 is not that of the manifest");
+              + " of the checkpoint is damaged: its SHA-256 does not match the manifest");
     }
     DurableFiles.sync(to);
   }

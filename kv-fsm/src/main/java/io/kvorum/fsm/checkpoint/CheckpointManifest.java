@@ -68,7 +68,7 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
     void check(Path dir, MessageDigest found) throws IOException {
       if (!HexFormat.of().formatHex(found.digest()).equals(sha256)) {
         throw new IOException(
-            dir.resolve(path) + " is damaged: its SHA-256 is not that of the manifest");
+            dir.resolve(path) + " is damaged: its SHA-256 does not match the manifest");
       }
     }
   }
@@ -93,7 +93,7 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
     for (Path file : regularFiles(dir)) {
       String path = relative(dir, file);
       if (path.chars().anyMatch(Character::isISOControl)) {
-        throw new IOException("a file name with a control character: " + file);
+        throw new IOException("a checkpoint file has a control character in its name: " + file);
       }
       Entry table = tables.get(path);
       if (table == null || !isLinked(before.resolve(path), file)) {
@@ -187,11 +187,12 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
     String body = text.substring(0, Math.max(endLine, 0));
     String[] lines = body.split("\n", -1);
     if (!lines[0].equals(HEAD) || lines.length < 3) {
-      throw new InvalidArgumentException("it does not begin with '" + HEAD + "' and a position");
+      throw new InvalidArgumentException(
+          "the manifest does not begin with '" + HEAD + "' and a log position");
     }
     int count = lines.length - 3;
     if (!text.substring(endLine).equals(end(body, count))) {
-      throw new InvalidArgumentException("its hash does not match its content");
+      throw new InvalidArgumentException("the manifest's hash does not match its content");
     }
     String[] position = words(lines[1], "position", 3);
     List<Entry> files = new ArrayList<>(count);
@@ -208,7 +209,13 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
     String[] words = line.split(" ", count);
     if (words.length != count || !words[0].equals(first)) {
       throw new InvalidArgumentException(
-          "the line '" + line + "' is no " + first + " of " + count + " words");
+          "the manifest line '"
+              + line
+              + "' is not a '"
+              + first
+              + "' line with "
+              + count
+              + " fields");
     }
     return words;
   }
@@ -220,7 +227,7 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
         || relative.isAbsolute()
         || !relative.normalize().equals(relative)
         || relative.startsWith("..")) {
-      throw new InvalidArgumentException("the path '" + path + "' leaves the checkpoint");
+      throw new InvalidArgumentException("the path '" + path + "' leaves the checkpoint directory");
     }
   }
 
@@ -272,7 +279,7 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
     try {
       return MessageDigest.getInstance(algorithm);
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has " + algorithm, e);
+      throw new IllegalStateException("this JVM does not support " + algorithm, e);
     }
   }
 }

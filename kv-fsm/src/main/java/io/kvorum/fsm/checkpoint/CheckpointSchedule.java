@@ -20,7 +20,10 @@ public record CheckpointSchedule(long entries, long bytes) {
   public CheckpointSchedule {
     if (entries < 1 || bytes < 1) {
       throw new InvalidArgumentException(
-          "a checkpoint schedule must be 1 or more: entries " + entries + ", bytes " + bytes);
+          "both limits of a checkpoint schedule must be positive, but entries is "
+              + entries
+              + " and bytes is "
+              + bytes);
     }
   }
 }

@@ -136,13 +136,13 @@ public final class CheckpointStorage implements StateMachineStorage {
                   + each
                   + " is damaged ("
                   + e.getMessage()
-                  + ") and the store, which has applied up to "
+                  + "), and the store is older: it has applied only up to "
                   + held
-                  + ", does not reach it. Move this replica's data directory away and start it"
-                  + " again: it gets a copy from the other replicas",
+                  + ". Move this replica's data directory away and start it again: it gets a copy"
+                  + " from the other replicas",
               e);
         }
-        LOG.warn("the checkpoint {} is damaged and passed over: {}", each, e.getMessage());
+        LOG.warn("the checkpoint {} is damaged and is ignored: {}", each, e.getMessage());
       }
     }
     return damaged;
@@ -176,9 +176,9 @@ public final class CheckpointStorage implements StateMachineStorage {
     LogPosition position = store.checkpoint(Checkpoint.storeDir(unfinished));
     if (position.isAfter(store.durablePosition())) { // D4: the log is cut up to what is reported
       throw new StoreFailedException(
-          "the checkpoint holds the log up to "
+          "the checkpoint covers the log up to "
               + position
-              + ", the store is durable only up to "
+              + ", but the store is durable only up to "
               + store.durablePosition(),
           null);
     }
@@ -269,7 +269,8 @@ public final class CheckpointStorage implements StateMachineStorage {
 
   @Override
   public void format() throws IOException {
-    throw new IOException("the checkpoints of a replica are never formatted away: " + dir);
+    throw new IOException(
+        "refusing to format " + dir + ", because that would delete the replica's checkpoints");
   }
 
   private void accept(Checkpoint checkpoint) throws IOException {

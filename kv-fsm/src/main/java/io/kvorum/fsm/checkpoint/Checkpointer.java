@@ -224,7 +224,7 @@ public final class Checkpointer {
             }
           });
     } catch (RejectedExecutionException e) {
-      LOG.debug("closed, so that the log stays as it is", e);
+      LOG.debug("skipping the log purge, because the replica is closing", e);
     }
   }
 
@@ -245,7 +245,7 @@ public final class Checkpointer {
               }
               cutLog();
             } catch (IOException e) {
-              LOG.info("no checkpoint was taken, it will be tried again: {}", e.getMessage());
+              LOG.info("could not take a checkpoint, and will try again: {}", e.getMessage());
               growth.postpone();
             } catch (RuntimeException | Error e) {
               StoreFailedException unused = fail(e); // no caller would hear of the failure here
@@ -254,7 +254,7 @@ public final class Checkpointer {
             }
           });
     } catch (RejectedExecutionException e) {
-      LOG.debug("closed, so that none is due any more", e);
+      LOG.debug("skipping the checkpoint, because the replica is closing", e);
     }
   }
 
@@ -263,7 +263,7 @@ public final class Checkpointer {
     try {
       checkpoints.cleanupOldSnapshots(new SnapshotRetentionPolicy() {});
     } catch (IOException e) {
-      LOG.warn("old checkpoints stay for now: {}", e.toString());
+      LOG.warn("could not delete old checkpoints, and will try again later: {}", e.toString());
     }
   }
 
@@ -455,7 +455,7 @@ public final class Checkpointer {
     awaitTurn(TURN_TIMEOUT_MILLIS);
     try {
       if (closed || paused || !entrance.tryLock(APPLY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
-        throw new IOException("the store cannot be replaced at the moment");
+        throw new IOException("the store cannot be replaced right now; try again later");
       }
       try {
         awaitApplied(APPLY_TIMEOUT_MILLIS);
@@ -463,7 +463,11 @@ public final class Checkpointer {
         twin.applyUpTo(applied.index());
         LogPosition copied = twin.store().checkpoint(scratch);
         if (!copied.equals(applied)) {
-          throw new IOException("the copy is at " + copied + ", the store at " + applied);
+          throw new IOException(
+              "cannot replace the store: the copy is at log position "
+                  + copied
+                  + ", but the store is at "
+                  + applied);
         }
         store.installCheckpoint(scratch);
         loop.reloadChecksumOfCopy();
@@ -485,14 +489,14 @@ public final class Checkpointer {
   /* Of what the store has applied, if the newest one holds less or is damaged. */
   private void write() throws IOException {
     if (paused) {
-      throw new IOException("no checkpoint is taken while one is being installed");
+      throw new IOException("cannot take a checkpoint while one is being installed");
     } else if (suspended) {
-      throw new IOException("no checkpoint is taken while the store is being repaired");
+      throw new IOException("cannot take a checkpoint while the store is being repaired");
     }
     LogPosition applied = store.appliedPosition();
     if (applied.index() > handedOver) { // Ratis would lose the part of the log where it reads
       throw new IOException(
-          "no checkpoint is taken before the log was read up to what the store holds, entry "
+          "cannot take a checkpoint until the log has been replayed up to entry "
               + applied.index());
     }
     if (!isAheadOfNewest(applied) && !checkpoints.isDistrusted()) {
@@ -502,7 +506,7 @@ public final class Checkpointer {
     try {
       Checkpoint written = checkpoints.write(store);
       LOG.info(
-          "checkpoint at {}, taken beside the writes in {} ms",
+          "took a checkpoint at {} in the background in {} ms",
           written.position(),
           TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
     } catch (IOException | RuntimeException | Error e) {
@@ -626,10 +630,10 @@ public final class Checkpointer {
       throw new StoreCorruptException(
           "the checkpoint "
               + newest.dir()
-              + " holds a store at "
+              + " is inconsistent: its store is at another log position, "
               + store.appliedPosition()
-              + ". Move this replica's data directory away and start it again: it gets a copy from"
-              + " the other replicas",
+              + ". Move this replica's data directory away and start it again: it gets a copy"
+              + " from the other replicas",
           null);
     }
   }
@@ -641,11 +645,13 @@ public final class Checkpointer {
   private void awaitApplied(long timeoutMillis) throws IOException {
     try {
       if (!loop.awaitApplied(timeoutMillis)) {
-        throw new IOException("the queue was not applied within " + timeoutMillis + " ms");
+        throw new IOException(
+            "the queued log entries were not applied within " + timeoutMillis + " ms");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while the queue was being applied", e);
+      throw new IOException(
+          "interrupted while waiting for the queued log entries to be applied", e);
     }
   }
 

@@ -32,7 +32,7 @@ public final class DiskFailure {
           happened + "; free disk space, then start the replica again", cause);
     }
     return new StoreFailedException(
-        happened + "; mend the disk, then start the replica again, or give it a new directory",
+        happened + "; repair the disk, then start the replica again, or give it a new directory",
         cause);
   }
 }

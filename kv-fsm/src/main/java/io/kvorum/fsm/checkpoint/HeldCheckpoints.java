@@ -72,8 +72,8 @@ final class HeldCheckpoints {
       }
       if (!full) {
         LOG.warn(
-            "the disk has too little room to keep the log for replicas that come back ({}): they"
-                + " may need a copy again; free space",
+            "not enough disk space to keep the log for replicas that are catching up"
+                + " ({}), so they may need another full copy; free disk space",
             held);
         full = true;
       }

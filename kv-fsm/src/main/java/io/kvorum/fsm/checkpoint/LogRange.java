@@ -18,9 +18,9 @@ public record LogRange(long first, long last) {
   public static final LogRange NONE = new LogRange(-1, -1);
 
   private static final String ADVICE =
-      ". What is lost is on the other replicas: while all of them run, move this replica's data"
-          + " directory away and start it again; it gets a copy. A group of one replica has nothing"
-          + " else: restore a backup";
+      ". The other replicas have the lost entries: while all of them are running,"
+          + " move this replica's data directory away and start it again; it gets a copy."
+          + " If the group has only one replica, restore a backup";
 
   /**
    * Checks that log, checkpoint and store fit together. The log must go on where the durable state
@@ -81,15 +81,15 @@ public record LogRange(long first, long last) {
     long next = applied.index() + 1;
     String replay =
         last < next
-            ? "the store holds the whole log, up to entry " + applied.index()
+            ? "the store has already applied the whole log, up to entry " + applied.index()
             : "replaying entries " + next + ".." + last + " as far as they are committed";
     long skipped = Math.min(applied.index(), last) - begin.getIndex();
     return skipped <= 0
         ? replay
         : replay
-            + "; passing over "
+            + "; skipping "
             + skipped
-            + " that it has applied, from "
+            + " already applied, starting at entry "
             + (begin.getIndex() + 1);
   }
 }

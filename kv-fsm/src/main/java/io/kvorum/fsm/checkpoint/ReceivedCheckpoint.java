@@ -53,7 +53,7 @@ final class ReceivedCheckpoint {
     }
     for (Path each : DurableFiles.list(dir)) {
       if (!each.equals(current)) {
-        LOG.info("deleting {}, of a copy that was broken off", each);
+        LOG.info("deleting {}, left over from an interrupted checkpoint copy", each);
         DurableFiles.deleteTree(each);
         synced.keySet().removeIf(file -> file.startsWith(each));
       }

@@ -163,7 +163,12 @@ final class CommitRecord {
 
   private static byte[] take(ByteBuffer bytes, long length) {
     if (length < 0 || length > bytes.remaining()) {
-      throw new IllegalArgumentException("length " + length + " of " + bytes.remaining());
+      throw new IllegalArgumentException(
+          "invalid length "
+              + length
+              + " in a commit record: "
+              + bytes.remaining()
+              + " bytes remain");
     }
     byte[] taken = new byte[(int) length];
     bytes.get(taken);
@@ -179,6 +184,6 @@ final class CommitRecord {
         return value;
       }
     }
-    throw new IllegalArgumentException("a number of more than ten bytes");
+    throw new IllegalArgumentException("a varint in a commit record is longer than ten bytes");
   }
 }

@@ -51,7 +51,7 @@ public record Holdings(long move, List<Part> parts) {
           return state;
         }
       }
-      throw new IllegalArgumentException("there is no state " + code);
+      throw new IllegalArgumentException("unknown state " + code + " of a key range");
     }
   }
 
@@ -197,7 +197,7 @@ public record Holdings(long move, List<Part> parts) {
       }
       return new Holdings(move, parts);
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      throw new StoreCorruptException("the record of what the group holds cannot be read", e);
+      throw new StoreCorruptException("the record of the group's key ranges cannot be read", e);
     }
   }
 }

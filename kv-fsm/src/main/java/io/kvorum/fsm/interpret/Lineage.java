@@ -139,7 +139,9 @@ public record Lineage(List<History> histories) {
   public static Lineage decode(byte @Nullable [] record) {
     ByteBuffer bytes = ByteBuffer.wrap(record == null ? new byte[0] : record);
     if (bytes.remaining() % HISTORY_BYTES != 0) {
-      throw new StoreCorruptException("a lineage of " + bytes.remaining() + " bytes is cut", null);
+      throw new StoreCorruptException(
+          "the record of the group's history is truncated: it has " + bytes.remaining() + " bytes",
+          null);
     }
     List<History> histories = new ArrayList<>();
     while (bytes.hasRemaining()) {

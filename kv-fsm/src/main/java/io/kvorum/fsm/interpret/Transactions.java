@@ -164,7 +164,10 @@ final class Transactions {
       }
       if (totals.prepared() != --prepared) { // it must have ended here, and given its locks back
         throw new StoreCorruptException(
-            "a lock of transaction " + met.holder() + " stands, but it is not prepared", null);
+            "a key is locked by transaction "
+                + met.holder()
+                + ", but that transaction is not prepared",
+            null);
       }
     }
     return null;

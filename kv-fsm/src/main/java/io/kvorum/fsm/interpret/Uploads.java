@@ -230,7 +230,7 @@ final class Uploads {
     for (long number = 0; number < state.chunks(); number++) {
       byte[] part = batch.getRecord(parts.pieceOf(replace.upload(), number));
       if (part == null) {
-        throw new StoreCorruptException("part " + number + " of an upload is missing", null);
+        throw new StoreCorruptException("blob " + number + " of an upload is missing", null);
       }
       batch.putRecord(parts.pieceOf(replace.replaced(), number), part);
     }

@@ -24,7 +24,7 @@ public record Blob(String sha256, int length) {
   public Blob {
     if (!isHash(sha256) || length < 1) {
       throw new MalformedCommandException(
-          "\"" + sha256 + "\" with " + length + " bytes is no part of a large value", null);
+          "invalid blob of a large value: SHA-256 \"" + sha256 + "\", " + length + " bytes", null);
     }
   }
 
@@ -35,7 +35,7 @@ public record Blob(String sha256, int length) {
       digest.update(content.duplicate());
       return new Blob(HEX.formatHex(digest.digest()), content.remaining());
     } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("each Java platform has SHA-256", e);
+      throw new AssertionError("this JVM does not support SHA-256", e);
     }
   }
 
@@ -51,7 +51,8 @@ public record Blob(String sha256, int length) {
    */
   public static Blob decode(byte[] bytes) {
     if (bytes.length != ENCODED_BYTES) {
-      throw new MalformedCommandException(bytes.length + " bytes are no reference to a part", null);
+      throw new MalformedCommandException(
+          "cannot decode a blob reference from " + bytes.length + " bytes", null);
     }
     return new Blob(HEX.formatHex(bytes, 0, HASH_BYTES), lengthOf(bytes));
   }

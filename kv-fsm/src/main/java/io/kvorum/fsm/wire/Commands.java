@@ -75,7 +75,7 @@ public final class Commands {
       out.writeMessage(RequestProto.WRITE_FIELD_NUMBER, proto);
       out.checkNoSpaceLeft();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to an array", e);
+      throw new UncheckedIOException("cannot write to a byte array", e);
     }
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
@@ -93,7 +93,8 @@ public final class Commands {
       in.checkLastTagWas(0);
       return RequestDecoder.toRequest(request, null);
     } catch (IOException e) {
-      throw new MalformedCommandException("these " + bytes.length + " bytes are no request", e);
+      throw new MalformedCommandException(
+          "cannot decode a request from " + bytes.length + " bytes", e);
     }
   }
 
@@ -120,7 +121,7 @@ public final class Commands {
       }
       out.checkNoSpaceLeft();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to an array", e);
+      throw new UncheckedIOException("cannot write to a byte array", e);
     }
     return CommandPart.concat(command, UnsafeByteOperations.unsafeWrap(hint));
   }
@@ -148,17 +149,17 @@ public final class Commands {
               + ", the newest this replica knows; upgrade this replica and start it again");
     }
     if (command.getVersion() == 0) {
-      throw new MalformedCommandException("a command without a version", null);
+      throw new MalformedCommandException("the command has no version", null);
     }
     if (!RequestDecoder.isKnown(command)) {
-      throw new MalformedCommandException("a command with an unknown field", null);
+      throw new MalformedCommandException("the command has an unknown field", null);
     }
     if (command.getRequestsCount() == 0) {
-      throw new MalformedCommandException("a command without a request", null);
+      throw new MalformedCommandException("the command contains no request", null);
     }
     if (command.getClockHint() < 0) {
       throw new MalformedCommandException(
-          "a command whose clock hint " + command.getClockHint() + " is negative", null);
+          "the command has the negative clock hint " + command.getClockHint(), null);
     }
     List<Request> requests = new ArrayList<>(command.getRequestsCount());
     Request.Once numbered = null;
@@ -229,7 +230,7 @@ public final class Commands {
       throw new MalformedCommandException(
           "these " + bytes.size() + " bytes are no command: " + e.getMessage(), e);
     } catch (IOException e) {
-      throw new UncheckedIOException("reading from an array", e);
+      throw new UncheckedIOException("cannot read from a byte array", e);
     }
   }
 }

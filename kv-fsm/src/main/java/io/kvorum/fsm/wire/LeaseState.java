@@ -59,10 +59,11 @@ public record LeaseState(
       proto = LeaseRecordProto.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
       throw new MalformedCommandException(
-          "these " + bytes.length + " bytes are no lease: " + e.getMessage(), e);
+          "cannot decode a lease from " + bytes.length + " bytes: " + e.getMessage(), e);
     }
     if (proto.getNoticesCount() != proto.getNoticeSequencesCount()) {
-      throw new MalformedCommandException("a lease with notices that lack a sequence", null);
+      throw new MalformedCommandException(
+          "a stored lease has notices without a sequence number", null);
     }
     List<Notice> notices = new ArrayList<>(proto.getNoticesCount());
     for (int i = 0; i < proto.getNoticesCount(); i++) {

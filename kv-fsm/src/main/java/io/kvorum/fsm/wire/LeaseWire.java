@@ -165,6 +165,6 @@ final class LeaseWire {
   }
 
   private static MalformedCommandException unknown() {
-    return new MalformedCommandException("a message of a lease with something unknown in it", null);
+    return new MalformedCommandException("a lease message has an unknown field or value", null);
   }
 }

@@ -53,7 +53,7 @@ public final class Outcomes {
       }
       out.checkNoSpaceLeft();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to an array", e);
+      throw new UncheckedIOException("cannot write to a byte array", e);
     }
     return record;
   }
@@ -113,14 +113,15 @@ public final class Outcomes {
       return remembered;
     } catch (InvalidProtocolBufferException e) {
       throw new MalformedCommandException(
-          "these " + bytes.length + " bytes are no outcomes: " + e.getMessage(), e);
+          "cannot decode outcomes from " + bytes.length + " bytes: " + e.getMessage(), e);
     }
   }
 
   private static void checkOneForEach(int sequences, OutcomesRecordProto record) {
     if (sequences != record.getOutcomesCount()) {
       throw new MalformedCommandException(
-          record.getSequencesList() + " are not the sequences of as many outcomes", null);
+          "the sequence numbers " + record.getSequencesList() + " do not match the stored outcomes",
+          null);
     }
   }
 
@@ -195,7 +196,7 @@ public final class Outcomes {
     checkKnown(RequestDecoder.isKnown(duplicate));
     checkKnown(!duplicate.getEarlier().hasDuplicate());
     if (duplicate.getTerm() < 0 || duplicate.getIndex() < 0) {
-      throw new MalformedCommandException("an outcome with a negative log position", null);
+      throw new MalformedCommandException("an encoded outcome has a negative log position", null);
     }
     return new Outcome.Duplicate(
         toOutcome(duplicate.getEarlier()),
@@ -266,7 +267,7 @@ public final class Outcomes {
       case UPLOAD_UNKNOWN -> new Outcome.UploadUnknown();
       case UPLOADS_OPEN -> new Outcome.UploadsOpen(outcome.getUploadsOpen());
       case NOT_HELD -> new Outcome.NotHeld(outcome.getNotHeld().toByteArray());
-      case KIND_NOT_SET -> throw new MalformedCommandException("an empty outcome", null);
+      case KIND_NOT_SET -> throw new MalformedCommandException("an encoded outcome is empty", null);
     };
   }
 
@@ -275,13 +276,14 @@ public final class Outcomes {
       case WRITE -> ConflictKind.WRITE;
       case READ -> ConflictKind.READ;
       case UNSPECIFIED, UNRECOGNIZED ->
-          throw new MalformedCommandException("a conflict of an unknown kind", null);
+          throw new MalformedCommandException(
+              "an encoded outcome has an unknown kind of conflict", null);
     };
   }
 
   private static void checkKnown(boolean known) {
     if (!known) {
-      throw new MalformedCommandException("an outcome with something unknown in it", null);
+      throw new MalformedCommandException("an encoded outcome has an unknown field or value", null);
     }
   }
 }

@@ -42,18 +42,18 @@ public final class Replies {
       proto = ReplyProto.parseFrom(bytes.asReadOnlyByteBuffer());
     } catch (InvalidProtocolBufferException e) {
       throw new MalformedCommandException(
-          "these " + bytes.size() + " bytes are no reply: " + e.getMessage(), e);
+          "cannot decode a reply from " + bytes.size() + " bytes: " + e.getMessage(), e);
     }
     if (proto.getVersion() != VERSION) {
       throw new MalformedCommandException(
-          "a reply of version "
+          "the reply has version "
               + Integer.toUnsignedString(proto.getVersion())
-              + "; this replica knows version "
+              + ", but this replica supports only version "
               + VERSION,
           null);
     }
     if (proto.getTerm() < 0 || proto.getIndex() < 0) {
-      throw new MalformedCommandException("a reply with a negative log position", null);
+      throw new MalformedCommandException("the reply has a negative log position", null);
     }
     List<Outcome> outcomes = new ArrayList<>(proto.getOutcomesCount());
     for (OutcomeProto outcome : proto.getOutcomesList()) {

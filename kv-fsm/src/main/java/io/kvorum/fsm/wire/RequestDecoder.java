@@ -46,12 +46,15 @@ final class RequestDecoder {
     Request inner = toInner(request);
     if (!request.hasOnce() && !request.hasNext()) {
       if (inner instanceof Request.Fence) {
-        throw new MalformedCommandException("a fence without a sequence", null);
+        throw new MalformedCommandException(
+            "the command contains a fence without a sequence number", null);
       }
       return inner;
     }
     if (request.hasSession()) {
-      throw new MalformedCommandException("a session request with a sequence", null);
+      throw new MalformedCommandException(
+          "the command contains a session request with a sequence number, which is not allowed",
+          null);
     }
     if (!request.hasNext()) {
       OnceProto once = request.getOnce();
@@ -61,8 +64,8 @@ final class RequestDecoder {
     }
     if (request.hasOnce() || before == null) {
       throw new MalformedCommandException(
-          "a request that continues "
-              + (before == null ? "no other" : "another, and has a sequence of its own"),
+          "the command is malformed: a request continues "
+              + (before == null ? "no other" : "another, and has a sequence number of its own"),
           null);
     }
     NextProto next = request.getNext();
@@ -138,7 +141,9 @@ final class RequestDecoder {
               case 1 -> Request.Clock.Kind.FOLLOW;
               case 2 -> Request.Clock.Kind.LEAP;
               case 3 -> Request.Clock.Kind.CEILING;
-              default -> throw new MalformedCommandException("a clock of an unknown kind", null);
+              default ->
+                  throw new MalformedCommandException(
+                      "the command has an unknown kind of clock request", null);
             };
         yield new Request.Clock(request.getClock().getAtLeast(), kind);
       }
@@ -165,7 +170,8 @@ final class RequestDecoder {
             request.getStaged().getLength(),
             request.getStaged().getOfMove());
       }
-      case KIND_NOT_SET -> throw new MalformedCommandException("an empty request", null);
+      case KIND_NOT_SET ->
+          throw new MalformedCommandException("the command contains an empty request", null);
     };
   }
 
@@ -187,7 +193,9 @@ final class RequestDecoder {
   private static Request toRaise(int level) {
     if (level < 1 || level > Commands.VERSION) {
       throw new MalformedCommandException(
-          "a command that raises the feature level to " + Integer.toUnsignedString(level), null);
+          "the command raises the feature level to the invalid value "
+              + Integer.toUnsignedString(level),
+          null);
     }
     return new Request.RaiseLevel(level);
   }
@@ -243,7 +251,9 @@ final class RequestDecoder {
       case OPEN_MILLIS -> new Request.OpenSession(session.getOpenMillis());
       case KEEP_ALIVE -> new Request.KeepAlive(session.getKeepAlive());
       case CLOSE -> new Request.CloseSession(session.getClose());
-      case KIND_NOT_SET -> throw new MalformedCommandException("an empty session request", null);
+      case KIND_NOT_SET ->
+          throw new MalformedCommandException(
+              "the command contains an empty session request", null);
     };
   }
 
@@ -329,7 +339,8 @@ final class RequestDecoder {
             "delete");
         yield new Mutation.Delete(key);
       }
-      case KIND_NOT_SET -> throw new MalformedCommandException("an empty mutation", null);
+      case KIND_NOT_SET ->
+          throw new MalformedCommandException("the command contains an empty mutation", null);
     };
   }
 
@@ -343,7 +354,8 @@ final class RequestDecoder {
       try {
         update = toUpdate(proto);
       } catch (InvalidArgumentException e) {
-        throw new MalformedCommandException("a command with a bad update: " + e.getMessage(), e);
+        throw new MalformedCommandException(
+            "the command contains an invalid update: " + e.getMessage(), e);
       }
       // Also finds fields that this kind does not have.
       checkKnown(RequestEncoder.toProto(update).equals(proto), "update");
@@ -368,7 +380,8 @@ final class RequestDecoder {
               Update.compareAndDelete(key, proto.getExpected().toByteArray());
           case EXPIRE -> Update.expireAfter(key, timeToLive);
           case UNSPECIFIED, UNRECOGNIZED ->
-              throw new MalformedCommandException("an update of an unknown kind", null);
+              throw new MalformedCommandException(
+                  "the command contains an update of an unknown kind", null);
         };
     if (timeToLive.isZero()) {
       return update;
@@ -394,7 +407,7 @@ final class RequestDecoder {
   private static void checkKnown(boolean known, String what) {
     if (!known) {
       throw new MalformedCommandException(
-          "a command whose " + what + " has something unknown in it", null);
+          "the command has an unknown field or value in its " + what, null);
     }
   }
 }

@@ -205,7 +205,7 @@ final class RequestEncoder {
     } else if (request instanceof Request.CloseSession close) {
       proto.setClose(close.session());
     } else {
-      throw new IllegalArgumentException("a request inside Once must not be one itself");
+      throw new IllegalArgumentException("a Request.Once must not contain another Request.Once");
     }
     return proto.build();
   }

@@ -36,7 +36,7 @@ public record SessionState(long timeToLiveMillis, long expireAt, long highest, l
           proto.getTimeToLiveMillis(), proto.getExpireAt(), proto.getHighest(), proto.getFloor());
     } catch (InvalidProtocolBufferException e) {
       throw new MalformedCommandException(
-          "these " + bytes.length + " bytes are no session: " + e.getMessage(), e);
+          "cannot decode a session from " + bytes.length + " bytes: " + e.getMessage(), e);
     }
   }
 }

@@ -70,7 +70,7 @@ public sealed interface TransactionState {
       proto = TransactionRecordProto.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
       throw new MalformedCommandException(
-          "these " + bytes.length + " bytes are no transaction: " + e.getMessage(), e);
+          "cannot decode a transaction from " + bytes.length + " bytes: " + e.getMessage(), e);
     }
     return switch (proto.getStateCase()) {
       case PREPARED -> {
@@ -83,7 +83,8 @@ public sealed interface TransactionState {
       }
       case COMMITTED_TS -> new Ended(true, proto.getCommittedTs(), proto.getParticipantsList());
       case ABORTED_TS -> new Ended(false, proto.getAbortedTs(), proto.getParticipantsList());
-      case STATE_NOT_SET -> throw new MalformedCommandException("an empty transaction", null);
+      case STATE_NOT_SET ->
+          throw new MalformedCommandException("a stored transaction record is empty", null);
     };
   }
 }

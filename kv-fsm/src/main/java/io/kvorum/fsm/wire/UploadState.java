@@ -53,7 +53,7 @@ public record UploadState(long idleMillis, long expireAt, long chunks, long leng
           proto.getChecksum());
     } catch (InvalidProtocolBufferException e) {
       throw new MalformedCommandException(
-          "these " + bytes.length + " bytes are no upload: " + e.getMessage(), e);
+          "cannot decode an upload from " + bytes.length + " bytes: " + e.getMessage(), e);
     }
   }
 }

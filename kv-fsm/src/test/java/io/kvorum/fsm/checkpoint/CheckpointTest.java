@@ -470,7 +470,7 @@ final class CheckpointTest {
         apply(replica, 0, 3);
         assertThatThrownBy(replica.machine::takeSnapshot)
             .isInstanceOf(IOException.class)
-            .hasMessageContaining("up to what the store holds, entry 4");
+            .hasMessageContaining("replayed up to entry 4");
         apply(replica, 3, 5);
         assertThat(replica.machine.takeSnapshot()).isEqualTo(4);
       }

@@ -69,7 +69,7 @@ public final class Json {
       }
       Object tree = read(in);
       if (in.nextToken() != null) {
-        throw new IllegalArgumentException("text follows the JSON value");
+        throw new IllegalArgumentException("unexpected text after the JSON value");
       }
       return tree;
     } catch (IOException e) {

@@ -86,7 +86,8 @@ public record Link(long depth, List<UndoRef> refs) {
   static Link decode(ByteBuffer bytes, long commitTs) {
     long depth = Varints.get(bytes);
     if (depth <= 0) {
-      throw new IllegalArgumentException("a link of depth " + depth);
+      throw new IllegalArgumentException(
+          "a link to an older version has the invalid depth " + depth);
     }
     int levels = levels(depth);
     List<UndoRef> refs = levels == 1 ? List.of(ref(bytes, commitTs)) : new ArrayList<>(levels);
@@ -94,7 +95,8 @@ public record Link(long depth, List<UndoRef> refs) {
       refs.add(ref(bytes, commitTs));
     }
     if (bytes.hasRemaining()) {
-      throw new IllegalArgumentException(bytes.remaining() + " bytes behind a link");
+      throw new IllegalArgumentException(
+          "a link to an older version is followed by " + bytes.remaining() + " unexpected bytes");
     }
     return new Link(depth, refs);
   }
@@ -106,7 +108,12 @@ public record Link(long depth, List<UndoRef> refs) {
     long index = Varints.get(bytes);
     if (dueTs < 0 || sequence < 0 || index < 0 || index > Integer.MAX_VALUE) {
       throw new IllegalArgumentException(
-          "a reference to " + dueTs + ", " + sequence + ", " + index);
+          "invalid reference to an undo record: timestamp "
+              + dueTs
+              + ", sequence "
+              + sequence
+              + ", index "
+              + index);
     }
     return new UndoRef(dueTs, sequence, (int) index);
   }

@@ -44,12 +44,13 @@ public record PrefixDelete(byte[] prefix, byte @Nullable [] excludePrefix, long 
   public static PrefixDelete decode(long commitTs, byte[] bytes) {
     int prefixLength = bytes.length < Integer.BYTES + 1 ? -1 : BigEndian.getInt(bytes, 0);
     if (prefixLength < 0 || prefixLength > bytes.length - Integer.BYTES - 1) {
-      throw new IllegalArgumentException("prefix length " + prefixLength + " of " + bytes.length);
+      throw new IllegalArgumentException(
+          "invalid prefix length " + prefixLength + " in a record of " + bytes.length + " bytes");
     }
     int at = Integer.BYTES + prefixLength;
     boolean excludes = bytes[at] == 1;
     if (!excludes && (bytes[at] != 0 || bytes.length != at + 1)) {
-      throw new IllegalArgumentException("an exclusion that is neither there nor absent");
+      throw new IllegalArgumentException("a prefix delete record has an invalid exclusion flag");
     }
     byte[] exclude = excludes ? Arrays.copyOfRange(bytes, at + 1, bytes.length) : null;
     return new PrefixDelete(Arrays.copyOfRange(bytes, Integer.BYTES, at), exclude, commitTs);

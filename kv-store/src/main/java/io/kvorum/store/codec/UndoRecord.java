@@ -80,7 +80,8 @@ public final class UndoRecord {
   private static int length(ByteBuffer bytes) {
     long length = Varints.get(bytes);
     if (length < 0 || length > bytes.remaining()) {
-      throw new IllegalArgumentException("length " + length + " at offset " + bytes.position());
+      throw new IllegalArgumentException(
+          "invalid length " + length + " at offset " + bytes.position() + " of an undo record");
     }
     return (int) length;
   }

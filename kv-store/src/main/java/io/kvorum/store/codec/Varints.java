@@ -33,18 +33,19 @@ final class Varints {
     long value = 0;
     for (int shift = 0; shift < Long.SIZE; shift += 7) {
       if (!from.hasRemaining()) {
-        throw new IllegalArgumentException("an integer is cut at offset " + from.position());
+        throw new IllegalArgumentException("a varint is truncated at offset " + from.position());
       }
       byte next = from.get();
       value |= (next & 0x7FL) << shift;
       if (next >= 0) {
         boolean padded = next == 0 && shift > 0;
         if (padded || (shift == Long.SIZE - 1 && next > 1)) {
-          throw new IllegalArgumentException("no integer ends at offset " + from.position());
+          throw new IllegalArgumentException(
+              "expected the end of a varint at offset " + from.position());
         }
         return value;
       }
     }
-    throw new IllegalArgumentException("an integer of more than 64 bits");
+    throw new IllegalArgumentException("a varint has more than 64 bits");
   }
 }

@@ -70,7 +70,8 @@ public final class VersionBytes {
       return version;
     }
     if (linkBytes.length > MAX_LINK) {
-      throw new IllegalArgumentException("a link of " + linkBytes.length + " bytes");
+      throw new IllegalArgumentException(
+          "a link to an older version has an invalid size of " + linkBytes.length + " bytes");
     }
     int header = headerLength(version);
     int inserted = linkBytes.length == 0 ? 0 : 1 + linkBytes.length;

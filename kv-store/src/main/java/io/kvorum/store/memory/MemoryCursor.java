@@ -130,7 +130,7 @@ final class MemoryCursor implements MvccCursor, Handles.Handle {
   }
 
   private static IllegalStateException offKey() {
-    return new IllegalStateException("the cursor stands on no key; call next() first");
+    return new IllegalStateException("the cursor is not positioned on a key; call next() first");
   }
 
   static KeyRange copy(KeyRange range) {

@@ -223,7 +223,7 @@ final class MemoryRaftBatch implements RaftBatch, Handles.Handle {
 
   private void checkOpen() {
     if (ended) {
-      throw new IllegalStateException("the raft batch has ended");
+      throw new IllegalStateException("the Raft batch is already committed or closed");
     }
   }
 }

@@ -57,7 +57,7 @@ final class MemoryRecordCursor implements RecordCursor, Handles.Handle {
     checkOpen();
     if (entry == null) {
       throw new IllegalStateException(
-          "the cursor stands on no record: next() must have returned true");
+          "the cursor is not positioned on a record: next() must have returned true");
     }
     return entry;
   }

@@ -160,7 +160,8 @@ final class Engine implements AutoCloseable {
         failStop.fail(
             cause instanceof StoreFailedException failure
                 ? failure
-                : new StoreFailedException("replacing the content failed: " + cause, cause));
+                : new StoreFailedException(
+                    "replacing the store's content failed: " + cause, cause));
   }
 
   // ---- state ---------------------------------------------------------------------------------

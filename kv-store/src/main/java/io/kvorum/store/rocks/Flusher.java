@@ -68,7 +68,10 @@ final class Flusher implements AutoCloseable {
       if (left <= 0) {
         throw failStop.fail(
             new StoreFailedException(
-                "a flush has not ended within " + MAX_FLUSH_SECONDS + " s: the disk hangs", null));
+                "a flush did not finish within "
+                    + MAX_FLUSH_SECONDS
+                    + " s; check whether the disk hangs",
+                null));
       }
       try {
         wait(left);
@@ -186,9 +189,9 @@ final class Flusher implements AutoCloseable {
     if (last.isAlive()) {
       throw failStop.fail(
           new StoreFailedException(
-              "a flush has not ended within "
+              "a flush did not finish within "
                   + MAX_FLUSH_SECONDS
-                  + " s; the store stays open until the process ends",
+                  + " s; the store stays open until the process exits",
               null));
     }
   }

@@ -162,7 +162,7 @@ final class Generations implements AutoCloseable {
       }
     } catch (IOException e) {
       deleteQuietly(dir, e);
-      throw FailStop.translate(dir, "building a generation", e);
+      throw FailStop.translate(dir, "building a new copy of the store", e);
     } catch (Throwable e) { // the caller's stream may throw anything
       if (!mayBeInForce) {
         deleteQuietly(dir, e);

@@ -122,10 +122,10 @@ final class OlderVersions {
     try {
       UndoRecord.Entry entry = UndoRecord.entry(record, ref.index());
       if (entry == null || !Arrays.equals(entry.key(), key)) {
-        throw damaged(ref, "does not hold it");
+        throw damaged(ref, "does not contain it");
       }
       if (VersionBytes.commitTs(entry.version()) >= ts) {
-        throw damaged(ref, "holds one there that is not older");
+        throw damaged(ref, "contains a version that is not older");
       }
       return entry.version();
     } catch (IllegalArgumentException e) {
@@ -136,6 +136,11 @@ final class OlderVersions {
   private RuntimeException damaged(UndoRef ref, String what) {
     String shown = HexFormat.of().formatHex(key, 0, Math.min(key.length, 64));
     return records.damaged(
-        "an older version of key " + shown + " stands in undo record " + ref + ", which " + what);
+        "an older version of key "
+            + shown
+            + " should be in undo record "
+            + ref
+            + ", which "
+            + what);
   }
 }

@@ -130,7 +130,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
     }
     if (bytes == null) {
       throw new IllegalStateException(
-          "the cursor stands on no key: next() must have returned true");
+          "the cursor is not positioned on a key: next() must have returned true");
     }
     return bytes;
   }

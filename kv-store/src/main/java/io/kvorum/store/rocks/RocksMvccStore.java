@@ -568,7 +568,7 @@ public final class RocksMvccStore implements CheckpointableStore {
       while (more) {
         if (cancel.isCancelled()) {
           throw new CancelledException(
-              "compaction to " + minTs + " was cancelled; call it again to go on");
+              "compaction to " + minTs + " was cancelled; call it again to continue");
         }
         more = live.writing(() -> live.get().collectSome());
       }

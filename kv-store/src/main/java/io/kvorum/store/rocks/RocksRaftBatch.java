@@ -254,7 +254,8 @@ final class RocksRaftBatch implements RaftBatch {
   /* Only the holder can give the write mutex back. */
   private void checkThread() {
     if (!live.isWriting()) {
-      throw new IllegalStateException("only the thread that opened a raft batch can end it");
+      throw new IllegalStateException(
+          "only the thread that opened a Raft batch can commit or close it");
     }
   }
 
@@ -274,7 +275,7 @@ final class RocksRaftBatch implements RaftBatch {
 
   private void checkNotEnded() {
     if (ended) {
-      throw new IllegalStateException("the batch has ended");
+      throw new IllegalStateException("the Raft batch is already committed or closed");
     }
   }
 

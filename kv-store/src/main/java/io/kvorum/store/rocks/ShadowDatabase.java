@@ -47,7 +47,7 @@ final class ShadowDatabase implements AutoCloseable {
       return new ShadowDatabase(database, made);
     } catch (IOException e) {
       deleteQuietly(made, e);
-      throw FailStop.translate(database, "preparing a read-only look", e);
+      throw FailStop.translate(database, "preparing a temporary read-only copy", e);
     } catch (RuntimeException e) {
       deleteQuietly(made, e);
       throw e;
@@ -109,7 +109,7 @@ final class ShadowDatabase implements AutoCloseable {
     try {
       DurableFiles.deleteTree(path);
     } catch (IOException e) {
-      throw FailStop.translate(path, "removing a read-only look", e);
+      throw FailStop.translate(path, "removing a temporary read-only copy", e);
     }
   }
 }

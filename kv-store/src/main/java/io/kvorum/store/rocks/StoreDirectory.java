@@ -106,7 +106,8 @@ public final class StoreDirectory implements AutoCloseable {
       if (!name.matches(GENERATION_PATTERN) && !lock.isMarked()) {
         throw new InvalidArgumentException(
             directory
-                + " is no store: its CURRENT file is another program's; name another directory");
+                + " is not a Kvorum store: its CURRENT file belongs to another program; use"
+                + " another directory");
       }
       if (!name.matches(GENERATION_PATTERN) || !Files.isDirectory(directory.resolve(name))) {
         throw new StoreCorruptException(
@@ -145,7 +146,7 @@ public final class StoreDirectory implements AutoCloseable {
       DurableFiles.write(directory.resolve(CURRENT_TEMPORARY), name);
       DurableFiles.sync(directory); // the generation's own name
     } catch (IOException e) {
-      throw FailStop.translate(generation, "preparing to put the generation in force", e);
+      throw FailStop.translate(generation, "preparing to switch to the new copy of the store", e);
     }
   }
 
@@ -157,7 +158,7 @@ public final class StoreDirectory implements AutoCloseable {
       DurableFiles.syncUninterruptibly(directory); // an error here stops the store
       lock.mark(); // from now on a missing CURRENT is damage, not an open that a crash cut short
     } catch (IOException e) {
-      throw FailStop.translate(generation, "putting the generation in force", e);
+      throw FailStop.translate(generation, "switching to the new copy of the store", e);
     }
   }
 
@@ -170,7 +171,7 @@ public final class StoreDirectory implements AutoCloseable {
       String name = real.startsWith(own) ? own.relativize(real).getName(0).toString() : "";
       if (name.matches(ANY_GENERATION_PATTERN) || name.equals(CURRENT_TEMPORARY)) {
         throw new InvalidArgumentException(
-            path + " lies among the files of the store; a checkpoint needs another place");
+            path + " is among the files of the store; choose another directory for a checkpoint");
       }
     } catch (IOException e) {
       throw FailStop.translate(path, "writing a checkpoint", e);

@@ -91,7 +91,9 @@ public final class StoredRecords implements AutoCloseable {
           directory
               .current()
               .orElseThrow(
-                  () -> new InvalidArgumentException(dir + " has no CURRENT file: no store"));
+                  () ->
+                      new InvalidArgumentException(
+                          dir + " is not a store: it has no CURRENT file"));
       return open(directory, generation);
     } catch (RuntimeException | Error e) {
       directory.close();
@@ -144,7 +146,7 @@ public final class StoredRecords implements AutoCloseable {
   public void verifyTables(Cancellation cancel) {
     for (LiveFileMetaData table : db.getLiveFilesMetaData()) {
       if (cancel.isCancelled()) {
-        throw new CancelledException("the verification of " + database + " was broken off");
+        throw new CancelledException("the verification of " + database + " was cancelled");
       }
       Optional<String> damage = TableFile.of(database, table).damage();
       if (damage.isPresent()) {

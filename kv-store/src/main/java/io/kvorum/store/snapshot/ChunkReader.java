@@ -112,7 +112,7 @@ final class ChunkReader {
 
   private void need() {
     if (!hasMore()) {
-      throw new SnapshotFormatException("the snapshot stream's end mark stands inside a record");
+      throw new SnapshotFormatException("the snapshot stream ends inside a record");
     }
   }
 

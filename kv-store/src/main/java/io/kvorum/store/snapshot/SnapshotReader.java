@@ -52,14 +52,15 @@ public final class SnapshotReader {
     if (!chunks.hasMore()) {
       if (chunks.count() != count) {
         throw new SnapshotFormatException(
-            "the snapshot stream holds " + count + " records and claims " + chunks.count());
+            "the snapshot stream contains " + count + " records, but declares " + chunks.count());
       }
       return null;
     }
     StreamRecord record = read();
     String fault = StreamFormat.fault(header, last, record);
     if (fault != null) {
-      throw new SnapshotFormatException("the snapshot stream holds " + record + ": " + fault);
+      throw new SnapshotFormatException(
+          "the snapshot stream contains the invalid record " + record + ": " + fault);
     }
     last = record;
     count++;
@@ -76,7 +77,8 @@ public final class SnapshotReader {
     if (flags != StreamFormat.LIVE
         && flags != StreamFormat.TOMBSTONE
         && flags != StreamFormat.LARGE) {
-      throw new SnapshotFormatException("the snapshot stream holds a record of kind " + flags);
+      throw new SnapshotFormatException(
+          "the snapshot stream contains a record of the unknown kind " + flags);
     }
     byte[] key = chunks.get(length(MvccStore.MAX_KEY_BYTES, "key"));
     long commitTs = chunks.getLong();
@@ -96,7 +98,10 @@ public final class SnapshotReader {
     long id = chunks.getLong();
     if (length < 1 || id < 0) {
       throw new SnapshotFormatException(
-          "the snapshot stream holds a large value of length " + length + " and id " + id);
+          "the snapshot stream contains an invalid reference to a large value: length "
+              + length
+              + ", id "
+              + id);
     }
     return new LargeReference(length, id);
   }

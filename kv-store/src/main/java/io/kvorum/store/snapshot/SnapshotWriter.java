@@ -84,7 +84,7 @@ public final class SnapshotWriter {
 
   private void refuseWhenFinished() {
     if (finished) {
-      throw new IllegalStateException("the snapshot stream is finished");
+      throw new IllegalStateException("the snapshot stream is already finished");
     }
   }
 }

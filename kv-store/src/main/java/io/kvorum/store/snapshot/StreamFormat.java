@@ -55,7 +55,7 @@ final class StreamFormat {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every Java platform has SHA-256", e);
+      throw new AssertionError("this JVM does not support SHA-256", e);
     }
   }
 
@@ -69,7 +69,7 @@ final class StreamFormat {
       return fault(before, state);
     }
     if (before instanceof StateRecord) {
-      return "it is out of order: versions stand before all state records";
+      return "it is out of order: versions must precede all state records";
     }
     return fault(header, (VersionRecord) before, (VersionRecord) record);
   }
@@ -85,7 +85,7 @@ final class StreamFormat {
     boolean behind =
         before instanceof StateRecord state
             && Arrays.compareUnsigned(state.key(), record.key()) >= 0;
-    return behind ? "it is out of order behind " + before : null;
+    return behind ? "it is out of order after " + before : null;
   }
 
   private static @Nullable String fault(
@@ -111,7 +111,7 @@ final class StreamFormat {
     if (before != null) {
       int byKey = Arrays.compareUnsigned(before.key(), record.key());
       if (byKey > 0 || (byKey == 0 && before.commitTs() <= record.commitTs())) {
-        return "it is out of order behind " + before;
+        return "it is out of order after " + before;
       }
     }
     return null;
@@ -121,7 +121,7 @@ final class StreamFormat {
   static void check(SnapshotHeader header, @Nullable StreamRecord before, StreamRecord record) {
     String fault = fault(header, before, record);
     if (fault != null) {
-      throw new InvalidArgumentException(record + " cannot be in a snapshot: " + fault);
+      throw new InvalidArgumentException(record + " cannot be written to a snapshot: " + fault);
     }
   }
 }

@@ -201,7 +201,7 @@ class SnapshotStreamTest {
           state(chunks, "61");
           tombstone(chunks, "62", 1);
         },
-        "versions stand before all state records");
+        "versions must precede all state records");
     assertRefused(
         chunks -> {
           state(chunks, "61");
@@ -220,7 +220,7 @@ class SnapshotStreamTest {
           tombstone(chunks, "61", 1);
         },
         "out of order");
-    assertRefused(chunks -> {}, "holds 0 records and claims 9");
+    assertRefused(chunks -> {}, "contains 0 records, but declares 9");
   }
 
   @Test

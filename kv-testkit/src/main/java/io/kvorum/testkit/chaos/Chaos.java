@@ -126,7 +126,8 @@ public final class Chaos {
               () -> possible.add(fault));
     }
     if (possible.isEmpty()) {
-      throw new InvalidArgumentException("no fault can be made: " + String.join("; ", leftOut));
+      throw new InvalidArgumentException(
+          "none of the faults can be injected: " + String.join("; ", leftOut));
     }
     progress.accept("setup: " + setup);
     leftOut.forEach(progress);
@@ -298,7 +299,7 @@ public final class Chaos {
     if (verdict instanceof Verdict.Violation violation) {
       Path file = keep(history, number);
       throw new AssertionError(
-          "the history in " + file + " is that of no correct store: " + violation);
+          "the history in " + file + " violates the store's guarantees: " + violation);
     } else if (verdict instanceof Verdict.Undecided) {
       undecided++;
     }

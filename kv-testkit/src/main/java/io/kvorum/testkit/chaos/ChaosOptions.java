@@ -32,14 +32,17 @@ public record ChaosOptions(
   public ChaosOptions {
     faults = Set.copyOf(faults);
     if (faults.isEmpty()) {
-      throw new InvalidArgumentException("faults is empty, at least one is needed");
+      throw new InvalidArgumentException("faults is empty; specify at least one");
     }
     if (time.isNegative() || time.isZero()) {
       throw new InvalidArgumentException("time is " + time + ", it must be positive");
     }
     if (callsPerSecond < 1 || callsPerSecond > MOST_CALLS_PER_SECOND) {
       throw new InvalidArgumentException(
-          "callsPerSecond is " + callsPerSecond + ", allowed are 1 to " + MOST_CALLS_PER_SECOND);
+          "callsPerSecond is "
+              + callsPerSecond
+              + "; it must be between 1 and "
+              + MOST_CALLS_PER_SECOND);
     }
   }
 }

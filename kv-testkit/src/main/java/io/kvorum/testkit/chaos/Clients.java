@@ -90,7 +90,7 @@ final class Clients implements AutoCloseable {
       if (e.getCause() instanceof Error error) {
         throw error;
       }
-      throw new IllegalStateException("a client ended: " + e.getCause(), e.getCause());
+      throw new IllegalStateException("a test client failed: " + e.getCause(), e.getCause());
     } catch (TimeoutException e) {
       throw new AssertionError("a call has not ended within " + END_SECONDS + " s", e);
     }

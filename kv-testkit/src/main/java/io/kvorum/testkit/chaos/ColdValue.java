@@ -31,7 +31,8 @@ final class ColdValue {
   /** Checks the response to CHECK-LARGE. */
   static void check(String where, String answer) {
     if (!answer.equals("same")) {
-      throw new AssertionError("the large value " + KEY + " in " + where + ": " + answer);
+      throw new AssertionError(
+          "the large value " + KEY + " was not read back correctly in " + where + ": " + answer);
     }
   }
 }

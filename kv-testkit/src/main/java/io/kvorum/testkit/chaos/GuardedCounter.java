@@ -42,11 +42,11 @@ final class GuardedCounter {
       throw new AssertionError(
           "the lock "
               + key
-              + " had two holders, or a guarded write is lost: token=count "
+              + " had two holders, or a guarded write was lost: token "
               + token
-              + "="
+              + " with count "
               + count
-              + " lies between "
+              + " is out of order between "
               + before
               + " and "
               + after);

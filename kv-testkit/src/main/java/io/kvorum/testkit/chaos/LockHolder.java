@@ -61,7 +61,7 @@ final class LockHolder {
       held = null;
       if (lastWrite - healthySince >= HEALTHY_NANOS) {
         throw new IllegalStateException(
-            "a holder that could write all the time has lost its lock", e);
+            "a lock holder lost its lock although it could write all the time", e);
       }
       throw e;
     }

@@ -49,7 +49,7 @@ final class Mirrors implements Client {
     List<String> found = List.of(at.ask("MIRRORED", Long.toString(newest)).split(" ", -1));
     if (!found.containsAll(present) || found.stream().anyMatch(deleted::contains)) {
       throw new AssertionError(
-          "at commit " + newest + " a mirror shows " + found + ", and the map holds " + present);
+          "at commit " + newest + " a mirror shows " + found + ", but the map holds " + present);
     }
   }
 }

@@ -332,8 +332,8 @@ final class Operator {
     if (!setup.isSpread() && !holdsParts(id)) {
       throw new AssertionError(
           nodes.insist(id, "MEMBERS").equals(id)
-              ? id + " has founded a second group, and is ready"
-              : id + " is ready, and lacks parts of a large value of the cluster");
+              ? id + " has bootstrapped a second group, and reports that it is ready"
+              : id + " reports that it is ready, but lacks blobs of a large value");
     }
     hosts.heal();
   }
@@ -370,7 +370,7 @@ final class Operator {
     return hosts.addresses().keySet().stream()
         .filter(id -> !members.contains(id))
         .findFirst()
-        .orElseThrow(() -> new IllegalStateException("no host is left"));
+        .orElseThrow(() -> new IllegalStateException("no unused host is left for a new replica"));
   }
 
   // ---- with placement ------------------------------------------------------------------------

@@ -56,7 +56,8 @@ final class Past {
       }
       Map<String, String> expected = state(round, timestamp);
       if (!found.equals(expected)) {
-        throw new AssertionError(what + " holds " + found + ", and the history says " + expected);
+        throw new AssertionError(
+            what + " holds " + found + ", but the recorded history says " + expected);
       }
     }
     Transfers.check(kv);

@@ -50,6 +50,7 @@ final class Patience {
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     } while (System.nanoTime() - end < 0);
-    throw new IllegalStateException("waited " + bound.toSeconds() + " s until " + what + refusal);
+    throw new IllegalStateException(
+        "timed out after " + bound.toSeconds() + " s waiting until " + what + refusal);
   }
 }

@@ -54,7 +54,11 @@ final class Restores {
     for (long mark : backups.marks()) {
       if (!covers(report, mark)) {
         throw new AssertionError(
-            what + ", and have lost commit " + mark + ": they restore " + report.spans());
+            what
+                + ", but commit "
+                + mark
+                + " is missing from the backups: they cover "
+                + report.spans());
       }
     }
   }

@@ -142,7 +142,7 @@ final class Round implements AutoCloseable {
     var unusedToo = kv.deletePrefix(prefix.getBytes(UTF_8));
     if (!kv.scan(KeyRange.prefix(prefix.getBytes(UTF_8)), 1, ReadOptions.linearizable())
         .isEmpty()) {
-      throw new AssertionError("a deleted prefix has keys: " + prefix);
+      throw new AssertionError("keys remain under the deleted prefix " + prefix);
     }
     var unusedMirrored = kv.deletePrefix(ServiceWords.MIRRORED.getBytes(UTF_8));
     return history;

@@ -54,7 +54,8 @@ final class RovingWatch implements Client {
     long end = System.nanoTime() + PATIENCE_NANOS;
     while (seen < last) {
       if (System.nanoTime() - end > 0) {
-        throw new AssertionError("a watch stays at commit " + seen + " and never tells " + last);
+        throw new AssertionError(
+            "a watch is stuck at commit " + seen + " and has not delivered commit " + last);
       }
       try {
         step(LAST_STEP);

@@ -105,7 +105,7 @@ final class ServiceWords {
     byte[] key = name.getBytes(UTF_8);
     var unused = kv.put(key, key);
     if (kv.get(key) == null) {
-      throw new IllegalStateException(name + " was written, and is not there");
+      throw new IllegalStateException(name + " was written, but cannot be found");
     }
   }
 }

@@ -83,7 +83,12 @@ final class Uploads implements Client {
     String found = at.ask("CHECK-LARGE", upload.words());
     if (!found.equals("same") && !(found.equals("absent") && mayBeAbsent)) {
       throw new AssertionError(
-          "the large value " + upload.key() + " of " + upload.length() + " bytes: " + found);
+          "the large value "
+              + upload.key()
+              + " of "
+              + upload.length()
+              + " bytes was not read back correctly: "
+              + found);
     }
   }
 }

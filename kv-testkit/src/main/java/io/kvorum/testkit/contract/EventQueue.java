@@ -61,7 +61,7 @@ final class EventQueue implements Flow.Subscriber<CommitEvent>, AutoCloseable {
         CommitEvent event = events.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
         if (event == null) {
           throw new AssertionError(
-              "only " + taken + " of " + count + " events came; error: " + error);
+              "only " + taken + " of " + count + " events arrived; error: " + error);
         }
         lastTs = event.commitTs();
         taken.add(
@@ -125,7 +125,7 @@ final class EventQueue implements Flow.Subscriber<CommitEvent>, AutoCloseable {
 
   @Override
   public void onComplete() {
-    error = new AssertionError("a watch never completes");
+    error = new AssertionError("the watch completed unexpectedly");
   }
 
   private static String text(Change change) {

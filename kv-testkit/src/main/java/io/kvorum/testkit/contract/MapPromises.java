@@ -158,7 +158,7 @@ final class MapPromises {
     Commit unused = kv.put(bytes(prefix + "k"), bytes("three"));
     try {
       Long found = map(kv, prefix).get("k");
-      throw new AssertionError("decoded to " + found);
+      throw new AssertionError("expected a decoding failure, but got " + found);
     } catch (CodecException e) {
       equal(prefix + "k", Expect.text(e.key()), "the key");
       that(String.valueOf(e.getMessage()).contains(prefix + "k"), "the message: " + e.getMessage());

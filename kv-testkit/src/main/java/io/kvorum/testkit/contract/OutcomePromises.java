@@ -48,7 +48,8 @@ final class OutcomePromises {
         Commit unused =
             replicas.get(i % replicas.size()).withTimeout(tooShort).put(bytes(key), bytes("v"));
       } catch (OutcomeUnknownException e) {
-        RequestId id = e.requestId().orElseThrow(() -> new AssertionError("it has no name", e));
+        RequestId id =
+            e.requestId().orElseThrow(() -> new AssertionError("the write has no request id", e));
         equal(id, RequestId.parse(id.toString()), "the id, printed and read");
         told(replicas, key, id);
         found++;

@@ -116,7 +116,7 @@ public final class AppendHistory {
         next.add(new HashSet<>());
         for (Map.Entry<String, String> append : calls.get(i).appends().entrySet()) {
           if (appenders.put(append.getKey() + "/" + append.getValue(), i) != null) {
-            throw new IllegalArgumentException("appended twice: " + append);
+            throw new IllegalArgumentException("the same element was appended twice: " + append);
           }
         }
       }
@@ -147,7 +147,10 @@ public final class AppendHistory {
               .forEach(
                   (name, read) -> {
                     if (!lists.getOrDefault(name, List.of()).subList(0, read.size()).equals(read)) {
-                      throw new FlawException(name + " had two pasts: " + call);
+                      throw new FlawException(
+                          name
+                              + " has two pasts: reads disagree on the order of its elements: "
+                              + call);
                     }
                   });
         }
@@ -194,7 +197,8 @@ public final class AppendHistory {
           .forEach(
               (name, element) -> {
                 if (!lists.getOrDefault(name, List.of()).contains(element)) {
-                  throw new FlawException(name + " has lost " + element + " of " + call);
+                  throw new FlawException(
+                      name + " has lost the element " + element + ", appended by " + call);
                 }
               });
     }
@@ -255,7 +259,10 @@ public final class AppendHistory {
         }
       }
       if (left > 0) {
-        throw new FlawException("these calls have no order: " + shortestCycle(incoming));
+        throw new FlawException(
+            "no order of these calls explains their results, because their dependencies"
+                + " form a cycle: "
+                + shortestCycle(incoming));
       }
     }
 

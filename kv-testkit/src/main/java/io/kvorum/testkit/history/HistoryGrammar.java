@@ -30,7 +30,7 @@ final class HistoryGrammar {
   static Operation operation(String line) {
     String[] words = line.split(" ", -1);
     if (!words[0].equals("op") || words.length < 9) {
-      throw new IllegalArgumentException("no operation: " + line);
+      throw new IllegalArgumentException("invalid operation in the history: " + line);
     }
     List<Observation> observations = new ArrayList<>();
     List<Effect> effects = new ArrayList<>();
@@ -106,7 +106,8 @@ final class HistoryGrammar {
       case "at-least" -> new ReadPromise.AtLeast(Long.parseLong(after(word, ':')));
       case "at" -> new ReadPromise.At(Long.parseLong(after(word, ':')));
       case "stale" -> new ReadPromise.Stale(Long.parseLong(after(word, ':')));
-      default -> throw new IllegalArgumentException("no promise: " + word);
+      default ->
+          throw new IllegalArgumentException("unknown read guarantee in the history: " + word);
     };
   }
 
@@ -162,7 +163,7 @@ final class HistoryGrammar {
       case "put" -> new Effect.Put(bytes(before(rest, '=')), bytes(after(rest, '=')));
       case "delete" -> new Effect.Delete(bytes(rest));
       case "delete-prefix" -> new Effect.DeletePrefix(bytes(rest));
-      default -> throw new IllegalArgumentException("no effect: " + word);
+      default -> throw new IllegalArgumentException("unknown effect in the history: " + word);
     };
   }
 

@@ -59,7 +59,7 @@ public final class HistoryRecorder {
 
   void ended(RecordedCall call, Operation operation) {
     if (!open.remove(call)) {
-      throw new IllegalStateException("the call has ended before: " + operation);
+      throw new IllegalStateException("the call has already completed: " + operation);
     }
     ended.add(operation);
   }

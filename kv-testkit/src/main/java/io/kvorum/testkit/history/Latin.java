@@ -32,7 +32,7 @@ public final class Latin {
   public static byte[] bytes(String text) {
     byte[] bytes = text.getBytes(ISO_8859_1);
     if (!text.equals(new String(bytes, ISO_8859_1))) {
-      throw new IllegalArgumentException("not one byte a char: " + text);
+      throw new IllegalArgumentException("the text has characters outside ISO-8859-1: " + text);
     }
     return bytes;
   }

@@ -41,7 +41,12 @@ public record Operation(
   public Operation {
     if (client.isEmpty() || completedAt < invokedAt) {
       throw new IllegalArgumentException(
-          "client \"" + client + "\", invoked at " + invokedAt + ", completed at " + completedAt);
+          "invalid operation: client \""
+              + client
+              + "\", invoked at "
+              + invokedAt
+              + ", completed at "
+              + completedAt);
     }
     observations = List.copyOf(observations);
     effects = List.copyOf(effects);

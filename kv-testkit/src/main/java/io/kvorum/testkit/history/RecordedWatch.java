@@ -57,7 +57,7 @@ public final class RecordedWatch {
     } else if (change instanceof Change.Delete delete) {
       return new Effect.Delete(Latin.text(delete.key()));
     } else if (change instanceof Change.PutLarge put) {
-      throw new IllegalArgumentException("a history holds no large values: " + put);
+      throw new IllegalArgumentException("a history cannot record large values: " + put);
     }
     return new Effect.DeletePrefix(Latin.text(((Change.DeletePrefix) change).prefix()));
   }

@@ -175,7 +175,8 @@ public final class RecordingKv {
   private static Effect effect(Mutation mutation) {
     if (mutation instanceof Mutation.Put put) {
       if (put.expireAt(0) != 0) {
-        throw new IllegalArgumentException("a history does not model expiry: " + mutation);
+        throw new IllegalArgumentException(
+            "a history cannot record values that expire: " + mutation);
       }
       return new Effect.Put(Latin.text(put.key()), Latin.text(put.value()));
     }

@@ -15,7 +15,7 @@ public sealed interface Verdict {
     if (this instanceof Violation violation) {
       throw new AssertionError(violation.toString());
     } else if (this instanceof Undecided undecided) {
-      throw new AssertionError("the history could not be judged: " + undecided.why());
+      throw new AssertionError("the history check was inconclusive: " + undecided.why());
     }
   }
 

@@ -97,7 +97,11 @@ public final class Acknowledgements implements AutoCloseable {
             FileChannel.open(Path.of(file), StandardOpenOption.APPEND), false);
       }
       throw new IllegalStateException(
-          "nobody listens: neither " + ENVIRONMENT + " nor " + FILE_ENVIRONMENT + " is set");
+          "acknowledgements cannot be recorded: neither "
+              + ENVIRONMENT
+              + " nor "
+              + FILE_ENVIRONMENT
+              + " is set");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -114,7 +118,8 @@ public final class Acknowledgements implements AutoCloseable {
       int length = bytes.remaining();
       int written = recorded ? channel.write(bytes, 0) : channel.write(bytes);
       if (written != length) {
-        throw new IOException("acknowledged " + written + " of " + length + " bytes");
+        throw new IOException(
+            "only " + written + " of the " + length + " bytes of an acknowledgement were written");
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -114,7 +114,8 @@ public final class ChildJvm implements AutoCloseable {
   public void awaitSuccess(Duration limit) throws InterruptedException {
     int status = await(limit);
     if (status != 0) {
-      throw new IllegalStateException("the child ended with status " + status + "\n" + output());
+      throw new IllegalStateException(
+          "the child process ended with status " + status + "\n" + output());
     }
   }
 
@@ -127,7 +128,8 @@ public final class ChildJvm implements AutoCloseable {
   public int await(Duration limit) throws InterruptedException {
     if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
       kill();
-      throw new IllegalStateException("the child ran longer than " + limit + "\n" + output());
+      throw new IllegalStateException(
+          "the child process ran longer than " + limit + "\n" + output());
     }
     return process.exitValue();
   }
@@ -136,7 +138,8 @@ public final class ChildJvm implements AutoCloseable {
   public void kill() throws InterruptedException {
     process.destroyForcibly();
     if (!process.waitFor(KILL_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
-      throw new IllegalStateException("the child survived a kill for " + KILL_WAIT);
+      throw new IllegalStateException(
+          "the child process is still running " + KILL_WAIT + " after it was killed");
     }
   }
 

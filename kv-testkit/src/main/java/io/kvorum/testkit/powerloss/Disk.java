@@ -136,7 +136,8 @@ public final class Disk implements AutoCloseable {
     shell.destroyForcibly();
     try {
       if (!shell.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-        throw new IOException("the shell that holds the disk survived a kill");
+        throw new IOException(
+            "the shell that mounts the test disk is still running after it was killed");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -160,7 +161,7 @@ public final class Disk implements AutoCloseable {
       while (true) {
         String line = answers.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
         if (line == null) {
-          throw new IOException(command + " did not end within " + PATIENCE_SECONDS + " s");
+          throw new IOException(command + " did not finish within " + PATIENCE_SECONDS + " s");
         } else if (line.equals(END + "0")) {
           return;
         } else if (line.startsWith(END)) {

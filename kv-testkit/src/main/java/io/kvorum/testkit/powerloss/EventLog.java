@@ -33,7 +33,8 @@ final class EventLog {
       }
     }
     if (events.isEmpty() || events.get(0).kind() != Event.Kind.ROOT) {
-      throw new IOException("the child was not recorded: no root in " + log);
+      throw new IOException(
+          "the child process was not recorded: " + log + " names no root directory");
     }
     return events;
   }
@@ -55,7 +56,7 @@ final class EventLog {
     int n1 = in.getInt();
     int n2 = in.getInt();
     if (type < 1 || type > KINDS.length || n1 < 0 || n2 < 0) {
-      throw new IOException("not a record at byte " + start);
+      throw new IOException("the event log has an invalid record at byte " + start);
     }
     if (in.remaining() < (long) n1 + n2) {
       in.position(start);

@@ -46,7 +46,8 @@ final class History {
 
   private void add(int at, Event event) throws IOException {
     switch (event.kind()) {
-      case ROOT -> throw new IOException("a second root at event " + at);
+      case ROOT ->
+          throw new IOException("the event log declares a second root directory at event " + at);
       case CREATE -> create(at, event, false);
       case MKDIR -> create(at, event, true);
       case WRITE -> known(at, event).write(at, event.offset(), event.first());
@@ -69,7 +70,7 @@ final class History {
     int begin = Math.toIntExact(event.offset());
     Integer flags = flagsOfBegin.remove(begin);
     if (flags == null) {
-      throw new IOException("the sync that ends at event " + at + " never began");
+      throw new IOException("event " + at + " completes a sync whose start was not recorded");
     }
     Node node = known(at, event);
     String path = pathOfInode.get(event.file());

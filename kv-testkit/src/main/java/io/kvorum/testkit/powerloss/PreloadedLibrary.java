@@ -99,7 +99,7 @@ record PreloadedLibrary(@Nullable Path file, String reason) {
     try {
       if (!process.waitFor(COMPILE_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
-        throw new IOException(compiler + " did not end within " + COMPILE_SECONDS + " s");
+        throw new IOException(compiler + " did not finish within " + COMPILE_SECONDS + " s");
       }
     } catch (InterruptedException e) {
       process.destroyForcibly();

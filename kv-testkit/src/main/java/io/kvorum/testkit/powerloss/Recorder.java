@@ -47,14 +47,15 @@ public final class Recorder {
     Path record = log.toAbsolutePath().normalize();
     Path parent = record.getParent();
     if (parent == null || parent.toRealPath().startsWith(real)) {
-      throw new IllegalArgumentException("the log must lie outside the root: " + log);
+      throw new IllegalArgumentException(
+          "the event log must be outside the root directory: " + log);
     }
     if (Files.exists(record)) {
-      throw new IllegalArgumentException("the log exists already: " + log);
+      throw new IllegalArgumentException("the event log already exists: " + log);
     }
     try (Stream<Path> content = Files.list(real)) {
       if (content.findAny().isPresent()) {
-        throw new IllegalArgumentException("the root is not empty: " + root);
+        throw new IllegalArgumentException("the root directory is not empty: " + root);
       }
     }
     process.environment().put("LD_PRELOAD", library.toString());

@@ -68,7 +68,7 @@ public final class SlowDiskHosts implements Hosts {
       Files.createSymbolicLink(next, Path.of(Long.toString(millis)));
       Files.move(next, delay(id), StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
-      throw new UncheckedIOException("slowing the disk of " + id, e);
+      throw new UncheckedIOException("cannot slow down the disk of " + id, e);
     }
   }
 
@@ -79,7 +79,7 @@ public final class SlowDiskHosts implements Hosts {
         Files.deleteIfExists(delay(id));
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("healing the disks", e);
+      throw new UncheckedIOException("cannot restore the normal speed of the disks", e);
     }
   }
 

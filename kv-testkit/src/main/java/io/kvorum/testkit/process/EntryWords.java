@@ -57,7 +57,7 @@ final class EntryWords {
           mutations.add(Mutation.delete(Words.bytes(words[i + 1])));
           i += 2;
         }
-        default -> throw new InvalidArgumentException("no mutation: " + words[i]);
+        default -> throw new InvalidArgumentException("unknown kind of mutation: " + words[i]);
       }
     }
     return mutations;

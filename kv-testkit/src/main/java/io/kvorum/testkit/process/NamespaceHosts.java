@@ -184,7 +184,7 @@ public final class NamespaceHosts implements Hosts {
       process.getOutputStream().close();
       if (!process.waitFor(COMMAND_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
-        return "it did not end within " + COMMAND_SECONDS + " s";
+        return "it did not finish within " + COMMAND_SECONDS + " s";
       }
       String output =
           new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).trim();

@@ -26,7 +26,7 @@ final class PauseGuard {
           new ProcessBuilder("sh", "-c", "read -r line || kill -KILL \"$0\"", Long.toString(pid))
               .start());
     } catch (IOException e) {
-      throw new ReplicaProcessException("no guard for a paused process: " + e);
+      throw new ReplicaProcessException("cannot start the watchdog for a paused process: " + e);
     }
   }
 

@@ -362,6 +362,7 @@ public final class ProcessCluster implements AutoCloseable {
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
-    throw new IllegalStateException("waited " + PATIENCE.toMinutes() + " minutes for " + what);
+    throw new IllegalStateException(
+        "timed out after " + PATIENCE.toMinutes() + " minutes waiting for " + what);
   }
 }

@@ -30,7 +30,7 @@ final class ReadWords {
       case "at-least" -> ReadOptions.atLeast(Long.parseLong(parts[1]));
       case "at" -> ReadOptions.at(Long.parseLong(parts[1]));
       case "stale" -> ReadOptions.stale(Duration.ofMillis(Long.parseLong(parts[1])));
-      default -> throw new InvalidArgumentException("no kind of read: " + word);
+      default -> throw new InvalidArgumentException("unknown kind of read: " + word);
     };
   }
 }

@@ -109,7 +109,7 @@ public final class RelayedHosts implements Hosts {
       return this;
     } catch (IOException e) {
       close();
-      throw new UncheckedIOException("hosts on the loopback interface", e);
+      throw new UncheckedIOException("cannot create hosts on the loopback interface", e);
     }
   }
 
@@ -120,7 +120,7 @@ public final class RelayedHosts implements Hosts {
    */
   public String service() {
     if (servicePort == 0) {
-      throw new IllegalStateException("these hosts were not made by createService");
+      throw new IllegalStateException("this call needs hosts that were created with createService");
     }
     return SERVICE + ":" + servicePort;
   }
@@ -165,7 +165,7 @@ public final class RelayedHosts implements Hosts {
         }
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("a new port for " + id, e);
+      throw new UncheckedIOException("cannot open a new port for " + id, e);
     }
   }
 
@@ -269,7 +269,7 @@ public final class RelayedHosts implements Hosts {
       Path next = Files.writeString(folder.resolve("next.hosts"), names);
       Files.move(next, hostsFile(id), StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
-      throw new UncheckedIOException("the names that " + id + " knows", e);
+      throw new UncheckedIOException("cannot write the hosts file of " + id, e);
     }
   }
 

@@ -184,7 +184,7 @@ public final class ReplicaConversation {
                   Long.parseLong(words[1])));
       case "LOCAL-GET" ->
           Words.word(node.store().getAt(Words.bytes(words[1]), MvccStore.LATEST), Words.ABSENT);
-      default -> throw new InvalidArgumentException("unknown question " + words[0]);
+      default -> throw new InvalidArgumentException("unknown request " + words[0]);
     };
   }
 

@@ -247,12 +247,13 @@ public final class ReplicaProcess implements AutoCloseable {
           id + " did not answer " + question + " within " + timeout.toMillis() + " ms");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new ReplicaProcessException("interrupted while " + id + " was asked");
+      throw new ReplicaProcessException("interrupted while waiting for a reply from " + id);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof ReplicaProcessException failed) {
         throw failed;
       }
-      throw new ReplicaProcessException(id + " was asked " + question + ": " + e.getCause());
+      throw new ReplicaProcessException(
+          "replica " + id + " failed to answer " + question + ": " + e.getCause());
     } finally {
       open.remove(number);
     }

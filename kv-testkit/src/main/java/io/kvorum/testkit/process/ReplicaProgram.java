@@ -137,7 +137,7 @@ public final class ReplicaProgram {
           case "seeds" -> builder.seeds(parts[1]);
           case "replicas" -> builder.replicas(Integer.parseInt(parts[1]));
           case "cluster" -> builder.cluster(parts[1]);
-          default -> throw new InvalidArgumentException("no setting: " + setting);
+          default -> throw new InvalidArgumentException("unknown setting: " + setting);
         };
   }
 

@@ -82,7 +82,7 @@ final class WatchQuestion implements Flow.Subscriber<CommitEvent> {
 
   @Override
   public void onComplete() {
-    onError(new IllegalStateException("a watch never completes"));
+    onError(new IllegalStateException("the watch completed unexpectedly"));
   }
 
   // ---- as words ------------------------------------------------------------------------------
@@ -119,7 +119,7 @@ final class WatchQuestion implements Flow.Subscriber<CommitEvent> {
           case "l" -> changes.add(new Change.PutLarge(key, Long.parseLong(words[++i + 1]), 0));
           case "d" -> changes.add(new Change.Delete(key));
           case "x" -> changes.add(new Change.DeletePrefix(key, null));
-          default -> throw new InvalidArgumentException("no change: " + words[i]);
+          default -> throw new InvalidArgumentException("unknown kind of change: " + words[i]);
         }
       }
       events.add(new CommitEvent(Long.parseLong(words[0]), changes));

@@ -25,7 +25,7 @@ final class Words {
 
   static byte[] bytes(String word) {
     if (!word.startsWith("=")) {
-      throw new IllegalArgumentException("no bytes: " + word);
+      throw new IllegalArgumentException("invalid encoding of bytes: " + word);
     }
     return URLDecoder.decode(word.substring(1), ISO_8859_1).getBytes(ISO_8859_1);
   }

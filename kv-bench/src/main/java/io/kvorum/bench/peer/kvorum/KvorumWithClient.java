@@ -47,7 +47,7 @@ public final class KvorumWithClient implements TargetFactory {
 
     @Override
     protected ReplicatedKv followerKv() {
-      throw new IllegalStateException("a client does not choose the replica");
+      throw new IllegalStateException("a client cannot send a request to a specific replica");
     }
 
     @Override

@@ -58,7 +58,9 @@ final class Server implements AutoCloseable {
               .filter(bin -> Files.exists(bin.resolve("initdb")))
               .max(Comparator.naturalOrder())
               .orElseThrow(
-                  () -> new LoadFailedException("there is no server in " + INSTALLED, null));
+                  () ->
+                      new LoadFailedException(
+                          "no PostgreSQL server is installed in " + INSTALLED, null));
     }
   }
 

@@ -80,7 +80,8 @@ public final class BoundedOpen {
         if (seconds >= noteAfter) {
           noteAfter = 2 * seconds;
           LOG.warn(
-              "{} is being opened for {} s: RocksDB replays its log and opens all table files",
+              "still opening {} after {} s: RocksDB is replaying its log and opening all"
+                  + " table files",
               dir,
               seconds);
         }
@@ -120,12 +121,12 @@ public final class BoundedOpen {
 
   private static StoreCorruptException endless(Path dir, Duration bound) {
     return new StoreCorruptException(
-        "RocksDB replays the log of "
+        "RocksDB is stuck replaying the log of "
             + dir
-            + " without end: it has computed for "
+            + ": it has been busy for "
             + bound.toSeconds()
-            + " s. Its log or MANIFEST files are probably damaged: move the directory away and"
-            + " restore it from a snapshot or from another replica",
+            + " s. Its log or MANIFEST files are probably damaged: move the directory away"
+            + " and restore it from a snapshot or from another replica",
         null);
   }
 }

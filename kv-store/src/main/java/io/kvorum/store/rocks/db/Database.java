@@ -373,7 +373,8 @@ public final class Database implements RecordReader, AutoCloseable {
     long errors = db.getLongProperty("rocksdb.background-errors");
     if (errors > 0) {
       throw new RocksDBException(
-          errors + " background operations failed; LOG in that directory tells which");
+          errors
+              + " background operations of RocksDB failed; see the LOG file in the store's directory");
     }
   }
 
@@ -429,9 +430,9 @@ public final class Database implements RecordReader, AutoCloseable {
       return db.getLongProperty(name);
     } catch (RocksDBException e) {
       throw new InvalidArgumentException(
-          "RocksDB has no property "
+          "RocksDB has no numeric property "
               + name
-              + " that is a number; rocksdb.estimate-num-keys is one");
+              + "; use a name such as rocksdb.estimate-num-keys");
     }
   }
 

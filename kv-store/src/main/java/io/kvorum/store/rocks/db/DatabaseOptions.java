@@ -169,7 +169,7 @@ public final class DatabaseOptions implements AutoCloseable {
         "memtable_insert_with_hint_prefix_extractor", "capped:" + (StoreKeys.SPACE_BYTES + 1));
     ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(byName);
     if (options == null) {
-      throw new IllegalStateException("this RocksDB does not know insertion with a hint");
+      throw new IllegalStateException("this version of RocksDB does not support insert hints");
     }
     return options;
   }
@@ -183,7 +183,8 @@ public final class DatabaseOptions implements AutoCloseable {
     byName.setProperty("file_checksum_gen_factory", "FileChecksumGenCrc32cFactory"); // TableFile
     DBOptions options = DBOptions.getDBOptionsFromProps(byName);
     if (options == null) {
-      throw new IllegalStateException("this RocksDB does not know one of " + byName.keySet());
+      throw new IllegalStateException(
+          "this version of RocksDB does not support one of the options " + byName.keySet());
     }
     // R4. RocksDB would retry failed background work, and forget the failure.
     options.setMaxBgErrorResumeCount(0);

@@ -93,13 +93,13 @@ public final class RocksLibrary {
       RocksDB.loadLibrary(); // finds it loaded, and notes its version
     } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
       throw new StoreFailedException(
-          "the native library of RocksDB could not be loaded by way of the folder "
+          "the native library of RocksDB could not be loaded from the folder "
               + folder
               + ": "
               + DiskError.reason(e)
               + "; "
               + Platform.CURRENT.libraryAdvice()
-              + ", name another with -D"
+              + ", choose another folder with -D"
               + FOLDER_PROPERTY
               + "=FOLDER",
           e);

@@ -94,7 +94,7 @@ public record TableFile(Path path, long size, OptionalInt crc32c) {
     if (crc32c.isPresent()) {
       return (int) found.getValue() == crc32c.getAsInt()
           ? Optional.empty()
-          : Optional.of("checksum mismatch: its CRC32C is not the one it was written with");
+          : Optional.of("checksum mismatch: its CRC32C has changed since it was written");
     }
     return isCanonical(footer) ? blockFault() : Optional.of("its footer was changed");
   }

@@ -99,8 +99,8 @@ public final class WalTail {
               + log
               + " is damaged at offset "
               + end
-              + ": a record does not verify, and it is no write that was interrupted; move the"
-              + " directory away and restore it from a snapshot or from another replica",
+              + ": a record is invalid, and an interrupted write cannot be the cause; move"
+              + " the directory away and restore it from a snapshot or from another replica",
           null);
     }
     return end;
@@ -113,7 +113,8 @@ public final class WalTail {
       long end = wholeLength(log, channel);
       if (end < size) {
         LOG.warn(
-            "{}: cutting off {} bytes behind the last whole record at {}: a write was interrupted",
+            "{}: truncating {} bytes after the last complete record at offset {}, because"
+                + " a write was interrupted",
             log,
             size - end,
             end);
