@@ -13,14 +13,14 @@ import java.util.Optional;
  */
 public interface BackgroundTask extends AutoCloseable {
 
-  /** The last failure, until this process has done the work successfully again. */
+  /** Returns the last failure, until this process has done the work successfully again. */
   Optional<Throwable> failure();
 
   /** Blocks until the task has ended, because it, its lease or its store was closed. */
   void join() throws InterruptedException;
 
   /**
-   * Interrupts the task and waits up to ten seconds for it to end, also in an interrupted thread.
+   * Interrupts the task and waits up to ten seconds for it to end, even in an interrupted thread.
    * If the task closes itself, it ends when its current call returns. Idempotent.
    */
   @Override

@@ -21,6 +21,6 @@ public interface Cancellation {
   /** Never cancels. */
   Cancellation NEVER = () -> false;
 
-  /** Whether the operation should stop with a {@link CancelledException}. */
+  /** Returns whether the operation should stop with a {@link CancelledException}. */
   boolean isCancelled();
 }

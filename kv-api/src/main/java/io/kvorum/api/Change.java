@@ -29,7 +29,7 @@ public sealed interface Change {
    * The key has this value now.
    *
    * @param expireAt the timestamp from which the value is invisible; 0 for never. The expiry itself
-   *     makes no event
+   *     produces no event
    */
   record Put(byte[] key, byte[] value, long expireAt) implements Change {
 
@@ -46,7 +46,7 @@ public sealed interface Change {
       return Objects.hash(Arrays.hashCode(key), Arrays.hashCode(value), expireAt);
     }
 
-    /** The key in hex and the length of the value: values stay out of logs. */
+    /** Returns the key in hex and the length of the value: values stay out of logs. */
     @Override
     public String toString() {
       return "Put[key="
@@ -89,7 +89,7 @@ public sealed interface Change {
 
   /**
    * The key has no value now: it was deleted, or given a value that had already expired. It may
-   * have had none before.
+   * already have been absent.
    */
   record Delete(byte[] key) implements Change {
 

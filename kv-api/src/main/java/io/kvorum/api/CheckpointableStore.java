@@ -35,13 +35,13 @@ public interface CheckpointableStore extends MvccStore, StoreReader {
   /** Longest value of a state record, in bytes. */
   int MAX_RECORD_VALUE_BYTES = 1 << 30;
 
-  /** The value of a state record; null when there is none. */
+  /** Returns the value of a state record, or null if there is none. */
   @Override
   byte @Nullable [] getRecord(byte[] key);
 
   /**
-   * The first {@code limit} state records of the range, ascending, all from one point in time.
-   * Empty when {@code limit <= 0} or the range is empty or inverted.
+   * Returns the first {@code limit} state records of the range, ascending, all from one point in
+   * time. Empty when {@code limit <= 0} or the range is empty or inverted.
    */
   @Override
   List<KeyValue> scanRecords(KeyRange range, int limit);
@@ -55,8 +55,8 @@ public interface CheckpointableStore extends MvccStore, StoreReader {
   RecordCursor openRecords(KeyRange range);
 
   /**
-   * The reference to the large value that is visible at {@code ts}; null when no value is visible
-   * there, or the visible value is not large.
+   * Returns the reference to the large value that is visible at {@code ts}; null when no value is
+   * visible there, or the visible value is not large.
    *
    * @throws ReadTimestampCompactedException if {@code ts < minRetainedTs()}
    */
@@ -64,11 +64,11 @@ public interface CheckpointableStore extends MvccStore, StoreReader {
   @Nullable LargeReference largeAt(byte[] key, long ts);
 
   /**
-   * The lowest timestamp above {@code ts} up to which a {@link #compact} may find garbage that no
-   * compaction up to {@code ts} could find; empty when no version written so far will become
-   * garbage above {@code ts}. That compaction may still find nothing. All versions that one write
-   * has replaced may be due at the highest timestamp of that write. On a store on disk this is two
-   * lookups.
+   * Returns the next timestamp above {@code ts} at which versions may become garbage: the lowest
+   * target at which {@link #compact} may find more than it could at {@code ts}. The result is empty
+   * when no version written so far will become garbage above {@code ts}. That compaction may still
+   * find nothing. All versions that one write has replaced may be due at the highest timestamp of
+   * that write. On a store on disk this is two lookups.
    *
    * @param ts at or above {@link #minRetainedTs}
    */
@@ -76,13 +76,13 @@ public interface CheckpointableStore extends MvccStore, StoreReader {
 
   /**
    * Writes a complete copy of the store into {@code dir}, which must not exist and whose parent
-   * must. Runs beside reads and writes. On return every file of the copy is fsynced, {@code dir}
-   * itself too (not its parent), and the store's own applied position is durable at or above the
-   * returned position.
+   * must. Runs concurrently with reads and writes. On return every file of the copy is fsynced,
+   * {@code dir} itself too (not its parent), and the store's own applied position is durable at or
+   * above the returned position.
    *
    * @return the applied position the copy holds
-   * @throws InvalidArgumentException if {@code dir} cannot be made, or its name with {@code .tmp}
-   *     appended is taken: the copy has that name while it is written
+   * @throws InvalidArgumentException if {@code dir} cannot be created, or its name with {@code
+   *     .tmp} appended is taken: the copy has that name while it is written
    * @throws StoreFailedException if it could not be written; {@code dir} may then hold an
    *     incomplete copy. The store stops only if its own files are at fault
    */
@@ -98,20 +98,20 @@ public interface CheckpointableStore extends MvccStore, StoreReader {
   void installCheckpoint(Path dir);
 
   /**
-   * The position up to which the applied log entries would still be here after a power loss: in
-   * {@link SyncMode#SYNC} the applied position; in {@link SyncMode#NOSYNC} the applied position
-   * when the write-ahead log was last synced; in {@link SyncMode#NOWAL} the position in the last
-   * completed flush. Never falls while the store is open, except after an {@link
+   * Returns the position up to which the applied log entries would still be here after a power
+   * loss: in {@link SyncMode#SYNC} the applied position; in {@link SyncMode#NOSYNC} the applied
+   * position when the write-ahead log was last synced; in {@link SyncMode#NOWAL} the position in
+   * the last completed flush. It never decreases while the store is open, except after an {@link
    * #installCheckpoint} or {@link #restore} of an older content.
    */
   LogPosition durablePosition();
 
   /**
    * Sets the listener that is called once when the store has failed permanently. If the store has
-   * already failed, the listener is called at once. Otherwise the thread that met the failure calls
-   * it, and that thread may belong to the store. The listener must not block. An exception from the
-   * listener is added to the failure as a suppressed exception. A later listener replaces an
-   * earlier one.
+   * already failed, the listener is called at once. Otherwise the thread that encountered the
+   * failure calls it, and that thread may belong to the store. The listener must not block. An
+   * exception from the listener is added to the failure as a suppressed exception. A later listener
+   * replaces an earlier one.
    */
   void onFailure(Consumer<StoreFailedException> listener);
 }

@@ -10,8 +10,8 @@ import java.util.function.Function;
 
 /**
  * Turns keys or values of one type into bytes and back, for a {@link KvMap}. No key or value is
- * null. The codecs that this interface makes keep the order: the bytes of a lower key sort before
- * those of a higher one, so a map streams its keys in their own order.
+ * null. The built-in codecs preserve order: the bytes of a lower key sort before those of a higher
+ * one, so a map streams its keys in their own order.
  *
  * <pre>{@code
  * // record Visit(String page, Instant at) {} is sorted by page, then by time
@@ -20,8 +20,9 @@ import java.util.function.Function;
  * KvMap<Year, Long> totals = kv.map("totals/", year, Codec.int64());
  * }</pre>
  *
- * <p>For other values, hand the functions of your library to {@link #of}. Both methods may be
- * called from any thread. Arrays are not copied, so a codec must not keep a reference to them.
+ * <p>For other values, pass the functions of your serialization library to {@link #of}. Both
+ * methods may be called from any thread. Arrays are not copied, so a codec must not keep a
+ * reference to them.
  */
 public interface Codec<T> {
 
@@ -40,71 +41,71 @@ public interface Codec<T> {
     B apply(A given) throws Exception;
   }
 
-  /** A codec of two functions, such as those of a JSON library. */
+  /** Creates a codec from two functions, such as those of a JSON library. */
   static <T> Codec<T> of(Step<T, byte[]> encode, Step<byte[], T> decode) {
     Preconditions.notNull(encode, "encode");
     Preconditions.notNull(decode, "decode");
     return new FunctionCodec<>(encode, decode);
   }
 
-  /** Texts, in the order of their code points. */
+  /** Returns a codec for strings, which sort by code point. */
   static Codec<String> utf8() {
     return OrderedCodec.UTF_8;
   }
 
-  /** Arrays as they are, in unsigned order. */
+  /** Returns a codec that stores arrays unchanged. They sort in unsigned order. */
   static Codec<byte[]> bytes() {
     return OrderedCodec.BYTES;
   }
 
-  /** Integers, negative ones first. */
+  /** Returns a codec for integers, which sort in numeric order. */
   static Codec<Integer> int32() {
     return OrderedCodec.INT32;
   }
 
-  /** Long integers, negative ones first. */
+  /** Returns a codec for longs, which sort in numeric order. */
   static Codec<Long> int64() {
     return OrderedCodec.INT64;
   }
 
-  /** Floating-point numbers, in the order of {@link Double#compare}. */
+  /** Returns a codec for doubles, which sort in the order of {@link Double#compare}. */
   static Codec<Double> float64() {
     return OrderedCodec.FLOAT64;
   }
 
-  /** UUIDs, in the order of their texts. */
+  /** Returns a codec for UUIDs, which sort as their string forms do. */
   static Codec<UUID> uuid() {
     return OrderedCodec.UUIDS;
   }
 
-  /** Points in time, to the nanosecond, earlier ones first. */
+  /** Returns a codec for instants with nanosecond precision, which sort chronologically. */
   static Codec<Instant> instant() {
     return OrderedCodec.INSTANT;
   }
 
-  /** Dates, earlier ones first. */
+  /** Returns a codec for dates, which sort chronologically. */
   static Codec<LocalDate> date() {
     return OrderedCodec.DATE;
   }
 
-  /** Durations, to the nanosecond, negative ones first. */
+  /** Returns a codec for durations with nanosecond precision, which sort in numeric order. */
   static Codec<Duration> duration() {
     return OrderedCodec.DURATION;
   }
 
   /**
-   * Decimal numbers, in the order of {@link BigDecimal#compareTo}. The scale is not stored: 1.5 and
-   * 1.50 are the same key, which decodes as 1.5.
+   * Returns a codec for decimal numbers, which sort in the order of {@link BigDecimal#compareTo}.
+   * The scale is not stored: 1.5 and 1.50 are the same key, which decodes as 1.5.
    */
   static Codec<BigDecimal> decimal() {
     return DecimalCodec.INSTANCE;
   }
 
   /**
-   * Records as keys, sorted by their first component, then by their second, and so on. A component
-   * is a String, byte[], boolean, int, long, double, {@linkplain #decimal BigDecimal}, UUID,
-   * Instant, LocalDate, Duration, an enum, or another such record. {@link KvListing#under} selects
-   * keys by their leading components.
+   * Returns a codec for record keys, which sort by their first component, then by their second, and
+   * so on. A component is a String, byte[], boolean, int, long, double, {@linkplain #decimal
+   * BigDecimal}, UUID, Instant, LocalDate, Duration, an enum, or another such record. {@link
+   * KvListing#under} selects keys by their leading components.
    *
    * <p>Neither names nor types are stored. You may rename components, but must not add, remove or
    * reorder them: old bytes are then refused, or misread if they are valid for the new record too.
@@ -115,8 +116,7 @@ public interface Codec<T> {
    * of a range, null stands for that lowest value.
    *
    * @throws InvalidArgumentException if a component has another type, or the record contains itself
-   *     or cannot be reached from here: a named module must open its package to {@code
-   *     io.kvorum.api}
+   *     or is not accessible: a named module must open its package to {@code io.kvorum.api}
    */
   static <R extends Record> Codec<R> ofRecord(Class<R> type) {
     Preconditions.notNull(type, "type");
@@ -124,8 +124,8 @@ public interface Codec<T> {
   }
 
   /**
-   * A codec for another type, which is turned into the type of this codec. The order of the bytes
-   * stays the same.
+   * Returns a codec for another type, which is turned into the type of this codec. The order of the
+   * bytes stays the same.
    */
   default <U> Codec<U> as(
       Function<? super T, ? extends U> from, Function<? super U, ? extends T> to) {

@@ -39,7 +39,7 @@ public final class CodecException extends KvException {
     this.key = key.clone();
   }
 
-  /** The stored key, with the prefix of its map; a fresh array. */
+  /** Returns the stored key, with the prefix of its map; a fresh array. */
   public byte[] key() {
     return key.clone();
   }

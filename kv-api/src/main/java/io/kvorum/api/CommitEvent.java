@@ -4,7 +4,7 @@ package io.kvorum.api;
 import java.util.List;
 
 /**
- * One commit, as far as it lies in the range of a {@link ReplicatedKv#watch(KeyRange, long) watch}.
+ * The changes of one commit within the range of a {@link ReplicatedKv#watch(KeyRange, long) watch}.
  *
  * <pre>{@code
  * class Follower implements WatchSubscriber {

@@ -2,8 +2,8 @@
 package io.kvorum.api;
 
 /**
- * Another write or transaction was faster. Nothing was written. Read again, decide again, and then
- * write again.
+ * The write conflicted with another write or transaction. Nothing was written. Read again, decide
+ * again, and then write again.
  *
  * <pre>{@code
  * try {
@@ -26,6 +26,6 @@ public abstract sealed class ConflictException extends KvException
     super(message);
   }
 
-  /** The first key in conflict; a fresh array. */
+  /** Returns the first key in conflict; a fresh array. */
   public abstract byte[] key();
 }

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated number that any number of threads and replicas add to without conflicts. It is a
- * view of one key, so it costs nothing to make. The key holds the bytes of {@link Codec#int64}, and
- * an absent key counts as 0. Thread-safe.
+ * view of one key, so it costs nothing to create. The key holds the bytes of {@link Codec#int64},
+ * and an absent key counts as 0. Thread-safe.
  *
  * <p>Each method is one call of the store, with its deadline and its errors. An add takes effect
  * exactly once. A sum beyond the range of a long is refused with {@link InvalidArgumentException},
@@ -79,15 +79,15 @@ public final class Counter {
   }
 
   /**
-   * The newest number, linearizable. In the body of a transaction the commit checks this read, but
-   * only {@link #get(Transaction)} includes the transaction's own adds.
+   * Returns the newest number, linearizable. In the body of a transaction the commit checks this
+   * read, but only {@link #get(Transaction)} includes the transaction's own adds.
    */
   public long get() {
     return decode(kv.get(key));
   }
 
   /**
-   * The number that a read with these options sees. No transaction checks this read.
+   * Returns the number that a read with these options sees. No transaction checks this read.
    *
    * @since 0.6
    */
@@ -96,8 +96,8 @@ public final class Counter {
   }
 
   /**
-   * The number that a transaction sees, with its own adds. Other adds then conflict with the
-   * transaction.
+   * Returns the number that a transaction sees, with its own adds. Other adds then conflict with
+   * the transaction.
    *
    * @throws InvalidArgumentException if the transaction belongs to another store
    */
@@ -120,8 +120,8 @@ public final class Counter {
   }
 
   /**
-   * A view of this counter for rate limits: the first add opens a window, and the number returns to
-   * 0 when the window ends. A number that exists already keeps its expiry.
+   * Returns a view of this counter for rate limits: the first add opens a window, and the number
+   * returns to 0 when the window ends. A number that exists already keeps its expiry.
    *
    * @param window a time to live, as in {@link Mutation#put(byte[], byte[], Duration)}
    */

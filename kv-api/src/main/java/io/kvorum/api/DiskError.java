@@ -40,7 +40,7 @@ public final class DiskError {
 
   private DiskError() {}
 
-  /** Whether this error, or one of its causes, reports a full disk or quota. */
+  /** Returns whether this error, or one of its causes, reports a full disk or quota. */
   public static boolean isFull(Throwable error) {
     Preconditions.notNull(error, "error");
     for (Throwable t = error; t != null; t = t.getCause()) {
@@ -53,7 +53,8 @@ public final class DiskError {
   }
 
   /**
-   * The reason for the error, with the file if the error names one; never only the name of a file.
+   * Returns the reason for the error, with the file if the error names one; never only the name of
+   * a file.
    */
   public static String reason(Throwable error) {
     Preconditions.notNull(error, "error");

@@ -5,11 +5,11 @@ import java.time.Duration;
 
 /**
  * The disk has less free space than the reserve, so the write was refused. Nothing was written, and
- * reads go on. When space is freed, writes are accepted again without a restart. Deletes of
+ * reads still work. When space is freed, writes are accepted again without a restart. Deletes of
  * replicated keys may use the reserve. They need space before they free any, and are refused if
  * that space is missing.
  *
- * <p>The reserve keeps the disk from running full. A disk that is really full stops the store with
+ * <p>The reserve keeps the disk from filling up. A disk that is really full stops the store with
  * {@link StoreFailedException}.
  *
  * <p>Example: {@link TryLaterException}.
@@ -25,7 +25,7 @@ public final class DiskFullException extends TryLaterException {
     this.retryAfter = retryAfter;
   }
 
-  /** A hint for how long to wait before trying again. */
+  /** Returns a hint for how long to wait before trying again. */
   @Override
   public Duration retryAfter() {
     return retryAfter;

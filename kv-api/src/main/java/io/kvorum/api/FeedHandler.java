@@ -37,7 +37,8 @@ import java.util.stream.Stream;
 public interface FeedHandler<K, V> {
 
   /**
-   * The position that {@link #reload} or {@link #apply} has stored last; 0 to start with a reload.
+   * Returns the position that {@link #reload} or {@link #apply} has stored last; 0 to start with a
+   * reload.
    */
   long position() throws Exception;
 
@@ -52,8 +53,8 @@ public interface FeedHandler<K, V> {
   void reload(Stream<MapChange<K, V>> entries, long position) throws Exception;
 
   /**
-   * Applies one commit, and stores the position. In a store over several groups, a transaction
-   * arrives as one commit for each group, and a {@code clear} may arrive as removals.
+   * Applies one commit, and stores the position. In a sharded store, a transaction arrives as one
+   * commit for each group, and a {@code clear} may arrive as removals.
    *
    * @param changes one for each key. While only other keys change, an empty list arrives every ten
    *     seconds, which keeps the position within the retention

@@ -5,7 +5,7 @@ import java.time.Duration;
 
 /**
  * When a store in {@link SyncMode#NOWAL} flushes its memtables to disk: as soon as one of the
- * bounds is reached, beside reads and writes. The other modes do not use the schedule.
+ * bounds is reached, concurrently with reads and writes. The other modes do not use the schedule.
  *
  * <p>A crash loses the entries that were applied since the last completed flush. The next start
  * replays them from the Raft log. While a flush runs, the same amount may accumulate again; then

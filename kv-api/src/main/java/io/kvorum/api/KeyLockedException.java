@@ -23,7 +23,7 @@ public final class KeyLockedException extends ConflictException {
     this.key = key.clone();
   }
 
-  /** The first locked key that was met; a fresh array. */
+  /** Returns the first locked key that was found; a fresh array. */
   @Override
   public byte[] key() {
     return key.clone();

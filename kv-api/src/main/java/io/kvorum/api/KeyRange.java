@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * List<KeyValue> newestDays = kv.reverseScan(week, 2, ReadOptions.linearizable());
  * }</pre>
  *
- * <p>A range never changes: arrays are copied when it is made and when they are handed out.
+ * <p>A range never changes: arrays are copied when it is created and when they are returned.
  *
  * @param start null: from the first key
  * @param end null: to the last key
@@ -30,28 +30,34 @@ public record KeyRange(byte @Nullable [] start, byte @Nullable [] end) {
     this.end = copy(end);
   }
 
-  /** Every key. */
+  /** Returns the range of all keys. */
   public static KeyRange all() {
     return ALL;
   }
 
-  /** From {@code start}, inclusive, to {@code end}, exclusive; null is no bound. */
+  /**
+   * Returns the range from {@code start}, inclusive, to {@code end}, exclusive; null means
+   * unbounded.
+   */
   public static KeyRange of(byte @Nullable [] start, byte @Nullable [] end) {
     return new KeyRange(start, end);
   }
 
-  /** From {@code start}, inclusive, to the last key; null is the first key. */
+  /** Returns the range from {@code start}, inclusive, to the last key; null is the first key. */
   public static KeyRange from(byte @Nullable [] start) {
     return new KeyRange(start, null);
   }
 
-  /** One key alone. */
+  /** Returns the range that contains only this key. */
   public static KeyRange only(byte[] key) {
     Preconditions.notNull(key, "key");
     return new KeyRange(key, Arrays.copyOf(key, key.length + 1));
   }
 
-  /** Every key that begins with {@code prefix}, the key {@code prefix} itself included. */
+  /**
+   * Returns the range of all keys that begin with {@code prefix}, the key {@code prefix} itself
+   * included.
+   */
   public static KeyRange prefix(byte[] prefix) {
     Preconditions.notNull(prefix, "prefix");
     return new KeyRange(prefix, endOfPrefix(prefix));
@@ -67,20 +73,20 @@ public record KeyRange(byte @Nullable [] start, byte @Nullable [] end) {
     return copy(end);
   }
 
-  /** Whether the key lies in the range. */
+  /** Returns whether the key lies in the range. */
   public boolean contains(byte[] key) {
     Preconditions.notNull(key, "key");
     return (start == null || Arrays.compareUnsigned(start, key) <= 0)
         && (end == null || Arrays.compareUnsigned(key, end) < 0);
   }
 
-  /** Whether no key can lie in the range. */
+  /** Returns whether no key can lie in the range. */
   public boolean isEmpty() {
     return end != null
         && (end.length == 0 || (start != null && Arrays.compareUnsigned(start, end) >= 0));
   }
 
-  /** The keys that lie in both ranges. */
+  /** Returns the keys that lie in both ranges. */
   public KeyRange intersection(KeyRange other) {
     Preconditions.notNull(other, "other");
     return new KeyRange(

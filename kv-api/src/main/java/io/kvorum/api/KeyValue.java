@@ -41,23 +41,23 @@ public record KeyValue(byte[] key, byte[] value, long largeLength) {
     this(key, value, -1);
   }
 
-  /** A key with a large value of this length. */
+  /** Returns a key with a large value of this length. */
   public static KeyValue large(byte[] key, long length) {
     return new KeyValue(key, NOT_HERE, length);
   }
 
-  /** Whether the value is large, so that this entry does not hold its bytes. */
+  /** Returns whether the value is large, so that this entry does not hold its bytes. */
   public boolean isLarge() {
     return largeLength >= 0;
   }
 
-  /** The length of the value in bytes, also for a large value. */
+  /** Returns the length of the value in bytes, also for a large value. */
   public long valueLength() {
     return isLarge() ? largeLength : value.length;
   }
 
   /**
-   * The value.
+   * Returns the value.
    *
    * @throws LargeValueException if it {@link #isLarge}: a large value must not be mistaken for an
    *     empty value
@@ -83,7 +83,7 @@ public record KeyValue(byte[] key, byte[] value, long largeLength) {
     return 31 * Arrays.hashCode(key) + Arrays.hashCode(value) + Long.hashCode(largeLength);
   }
 
-  /** The key in hex and the length of the value: values stay out of logs. */
+  /** Returns the key in hex and the length of the value: values stay out of logs. */
   @Override
   public String toString() {
     return "KeyValue[key="

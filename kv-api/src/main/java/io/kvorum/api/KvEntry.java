@@ -41,7 +41,7 @@ public final class KvEntry<K, V> implements Map.Entry<K, V> {
   }
 
   /**
-   * The key.
+   * Returns the key.
    *
    * @throws CodecException if it cannot be decoded
    */
@@ -54,7 +54,7 @@ public final class KvEntry<K, V> implements Map.Entry<K, V> {
   }
 
   /**
-   * The value.
+   * Returns the value.
    *
    * @throws CodecException if it cannot be decoded
    * @throws LargeValueException if it is a large value
@@ -67,7 +67,7 @@ public final class KvEntry<K, V> implements Map.Entry<K, V> {
     return value;
   }
 
-  /** Whether {@link #getKey} and {@link #getValue} return normally. */
+  /** Returns whether {@link #getKey} and {@link #getValue} return normally. */
   public boolean isReadable() {
     return failure() == null;
   }
@@ -84,8 +84,8 @@ public final class KvEntry<K, V> implements Map.Entry<K, V> {
   }
 
   /**
-   * The version to pass to {@link KvMap#replaceIfVersion} or {@link KvMap#removeIfVersion}: a
-   * short, URL-safe text that also serves as an HTTP ETag.
+   * Returns the version to pass to {@link KvMap#replaceIfVersion} or {@link KvMap#removeIfVersion}:
+   * a short, URL-safe text that also serves as an HTTP ETag.
    *
    * <p>It is a hash of the stored key and value. It changes with any byte of the value, including
    * fields that the codec skips, and is the same on every node. It does not count writes: a value

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A listing is an immutable description. Only {@link #first}, {@link #page}, {@link #stream} and
  * {@link #count} read the store. Unless {@link #with} chooses another read, they are linearizable,
- * and a transaction checks them if its body makes them.
+ * and if the body of a transaction calls them, its commit checks these reads.
  *
  * <pre>{@code
  * // record OrderKey(String customer, LocalDate day, long id) {}
@@ -58,9 +58,10 @@ public final class KvListing<T> {
   }
 
   /**
-   * Only the {@linkplain Codec#ofRecord record keys} whose leading components have exactly these
-   * values. A second call names the components that follow. For keys of {@link Codec#utf8} or
-   * {@link Codec#bytes}, the single argument is a prefix of the key, such as {@code "ann/"}.
+   * Restricts the listing to the {@linkplain Codec#ofRecord record keys} whose leading components
+   * have exactly these values. A second call names the components that follow. For keys of {@link
+   * Codec#utf8} or {@link Codec#bytes}, the single argument is a prefix of the key, such as {@code
+   * "ann/"}.
    *
    * @throws InvalidArgumentException if the components do not fit the key, or the call comes after
    *     {@link #from} or {@link #to}
@@ -86,7 +87,7 @@ public final class KvListing<T> {
     return new KvListing<>(kv, keys.to(components), reverse, reader, toItem);
   }
 
-  /** The same items in the opposite order. */
+  /** Returns the same items in the opposite order. */
   public KvListing<T> reverse() {
     return new KvListing<>(kv, keys, !reverse, reader, toItem);
   }
@@ -116,8 +117,8 @@ public final class KvListing<T> {
   }
 
   /**
-   * The first item; null if there is none. Unlike a page of one item, this call does not look for a
-   * second one, so a transaction does not depend on the items after it.
+   * Returns the first item; null if there is none. Unlike a page of one item, this call does not
+   * look for a second one, so a transaction does not depend on the items after it.
    *
    * @since 0.6
    */
@@ -164,16 +165,16 @@ public final class KvListing<T> {
   }
 
   /**
-   * All items, read from one snapshot as the stream is consumed. The stream need not be closed, and
-   * its memory does not grow with the listing, except {@link #in} a transaction. It throws {@link
-   * ReadTimestampCompactedException} if it is consumed for longer than the store's retention; use
-   * pages for such work.
+   * Returns all items, read from one snapshot as the stream is consumed. The stream need not be
+   * closed, and its memory does not grow with the listing, except {@link #in} a transaction. It
+   * throws {@link ReadTimestampCompactedException} if it is consumed for longer than the store's
+   * retention; use pages for such work.
    */
   public Stream<T> stream() {
     return stored(keys.range()).map(toItem);
   }
 
-  /** The number of items. This call scans all of them, and decodes none. */
+  /** Returns the number of items. This call scans all of them, and decodes none. */
   public long count() {
     return keys.index() != null
         ? stored(keys.range()).count()

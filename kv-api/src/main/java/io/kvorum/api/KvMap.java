@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated map with keys and values of your own types. It is a view of all keys of a {@link
- * ReplicatedKv} that begin with a prefix, so it costs nothing to make, holds nothing in memory, and
- * shows the same entries on every replica.
+ * ReplicatedKv} that begin with a prefix, so it costs nothing to create, holds nothing in memory,
+ * and shows the same entries on every replica.
  *
  * <p>Each method is one call of the store, and keeps the promises that {@link ReplicatedKv} makes
  * for writes, reads, deadlines, errors and threads. {@link #putIfAbsent}, {@link #replace} and
@@ -64,7 +64,7 @@ public final class KvMap<K, V> {
   }
 
   /**
-   * The same map, but each of its writes commits only if the guard still holds at the commit, see
+   * Returns a view of this map whose writes commit only if the guard still holds at the commit, see
    * {@link ReplicatedKv#guardedBy}. {@link #clear} cannot be guarded.
    */
   public KvMap<K, V> guardedBy(Guard guard) {
@@ -112,7 +112,7 @@ public final class KvMap<K, V> {
     return kv instanceof GuardedKv ? tx -> GuardedKv.checkGuards(kv, tx) : null;
   }
 
-  /** The prefix of all its keys in the store. */
+  /** Returns the prefix of all its keys in the store. */
   public String prefix() {
     return Codec.utf8().decode(format.prefix());
   }
@@ -127,8 +127,8 @@ public final class KvMap<K, V> {
   }
 
   /**
-   * A view of this map inside a transaction, which may use other maps too. A {@link #guardedBy
-   * guard} of the map is checked in that transaction, at the map's first write.
+   * Returns a view of this map inside a transaction, which may use other maps too. A {@link
+   * #guardedBy guard} of the map is checked in that transaction, at the map's first write.
    *
    * @throws InvalidArgumentException if the transaction belongs to another store, see {@link
    *     ReplicatedKv#owns}
@@ -138,32 +138,32 @@ public final class KvMap<K, V> {
     return new TransactionMap<>(kv, format, transaction, /* mayRepeatFunctions= */ false);
   }
 
-  /** The newest value, linearizable; null when there is none. */
+  /** Returns the newest value, linearizable, or null if there is none. */
   public @Nullable V get(K key) {
     return get(key, DefaultRead.OPTIONS);
   }
 
-  /** The value that a read with these options sees; null when there is none. */
+  /** Returns the value that a read with these options sees, or null if there is none. */
   public @Nullable V get(K key, ReadOptions options) {
     byte[] stored = format.key(key);
     byte[] found = kv.get(stored, options);
     return found == null ? null : LastRead.decode(format, stored, found);
   }
 
-  /** The newest value, linearizable; {@code otherwise} when there is none. */
+  /** Returns the newest value, linearizable; {@code otherwise} when there is none. */
   public V getOrDefault(K key, V otherwise) {
     V found = get(key);
     return found == null ? otherwise : found;
   }
 
-  /** Whether the key has a value. */
+  /** Returns whether the key has a value. */
   public boolean containsKey(K key) {
     return kv.exists(format.key(key));
   }
 
   /**
-   * The values of these keys, all from one state, in the order of the keys; absent keys are left
-   * out.
+   * Returns the values of these keys, all from one state, in the order of the keys; absent keys are
+   * left out.
    */
   public Map<K, V> getAll(Collection<? extends K> keys) {
     return format.getAll(keys, kv::getAll);
@@ -174,19 +174,21 @@ public final class KvMap<K, V> {
     return format.getAll(keys, stored -> kv.getAll(stored, options));
   }
 
-  /** The newest entry of the key with its version, linearizable; null when there is none. */
+  /**
+   * Returns the newest entry of the key with its version, linearizable, or null if there is none.
+   */
   public @Nullable KvEntry<K, V> getEntry(K key) {
     return format.getEntry(key, kv::getAll);
   }
 
-  /** All entries, as a listing to narrow down and read. */
+  /** Returns all entries, as a listing to narrow down and read. */
   public KvListing<KvEntry<K, V>> entries() {
     return stored(format.range()).map(format::toEntry);
   }
 
   /**
-   * All keys, as a listing to narrow down and read. It decodes no value. A key that cannot be
-   * decoded throws {@link CodecException}; {@link #entries} can list past it.
+   * Returns all keys, as a listing to narrow down and read. It decodes no value. A key that cannot
+   * be decoded throws {@link CodecException}; {@link #entries} can list past it.
    */
   public KvListing<K> keys() {
     return entries().map(KvEntry::getKey);
@@ -398,8 +400,9 @@ public final class KvMap<K, V> {
   }
 
   /**
-   * See {@link TransactionMap#merge}. The function may run more than once. It gets even a mutable
-   * value unrounded, unless it modifies that value in a trial call with a copy.
+   * See {@link TransactionMap#merge}. The function may run more than once. It receives the given
+   * value without any rounding by the codec, even if the value is mutable. The exception is a
+   * function that modifies the value, which a trial call with a copy detects.
    */
   public @Nullable V merge(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
@@ -418,7 +421,7 @@ public final class KvMap<K, V> {
     return transact(map -> map.merge(key, value, function, timeToLive));
   }
 
-  /** When the value expires; empty if there is none, or it never expires. */
+  /** Returns the time at which the value expires; empty if there is none, or it never expires. */
   public Optional<Instant> expiryOf(K key) {
     return kv.expiryOf(format.key(key));
   }
@@ -448,15 +451,18 @@ public final class KvMap<K, V> {
     return new ConcurrentKvMap<>(this);
   }
 
-  /** All entries in the order of their keys, see {@link KvListing#stream} and {@link KvEntry}. */
+  /**
+   * Returns all entries in the order of their keys, see {@link KvListing#stream} and {@link
+   * KvEntry}.
+   */
   public Stream<Map.Entry<K, V>> stream() {
     return stored(format.range()).stream().map(format::toEntry);
   }
 
   /**
-   * As {@link #stream()}, from {@code from}, inclusive, to {@code to}, exclusive; null is no bound.
-   * Null components at the end of a record key stand for the lowest values. Any other key is an
-   * exact bound.
+   * As {@link #stream()}, from {@code from}, inclusive, to {@code to}, exclusive; null means
+   * unbounded. Null components at the end of a record key stand for the lowest values. Any other
+   * key is an exact bound.
    *
    * @deprecated use {@code entries().from(from).to(to).stream()}
    */
@@ -475,13 +481,14 @@ public final class KvMap<K, V> {
     return stored(format.range(from, to)).reverse().stream().map(format::toEntry);
   }
 
-  /** The number of entries. This call scans all of them. */
+  /** Returns the number of entries. This call scans all of them. */
   public long size() {
     return entries().count();
   }
 
   /**
-   * The number of entries from {@code from}, inclusive, to {@code to}, exclusive; null is no bound.
+   * Returns the number of entries from {@code from}, inclusive, to {@code to}, exclusive; null
+   * means unbounded.
    *
    * @deprecated use {@code entries().from(from).to(to).count()}
    */

@@ -31,25 +31,26 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A copy of a {@link KvMap} in memory that follows the store, for data that is read far more often
- * than it changes, such as a configuration. A read costs as much as one of a sorted map.
+ * than it changes, such as a configuration. A read costs as much as a lookup in a sorted map.
  *
  * <p><b>Complete.</b> A mirror is complete when {@link KvMap#mirror} returns it. It stays so when
- * the leader changes, when connections break, and when the store has forgotten what came meanwhile.
+ * the leader changes, when connections break, and when the store no longer retains the commits that
+ * the mirror has missed.
  *
- * <p><b>As new as it says.</b> A mirror is a little behind, usually by milliseconds. {@link #age}
- * tells how much at most, also while its replica is cut off. To see a write of your own, {@link
- * #await} its timestamp. The changes of one commit appear one after the other.
+ * <p><b>Known staleness.</b> A mirror lags behind the store, usually by milliseconds. {@link #age}
+ * returns an upper bound of that lag, even while its replica is disconnected. To see a write of
+ * your own, {@link #await} its timestamp. The changes of one commit appear one after the other.
  *
  * <p><b>Bounded.</b> While the map has more entries than the limit, every read throws {@link
  * OverloadedException}.
  *
- * <p><b>It follows or fails.</b> Reads throw while the replica refuses the mirror's watch, the
- * replica has failed, or a commit cannot be applied. The mirror keeps trying, and answers again
- * once it follows. While its replica is only cut off or closed, it answers, and its age grows. A
- * mirror of a closed node or client takes no thread until {@link #moveTo}.
+ * <p><b>Failures.</b> Reads throw while the replica refuses the mirror's watch, the replica has
+ * failed, or a commit cannot be applied. The mirror keeps retrying, and serves reads again once it
+ * receives updates. While its replica is only disconnected or closed, it still serves reads, and
+ * its age grows. A mirror of a closed node or client takes no thread until {@link #moveTo}.
  *
  * <p>All readers share the values, so do not change them. If a value cannot be decoded, or is a
- * large one, a read of its key throws the same exception as {@link KvMap#get}.
+ * large value, a read of its key throws the same exception as {@link KvMap#get}.
  *
  * <pre>{@code
  * KvMirror<String, Long> mirror = prices.mirror(100_000, Duration.ofSeconds(30));
@@ -70,15 +71,15 @@ public final class KvMirror<K, V> implements AutoCloseable {
   /** After this wait a commit may be of another group, while that of the map is quiet. */
   private static final long NUDGE_MILLIS = 50;
 
-  /** Hears of changes. */
+  /** Receives the changes of a mirror. */
   @FunctionalInterface
   public interface Listener<K, V> {
 
     /**
      * Called for each change of a key's value, in commit order, once the mirror shows it. A write
-     * is no change if its bytes are the same, or if its value is equal both by {@code equals} and
-     * in all fields. The mirror blocks until this returns. Anything thrown goes to the handler of
-     * uncaught exceptions, which on a node's threads only logs it. The mirror continues.
+     * does not count as a change if its bytes are the same, or if its value is equal both by {@code
+     * equals} and in all fields. The mirror blocks until this returns. Anything thrown goes to the
+     * handler of uncaught exceptions, which on a node's threads only logs it. The mirror continues.
      *
      * @param before the last readable value since the key was added; null if there is none
      * @param now null only if the key was deleted or has expired
@@ -143,42 +144,42 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   // ---- reads ---------------------------------------------------------------------------------
 
-  /** The value; null when there is none. */
+  /** Returns the value, or null if there is none. */
   public @Nullable V get(K key) {
     checkReadable();
     MirroredEntries.Mirrored<V> found = entries.get(map.format().key(key));
     return found == null ? null : found.read();
   }
 
-  /** The value; the other one when there is none. */
+  /** Returns the value, or the given default if there is none. */
   public V getOrDefault(K key, V otherwise) {
     V found = get(key);
     return found == null ? otherwise : found;
   }
 
-  /** Whether the key has a value. */
+  /** Returns whether the key has a value. */
   public boolean containsKey(K key) {
     checkReadable();
     return entries.get(map.format().key(key)) != null;
   }
 
-  /** How many entries there are; it costs nothing. */
+  /** Returns the number of entries, without scanning them. */
   public int size() {
     checkReadable();
     return entries.size();
   }
 
   /**
-   * All entries in the order of their keys; changes may appear while the stream goes on. An
-   * unreadable entry throws from its own {@code getKey} or {@code getValue}.
+   * Returns all entries in the order of their keys; changes may appear while the stream is
+   * consumed. An unreadable entry throws from its own {@code getKey} or {@code getValue}.
    */
   public Stream<Map.Entry<K, V>> stream() {
     return stream(null, null);
   }
 
   /**
-   * As {@link #stream()}, from one key to another, without that one; null is no bound. Null
-   * components at the end of a record key stand for the lowest values.
+   * As {@link #stream()}, from {@code from}, inclusive, to {@code to}, exclusive; null means
+   * unbounded. Null components at the end of a record key stand for the lowest values.
    */
   public Stream<Map.Entry<K, V>> stream(@Nullable K from, @Nullable K to) {
     checkReadable();
@@ -200,14 +201,15 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   // ---- how new it is -------------------------------------------------------------------------
 
-  /** The mirror shows all commits up to this timestamp. */
+  /** Returns the timestamp up to which the mirror shows all commits. */
   public long timestamp() {
     return timestamp;
   }
 
   /**
-   * How old the mirror is at most: it shows every write that was acknowledged longer ago than this,
-   * by whichever replica. It is a second or two as long as the store can be reached.
+   * Returns an upper bound of the mirror's staleness. The mirror shows every write that any replica
+   * acknowledged longer ago than this. The age is a second or two as long as the store can be
+   * reached.
    */
   public Duration age() {
     return Duration.ofNanos(System.nanoTime() - freshNanos);
@@ -216,8 +218,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
   /**
    * Waits until the mirror shows a commit.
    *
-   * @param commitTs as {@link Commit#timestamp} tells it
-   * @throws UnavailableException if it does not in time
+   * @param commitTs the {@link Commit#timestamp} of the commit
+   * @throws UnavailableException if the mirror does not show the commit in time
    */
   public void await(long commitTs, Duration timeout) {
     StackReserve.check();
@@ -260,9 +262,9 @@ public final class KvMirror<K, V> implements AutoCloseable {
   }
 
   /**
-   * The store has told its newest timestamp.
+   * Records the newest timestamp that the store has reported.
    *
-   * @param askedNanos before it was asked for
+   * @param askedNanos the time just before the request was sent
    */
   synchronized void answered(MirrorThreads asker, long newest, long askedNanos) {
     // An earlier question stays open until the copy has come that far.
@@ -289,16 +291,16 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   // ---- changes -------------------------------------------------------------------------------
 
-  /** Adds a listener for what changes from now on. */
+  /** Adds a listener for future changes. */
   public void onChange(Listener<K, V> listener) {
     Preconditions.notNull(listener, "listener");
     listeners.add(listener);
   }
 
   /**
-   * Tells a listener every present entry as a new one, in the calling thread, and then adds it as
-   * {@link #onChange} does. No change is missed or reported twice; the mirror blocks meanwhile.
-   * Throws as a read does, and then adds nothing.
+   * Reports every existing entry to a listener as a new entry, in the calling thread, and then adds
+   * the listener as {@link #onChange} does. No change is missed or reported twice; the mirror
+   * blocks meanwhile. Throws the same exceptions as a read; the listener is then not added.
    */
   public void replayAndListen(Listener<K, V> listener) {
     StackReserve.check();
@@ -311,8 +313,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
   }
 
   /**
-   * Removes a listener, once for each time it was added. A change that is being told may still
-   * reach it. Does nothing if it is not there.
+   * Removes one registration of a listener. A change that is already being delivered may still
+   * reach it. Does nothing if the listener is not registered.
    */
   public void removeListener(Listener<K, V> listener) {
     Preconditions.notNull(listener, "listener");
@@ -344,8 +346,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   /**
    * Follows the same map at another replica from now on, for example at a node of this process that
-   * was closed and opened again. Nothing is loaded anew unless the store has forgotten too much, or
-   * is another one.
+   * was closed and opened again. The entries are reloaded only if the store no longer retains the
+   * missed commits, or is a different store.
    */
   public void moveTo(KvMap<K, V> other) {
     StackReserve.check();
@@ -367,7 +369,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     }
   }
 
-  /** Ends it. What it shows stays as it is, and its {@link #age} grows. */
+  /** Stops updating the mirror. Its entries stay as they are, and its {@link #age} grows. */
   @Override
   public void close() {
     StackReserve.check();

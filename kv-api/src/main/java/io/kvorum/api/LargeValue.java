@@ -23,10 +23,10 @@ import java.io.InputStream;
  */
 public abstract class LargeValue extends InputStream {
 
-  /** The length of the whole value, in bytes. */
+  /** Returns the length of the whole value, in bytes. */
   public abstract long length();
 
-  /** Idempotent. */
+  /** Closes the stream. Idempotent. */
   @Override
   public abstract void close();
 }

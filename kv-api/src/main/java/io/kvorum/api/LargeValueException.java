@@ -32,7 +32,7 @@ public final class LargeValueException extends KvException {
     this.length = length;
   }
 
-  /** The length of the value, in bytes. */
+  /** Returns the length of the value, in bytes. */
   public long length() {
     return length;
   }

@@ -43,8 +43,9 @@ public final class LockBusyException extends UnavailableException {
   }
 
   /**
-   * The nodes or clients that held the lock just after the wait; of an election, the candidate that
-   * led. Empty if the lock had become free, or the store did not tell within a second.
+   * Returns the nodes or clients that held the lock just after the wait; for an election, the
+   * candidate that was the leader. Empty if the lock had become free, or the store did not answer
+   * within a second.
    */
   public List<String> holders() {
     return List.of(holders);

@@ -13,7 +13,7 @@ public final class LockLostException extends ConflictException {
 
   private final byte[] key;
 
-  /** For the lock with this name, which is stored under this key. */
+  /** Creates the exception for the lock with this name, which is stored under this key. */
   public LockLostException(String name, byte[] key) {
     super(
         "the lock \""

@@ -12,7 +12,7 @@ package io.kvorum.api;
  */
 public record LogPosition(long term, long index) implements Comparable<LogPosition> {
 
-  /** Before the first entry. */
+  /** The position before the first entry. */
   public static final LogPosition NONE = new LogPosition(0, -1);
 
   public LogPosition {
@@ -27,7 +27,7 @@ public record LogPosition(long term, long index) implements Comparable<LogPositi
     }
   }
 
-  /** Whether this entry comes after the other one. */
+  /** Returns whether this entry comes after the other one. */
   public boolean isAfter(LogPosition other) {
     return compareTo(other) > 0;
   }

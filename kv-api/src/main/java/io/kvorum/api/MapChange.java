@@ -29,24 +29,24 @@ public final class MapChange<K, V> {
     return new MapChange<>(format, key, null, 0);
   }
 
-  /** The key. Throws as {@link KvEntry#getKey} does. */
+  /** Returns the key. Throws as {@link KvEntry#getKey} does. */
   public K key() {
     return format.toKey(key);
   }
 
-  /** The new value; null for a removal. Throws as {@link KvEntry#getValue} does. */
+  /** Returns the new value; null for a removal. Throws as {@link KvEntry#getValue} does. */
   public @Nullable V value() {
     return written == null ? null : written.getValue();
   }
 
-  /** Whether the key was removed. It may have been absent before. */
+  /** Returns whether the key was removed. It may have been absent before. */
   public boolean isRemoval() {
     return written == null;
   }
 
   /**
-   * Whether {@link #key} and {@link #value} return normally. A handler that lets their exception
-   * escape is retried, so its feed stays at this commit.
+   * Returns whether {@link #key} and {@link #value} return normally. A handler that lets their
+   * exception escape is retried, so its feed stays at this commit.
    */
   public boolean isReadable() {
     try {
@@ -57,7 +57,10 @@ public final class MapChange<K, V> {
     }
   }
 
-  /** When the value expires, if it does. An expiry is not a commit, so no removal follows. */
+  /**
+   * Returns the time at which the value expires, if it does. An expiry is not a commit, so no
+   * removal follows.
+   */
   public Optional<Instant> expiry() {
     return MapFormat.expiry(expireAt);
   }

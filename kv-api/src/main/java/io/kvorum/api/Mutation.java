@@ -21,7 +21,7 @@ public sealed interface Mutation permits Mutation.Put, Mutation.Delete {
   /** The longest time to live, in years. */
   int LONGEST_LIFE_YEARS = 1_000;
 
-  /** The key that changes. */
+  /** Returns the key that changes. */
   byte[] key();
 
   /** Writes a value that never expires. */
@@ -84,8 +84,8 @@ public sealed interface Mutation permits Mutation.Put, Mutation.Delete {
     }
 
     /**
-     * The timestamp from which the value is invisible if it commits at {@code commitTs}; 0 for
-     * never.
+     * Returns the timestamp from which the value is invisible if it commits at {@code commitTs}; 0
+     * for never.
      */
     public long expireAt(long commitTs) {
       if (timeToLiveMillis == 0) {

@@ -22,7 +22,7 @@ public interface MvccCursor extends AutoCloseable {
   boolean next();
 
   /**
-   * The read timestamp: the cursor shows all commits up to it and none above. A {@link
+   * Returns the read timestamp: the cursor shows all commits up to it and none above. A {@link
    * ReplicatedKv#watch(KeyRange, long) watch} after this timestamp continues without a gap. A
    * third-party cursor may throw UnsupportedOperationException.
    */
@@ -30,43 +30,43 @@ public interface MvccCursor extends AutoCloseable {
     throw new UnsupportedOperationException("this cursor does not report its read timestamp");
   }
 
-  /** The current key, in a fresh array. */
+  /** Returns the current key, in a fresh array. */
   byte[] key();
 
   /**
-   * The current value, in a fresh array.
+   * Returns the current value, in a fresh array.
    *
    * @throws LargeValueException if it {@link #isLarge}
    */
   byte[] value();
 
-  /** Whether the current value is large. A large value is not loaded into an array. */
+  /** Returns whether the current value is large. A large value is not loaded into an array. */
   default boolean isLarge() {
     return false;
   }
 
-  /** The length of the current value, in bytes. */
+  /** Returns the length of the current value, in bytes. */
   default long valueLength() {
     return value().length;
   }
 
-  /** The current key and value; for a large value, without its bytes. */
+  /** Returns the current key and value; for a large value, without its bytes. */
   default KeyValue entry() {
     return isLarge() ? KeyValue.large(key(), valueLength()) : new KeyValue(key(), value());
   }
 
-  /** The commit timestamp of the current version. */
+  /** Returns the commit timestamp of the current version. */
   long commitTs();
 
   /**
-   * The timestamp from which the current value is invisible; 0 for never. A third-party cursor may
+   * Returns the timestamp at which the current value expires; 0 for never. A third-party cursor may
    * throw UnsupportedOperationException.
    */
   default long expireAt() {
     throw new UnsupportedOperationException("this cursor does not report when a value expires");
   }
 
-  /** Idempotent. */
+  /** Closes the cursor. Idempotent. */
   @Override
   void close();
 }

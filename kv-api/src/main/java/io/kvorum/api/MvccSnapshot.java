@@ -32,13 +32,13 @@ public interface MvccSnapshot extends AutoCloseable {
    */
   void writeTo(OutputStream out);
 
-  /** The store's {@code lastCommitTs} at that point in time. */
+  /** Returns the store's {@code lastCommitTs} at that point in time. */
   long lastCommitTs();
 
-  /** The store's {@code appliedPosition} at that point in time. */
+  /** Returns the store's {@code appliedPosition} at that point in time. */
   LogPosition appliedPosition();
 
-  /** Idempotent. */
+  /** Releases the snapshot. Idempotent. */
   @Override
   void close();
 }

@@ -66,12 +66,17 @@ public interface MvccStore extends AutoCloseable {
 
   // ---- without timestamps: for what needs no old versions ---------------------------------------
 
-  /** The value that was written last; null when there is none. Leaves out values that expire. */
+  /**
+   * Returns the value that was written last, or null if there is none. Leaves out values that
+   * expire.
+   */
   default byte @Nullable [] get(byte[] key) {
     return getAt(key, LATEST);
   }
 
-  /** The first {@code limit} keys with their values as {@link #get} shows them, ascending. */
+  /**
+   * Returns the first {@code limit} keys with their values as {@link #get} shows them, ascending.
+   */
   default List<KeyValue> scan(KeyRange range, int limit) {
     return scanAt(range, limit, LATEST);
   }
@@ -92,7 +97,7 @@ public interface MvccStore extends AutoCloseable {
    * show the timestamp. The versions of an earlier series stay until the next {@link #compact}.
    *
    * <p>A third-party store must override this method and {@link #delete}, or delegate them. The
-   * default takes a new timestamp each time, and is not safe beside other writers.
+   * default takes a new timestamp each time, and is not safe with concurrent writers.
    */
   default void put(byte[] key, byte[] value) {
     putAt(key, value, nextTs(), 0);
@@ -122,7 +127,7 @@ public interface MvccStore extends AutoCloseable {
   byte @Nullable [] getAt(byte[] key, long ts);
 
   /**
-   * Tells whether a value is visible at {@code ts}.
+   * Returns whether a value is visible at {@code ts}.
    *
    * @throws ReadTimestampCompactedException if {@code ts < minRetainedTs()}
    */
@@ -150,24 +155,24 @@ public interface MvccStore extends AutoCloseable {
   MvccCursor openCursor(KeyRange range, long ts, boolean reverse);
 
   /**
-   * The commit timestamp of the key's newest version, tombstones and expired versions included;
-   * empty when it has none. Not subject to the watermark.
+   * Returns the commit timestamp of the key's newest version, tombstones and expired versions
+   * included; empty when it has none. Not subject to the watermark.
    */
   OptionalLong latestCommitTs(byte[] key);
 
   /**
-   * The highest commit timestamp written so far; 0 in a new store. All writes up to it are visible,
-   * so a read at this timestamp can be repeated, as long as no caller writes at or below it. A
-   * write under way may be visible before this value rises.
+   * Returns the highest commit timestamp written so far; 0 in a new store. All writes up to it are
+   * visible, so a read at this timestamp can be repeated, as long as no caller writes at or below
+   * it. A write under way may be visible before this value rises.
    */
   long lastCommitTs();
 
-  /** The watermark: the lowest timestamp that can be read. */
+  /** Returns the watermark: the lowest timestamp that can be read. */
   long minRetainedTs();
 
   /**
-   * The number of writes that were refused with a conflict since the store was opened: a copy, by
-   * class.
+   * Returns the number of writes that were refused with a conflict since the store was opened: a
+   * copy, by class.
    */
   Map<ConflictClass, Long> writeConflictCounts();
 
@@ -256,10 +261,10 @@ public interface MvccStore extends AutoCloseable {
   /**
    * Raises the watermark to {@code minTs}, durably, then deletes all versions that no read at or
    * above it can see. Of each key these are all versions at or below {@code minTs} except the
-   * newest, and the newest one too if it is a tombstone or expired at {@code minTs}. Runs beside
-   * reads and writes, in small batches, at a cost that depends on the amount of garbage. A lower
-   * target does nothing. An equal target finishes the work that a crash, a cancel or {@link
-   * #setMinRetainedTs} has left.
+   * newest, and the newest one too if it is a tombstone or expired at {@code minTs}. Runs
+   * concurrently with reads and writes, in small batches, at a cost that depends on the amount of
+   * garbage. A lower target does nothing. An equal target finishes the work that a crash, a cancel
+   * or {@link #setMinRetainedTs} has left.
    *
    * @throws CancelledException when {@code cancel} says so, between two batches; the next call
    *     continues
@@ -284,7 +289,7 @@ public interface MvccStore extends AutoCloseable {
    */
   void restore(InputStream in);
 
-  /** How durable writes of the raft family are; fixed when the store was opened. */
+  /** Returns how durable writes of the raft family are; fixed when the store was opened. */
   SyncMode syncMode();
 
   /**

@@ -28,8 +28,8 @@ public final class OutcomeUnknownException extends KvException {
   }
 
   /**
-   * The id of the write, for {@link ReplicatedKv#outcomeOf}; present when a replica or a client of
-   * this process threw this for a single commit.
+   * Returns the id of the write, for {@link ReplicatedKv#outcomeOf}; present if a replica or client
+   * in this process threw this exception for a single commit.
    */
   public Optional<RequestId> requestId() {
     return Optional.ofNullable(requestId);

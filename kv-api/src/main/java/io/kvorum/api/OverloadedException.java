@@ -4,7 +4,7 @@ package io.kvorum.api;
 import java.time.Duration;
 
 /**
- * Too much is in flight on this node. Nothing was written. Wait, then try again.
+ * This node has too much work in flight. Nothing was written. Wait, then try again.
  *
  * <p>Example: {@link TryLaterException}.
  */
@@ -19,7 +19,7 @@ public final class OverloadedException extends TryLaterException {
     this.retryAfter = retryAfter;
   }
 
-  /** A hint for how long to wait before trying again. */
+  /** Returns a hint for how long to wait before trying again. */
   @Override
   public Duration retryAfter() {
     return retryAfter;

@@ -29,7 +29,7 @@ public interface RaftBatch extends AutoCloseable {
   byte @Nullable [] getAt(byte[] key, long ts);
 
   /**
-   * The timestamp from which the value that is visible at {@code ts} is invisible, the batch's own
+   * Returns the expiry timestamp of the value that is visible at {@code ts}, the batch's own
    * earlier writes included; 0 if it never expires, or there is none. A third-party batch may throw
    * UnsupportedOperationException.
    */
@@ -44,15 +44,15 @@ public interface RaftBatch extends AutoCloseable {
   long lastCommitTs();
 
   /**
-   * About how much memory the batch holds, in bytes, including the old versions that it moves.
-   * Commit the batch before this number grows large.
+   * Returns approximately how much memory the batch holds, in bytes, including the old versions
+   * that it moves. Commit the batch before this number grows large.
    */
   long approximateBytes();
 
   /**
-   * Says which keys later calls will touch, so that the store may read them ahead. Changes nothing
-   * but the time that those calls take and {@link #approximateBytes()}. The store reads only a
-   * bounded amount ahead. A bad key is refused not here, but by the call that uses it.
+   * Declares which keys later calls will touch, so that the store may read them ahead. Changes
+   * nothing but the time that those calls take and {@link #approximateBytes()}. The store reads
+   * only a bounded amount ahead. A bad key is refused not here, but by the call that uses it.
    */
   void prefetch(List<byte[]> keys);
 
@@ -78,11 +78,11 @@ public interface RaftBatch extends AutoCloseable {
   void deletePrefixAtRaft(byte[] prefix, byte @Nullable [] excludePrefix, long commitTs);
 
   /**
-   * Finds the first conflict of a transaction. A conflict is a value here, not an exception,
-   * because every replica meets every conflict. Checks the arguments, then the written keys, then
-   * the keys that were read, as {@link #applyMutationsRaft} does. A value that could be read at
-   * {@code startTs} and has expired at {@code commitTs} is a conflict, too. Writes nothing, and
-   * counts the conflict.
+   * Finds the first conflict of a transaction. A conflict is returned, not thrown, because every
+   * replica encounters every conflict. Checks the arguments, then the written keys, then the keys
+   * that were read, as {@link #applyMutationsRaft} does. A value that could be read at {@code
+   * startTs} and has expired at {@code commitTs} is a conflict, too. Writes nothing, and counts the
+   * conflict.
    *
    * @param startTs at or above {@link #minRetainedTs}: below the watermark, dead keys may be gone
    *     without a trace
@@ -101,10 +101,10 @@ public interface RaftBatch extends AutoCloseable {
   record Conflict(ConflictKind kind, byte[] key) {}
 
   /**
-   * The first key of the range that has changed since {@code ts}, or has expired at {@code until};
-   * null when there is none. A key has changed if its {@link #latestCommitTs} is above {@code ts},
-   * tombstones and the batch's own writes included. Costs a step for every key of the range up to
-   * the first changed key, live or dead, but none for older versions.
+   * Returns the first key of the range that has changed since {@code ts}, or has expired at {@code
+   * until}, or null if there is none. A key has changed if its {@link #latestCommitTs} is above
+   * {@code ts}, tombstones and the batch's own writes included. Costs a step for every key of the
+   * range up to the first changed key, live or dead, but none for older versions.
    *
    * @param ts at or above {@link #minRetainedTs}: below the watermark, dead keys may be gone
    *     without a trace
@@ -122,15 +122,17 @@ public interface RaftBatch extends AutoCloseable {
    */
   void advanceTo(long commitTs);
 
-  /** The watermark, the batch's own {@link #setMinRetainedTs} included. */
+  /** Returns the watermark, the batch's own {@link #setMinRetainedTs} included. */
   long minRetainedTs();
 
-  /** As {@link MvccStore#setMinRetainedTs}, into the batch: in force for its later calls. */
+  /** As {@link MvccStore#setMinRetainedTs}, into the batch: it applies to its later calls. */
   void setMinRetainedTs(long ts);
 
   // ---- state records: see CheckpointableStore ----------------------------------------------
 
-  /** The value of a state record, the batch's own writes included; null when there is none. */
+  /**
+   * Returns the value of a state record, the batch's own writes included, or null if there is none.
+   */
   byte @Nullable [] getRecord(byte[] key);
 
   /**
@@ -152,8 +154,8 @@ public interface RaftBatch extends AutoCloseable {
   void deleteRecords(KeyRange range);
 
   /**
-   * The first {@code limit} state records of the range, ascending, the batch's own writes included.
-   * Empty when {@code limit <= 0} or the range is empty or inverted.
+   * Returns the first {@code limit} state records of the range, ascending, the batch's own writes
+   * included. Empty when {@code limit <= 0} or the range is empty or inverted.
    */
   List<KeyValue> scanRecords(KeyRange range, int limit);
 

@@ -32,22 +32,22 @@ import java.time.Duration;
  */
 public sealed interface ReadOptions {
 
-  /** The default. */
+  /** Returns the options of a linearizable read, which is the default. */
   static ReadOptions linearizable() {
     return Linearizable.INSTANCE;
   }
 
   /**
-   * A leader-lease read. It is linearizable as long as the assumptions below hold, and sends no
-   * message while the leader lease lasts. The leader lease is unrelated to the {@code Lease} of
-   * locks. It comes from a majority of the replicas: each promises to support no other leader for a
-   * fraction of its election timeout.
+   * Returns the options of a leader-lease read. It is linearizable as long as the assumptions below
+   * hold, and sends no message while the leader lease lasts. The leader lease is unrelated to the
+   * {@code Lease} of locks. It comes from a majority of the replicas: each promises to support no
+   * other leader for a fraction of its election timeout.
    *
    * <p>This read makes assumptions that {@link #linearizable()} does not need. The monotonic clocks
-   * of two hosts differ in rate by less than a quarter, and go on while a process is paused. No
-   * replica is restarted with a shorter election timeout before the longer timeout has passed. All
-   * replicas run 0.4 or later. If one of these assumptions fails, a read may miss writes that a new
-   * leader has just acknowledged.
+   * of two hosts differ in rate by less than a quarter, and keep running while a process is paused.
+   * No replica is restarted with a shorter election timeout before the longer timeout has passed.
+   * All replicas run 0.4 or later. If one of these assumptions fails, a read may miss writes that a
+   * new leader has just acknowledged.
    */
   static ReadOptions lease() {
     return Lease.INSTANCE;

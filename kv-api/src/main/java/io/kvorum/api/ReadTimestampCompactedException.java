@@ -34,7 +34,7 @@ public final class ReadTimestampCompactedException extends KvException {
     this.oldestReadable = oldestReadable;
   }
 
-  /** The lowest timestamp above the refused timestamp that can be read now. */
+  /** Returns the lowest timestamp above the refused timestamp that can be read now. */
   public long oldestReadable() {
     return oldestReadable;
   }

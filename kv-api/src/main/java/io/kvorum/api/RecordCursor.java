@@ -23,13 +23,13 @@ public interface RecordCursor extends AutoCloseable {
    */
   boolean next();
 
-  /** The key of the current record, in a fresh array. */
+  /** Returns the key of the current record, in a fresh array. */
   byte[] key();
 
-  /** The value of the current record, in a fresh array. */
+  /** Returns the value of the current record, in a fresh array. */
   byte[] value();
 
-  /** Idempotent. */
+  /** Closes the cursor. Idempotent. */
   @Override
   void close();
 }

@@ -157,9 +157,9 @@ public interface ReplicatedKv {
    * Writes a value of any length, read from a stream to its end. The value is sent in chunks of up
    * to 4 MiB, one after the other, and becomes visible as a whole with the returned commit. A value
    * of up to just under a MiB is written as by {@link #put(byte[], byte[])}. A longer value is a
-   * <i>large value</i>: {@link #openStream} reads it, and {@link #get} only tells its length.
+   * <i>large value</i>: {@link #openStream} reads it, and {@link #get} only reports its length.
    *
-   * <p>The timeout counts for each chunk, and for the last step that makes the value visible, not
+   * <p>The timeout applies to each chunk, and for the last step that makes the value visible, not
    * for the whole call. When too many writes are in flight, a chunk waits, within its timeout. If
    * the stream fails or a chunk is not accepted in time, nothing becomes visible. The chunks that
    * were sent are deleted, after ten minutes without progress at the latest, by default. Each
@@ -194,11 +194,11 @@ public interface ReplicatedKv {
    *
    * <p>The commit also checks the reads that the body makes through this store, or a map or counter
    * of it. Such a read shows committed data, without the transaction's own writes. An asynchronous
-   * read, a cursor or a stream counts if the body's thread began it, and as far as it has come when
-   * the body ends. These are not checked: a read that names its {@link ReadOptions}, a read that
-   * another thread begins, a page whose token was made outside the run, a mirror and a watch. If a
-   * run writes nothing and must be repeated, the checked reads use the snapshot of the next run; a
-   * scan across groups then needs all groups.
+   * read, a cursor or a stream counts if the body's thread began it, up to the point that it has
+   * reached when the body ends. These are not checked: a read that names its {@link ReadOptions}, a
+   * read that another thread begins, a page whose token was made outside the run, a mirror and a
+   * watch. If a run writes nothing and must be repeated, the checked reads use the snapshot of the
+   * next run; a scan across groups then needs all groups.
    *
    * <p>A body that writes nothing costs no log entry. A body that throws ends the transaction,
    * writes nothing, and the caller gets the same throwable: an exception, checked or not, or an
@@ -224,8 +224,8 @@ public interface ReplicatedKv {
    *
    * <p>The group keeps an <i>outcome record</i> for each node or client that writes; this record
    * makes writes exactly-once. The record holds outcomes in doubt while that node or client is
-   * alive, and by default for an hour after its last sign of life. This is true for a killed
-   * process, too. An outage of the group does not count towards that hour. A node's setting {@code
+   * alive, and by default for an hour after it was last active. This is true for a killed process,
+   * too. An outage of the group does not count towards that hour. A node's setting {@code
    * outcomeTimeToLive} changes this time. After more than a hundred thousand later writes a process
    * may forget older outcomes. {@code Forgotten} does not mean that nothing was written.
    *
@@ -234,24 +234,26 @@ public interface ReplicatedKv {
    */
   RequestOutcome outcomeOf(RequestId id);
 
-  /** The newest value, linearizable; null when there is none. */
+  /** Returns the newest value, linearizable, or null if there is none. */
   default byte @Nullable [] get(byte[] key) {
     return get(key, DefaultRead.OPTIONS);
   }
 
   /**
-   * The value that a read with these options sees; null when there is none.
+   * Returns the value that a read with these options sees, or null if there is none.
    *
    * @throws LargeValueException if it is a large value, see {@link #openStream}
    */
   byte @Nullable [] get(byte[] key, ReadOptions options);
 
-  /** Whether the key has a value, linearizable; a large value counts, too. */
+  /** Returns whether the key has a value, linearizable; a large value counts, too. */
   default boolean exists(byte[] key) {
     return exists(key, DefaultRead.OPTIONS);
   }
 
-  /** Whether a read with these options sees a value of the key; a large value counts, too. */
+  /**
+   * Returns whether a read with these options sees a value of the key; a large value counts, too.
+   */
   default boolean exists(byte[] key, ReadOptions options) {
     try {
       return get(key, options) != null;
@@ -261,8 +263,9 @@ public interface ReplicatedKv {
   }
 
   /**
-   * When the value of a key expires, by the clock of the group; linearizable. Empty if the key has
-   * no value, or its value never expires. {@link Update#expireAfter} changes the expiry.
+   * Returns the time at which the value of a key expires, by the clock of the group; linearizable.
+   * Empty if the key has no value, or its value never expires. {@link Update#expireAfter} changes
+   * the expiry.
    */
   default Optional<Instant> expiryOf(byte[] key) {
     try (MvccCursor cursor = CallCursor.of(openCursor(KeyRange.only(key)))) {
@@ -270,14 +273,14 @@ public interface ReplicatedKv {
     }
   }
 
-  /** The newest values of these keys, all from one linearizable state. */
+  /** Returns the newest values of these keys, all from one linearizable state. */
   default List<KeyValue> getAll(Collection<byte[]> keys) {
     return getAll(keys, DefaultRead.OPTIONS);
   }
 
   /**
-   * The values of these keys, all from the state that the read sees, in the order of the keys. A
-   * key without a value is left out. The entry of a large value holds its length only.
+   * Returns the values of these keys, all from the state that the read sees, in the order of the
+   * keys. A key without a value is left out. The entry of a large value holds its length only.
    */
   default List<KeyValue> getAll(Collection<byte[]> keys, ReadOptions options) {
     Preconditions.notNull(keys, "keys");
@@ -297,14 +300,17 @@ public interface ReplicatedKv {
     return found;
   }
 
-  /** The timestamp of the newest state, linearizable, see {@link #readTimestamp(ReadOptions)}. */
+  /**
+   * Returns the timestamp of the newest state, linearizable, see {@link
+   * #readTimestamp(ReadOptions)}.
+   */
   default long readTimestamp() {
     return readTimestamp(ReadOptions.linearizable());
   }
 
   /**
-   * The read timestamp that a read with these options would use now. Any number of reads with
-   * {@link ReadOptions#at} then see this one state, and a {@link #watch(KeyRange, long) watch}
+   * Returns the read timestamp that a read with these options would use now. Any number of reads
+   * with {@link ReadOptions#at} then see this one state, and a {@link #watch(KeyRange, long) watch}
    * after the timestamp continues from that state without a gap.
    */
   default long readTimestamp(ReadOptions options) {
@@ -315,9 +321,9 @@ public interface ReplicatedKv {
   }
 
   /**
-   * As {@link #readTimestamp(ReadOptions)}, for reads and watches within a range. In a store over
-   * several groups this call needs only the groups that hold the range, and promises nothing about
-   * other keys.
+   * As {@link #readTimestamp(ReadOptions)}, for reads and watches within a range. In a sharded
+   * store this call needs only the groups that hold the range, and promises nothing about other
+   * keys.
    */
   default long readTimestamp(KeyRange range, ReadOptions options) {
     Preconditions.notNull(range, "range");
@@ -333,37 +339,41 @@ public interface ReplicatedKv {
         : transactAsync(Transaction::readTimestamp);
   }
 
-  /** The newest value as a stream, linearizable; null when there is none. */
+  /** Returns the newest value as a stream, linearizable, or null if there is none. */
   default @Nullable LargeValue openStream(byte[] key) {
     return openStream(key, DefaultRead.OPTIONS);
   }
 
   /**
-   * Opens the value that a read with these options sees, of any length; null when there is none.
-   * The caller must close the stream. The timeout counts for the opening only.
+   * Opens the value that a read with these options sees, of any length, or null if there is none.
+   * The caller must close the stream. The timeout applies to the opening only.
    */
   @Nullable LargeValue openStream(byte[] key, ReadOptions options);
 
   /**
-   * The first {@code limit} keys of the range, ascending, all from one linearizable point. Empty
-   * when {@code limit <= 0}.
+   * Returns the first {@code limit} keys of the range, ascending, all from one linearizable point.
+   * Empty when {@code limit <= 0}.
    */
   default List<KeyValue> scan(KeyRange range, int limit) {
     return scan(range, limit, DefaultRead.OPTIONS);
   }
 
   /**
-   * The first {@code limit} keys of the range, ascending, all from the state the read sees. The
-   * entry of a large value holds its length only.
+   * Returns the first {@code limit} keys of the range, ascending, all from the state the read sees.
+   * The entry of a large value holds its length only.
    */
   List<KeyValue> scan(KeyRange range, int limit, ReadOptions options);
 
-  /** The last {@code limit} keys of the range, descending, all from one linearizable point. */
+  /**
+   * Returns the last {@code limit} keys of the range, descending, all from one linearizable point.
+   */
   default List<KeyValue> reverseScan(KeyRange range, int limit) {
     return reverseScan(range, limit, DefaultRead.OPTIONS);
   }
 
-  /** The last {@code limit} keys of the range, descending, all from the state the read sees. */
+  /**
+   * Returns the last {@code limit} keys of the range, descending, all from the state the read sees.
+   */
   List<KeyValue> reverseScan(KeyRange range, int limit, ReadOptions options);
 
   /** As {@link #openCursor(KeyRange, ReadOptions)}, linearizable. */
@@ -371,7 +381,7 @@ public interface ReplicatedKv {
     return openCursor(range, DefaultRead.OPTIONS);
   }
 
-  /** As {@link #openCursor(KeyRange, boolean, ReadOptions)}, upwards. */
+  /** As {@link #openCursor(KeyRange, boolean, ReadOptions)}, in ascending order. */
   default MvccCursor openCursor(KeyRange range, ReadOptions options) {
     return openCursor(range, false, options);
   }
@@ -401,18 +411,18 @@ public interface ReplicatedKv {
   /**
    * Opens a cursor before the first key of the range, for scans of any length. However long it is
    * open, the cursor sees the state at its {@link MvccCursor#readTimestamp}, and its memory does
-   * not grow with the range. The caller must close it. The timeout counts for the opening only.
+   * not grow with the range. The caller must close it. The timeout applies to the opening only.
    */
   MvccCursor openCursor(KeyRange range, boolean reverse, ReadOptions options);
 
-  /** The entries of a range, to read in pages or as a stream, in either direction. */
+  /** Returns the entries of a range, to read in pages or as a stream, in either direction. */
   default KvListing<KeyValue> entries(KeyRange range) {
     Preconditions.notNull(range, "range");
     return KvListing.of(this, MapFormat.RAW, range);
   }
 
   /**
-   * The first keys of the range and a token for the next page, linearizable.
+   * Returns the first keys of the range and a token for the next page, linearizable.
    *
    * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
    */
@@ -422,7 +432,7 @@ public interface ReplicatedKv {
   }
 
   /**
-   * The first keys of the range that the read sees, and a token for the next page.
+   * Returns the first keys of the range that the read sees, and a token for the next page.
    *
    * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
    */
@@ -432,7 +442,7 @@ public interface ReplicatedKv {
   }
 
   /**
-   * The last keys of the range, descending, and a token for the page before, linearizable.
+   * Returns the last keys of the range, descending, and a token for the page before, linearizable.
    *
    * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
    */
@@ -442,7 +452,8 @@ public interface ReplicatedKv {
   }
 
   /**
-   * The last keys of the range that the read sees, descending, and a token for the page before.
+   * Returns the last keys of the range that the read sees, descending, and a token for the page
+   * before.
    *
    * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
    */
@@ -452,7 +463,7 @@ public interface ReplicatedKv {
   }
 
   /**
-   * The first page of a scan, with the range that remains and the timestamp that was read.
+   * Returns the first page of a scan, with the range that remains and the timestamp that was read.
    *
    * @param limit the maximum number of keys on the page, 1 or more
    * @deprecated use {@link #entries} and {@link KvListing#page}
@@ -461,7 +472,7 @@ public interface ReplicatedKv {
   ScanPage scanPage(KeyRange range, boolean reverse, int limit, ReadOptions options);
 
   /**
-   * The next page of a scan, on this or any other replica.
+   * Returns the next page of a scan, on this or any other replica.
    *
    * @throws ReadTimestampCompactedException if the watermark has passed the scan's timestamp
    * @deprecated the token alone chooses the range and the timestamp, so a caller who supplies it
@@ -481,7 +492,7 @@ public interface ReplicatedKv {
    * blocks nothing and costs no memory. If the watermark overtakes the subscriber, the subscription
    * ends with {@link ReadTimestampCompactedException}; then scan at a newer timestamp, and watch
    * after that timestamp. The node calls a subscriber on one of its threads, one signal after the
-   * other. A subscriber that throws is cancelled, and the log says why. Expiry makes no event;
+   * other. A subscriber that throws is cancelled, and the log says why. Expiry produces no event;
    * {@link Change.Put#expireAt} announces the expiry in advance.
    *
    * <p>A restore or a recovery leaves later commits out. A watch after such a commit ends with
@@ -592,8 +603,8 @@ public interface ReplicatedKv {
   CompletableFuture<ScanPage> scanPageAsync(ScanToken token, int limit);
 
   /**
-   * The keys with this prefix as a map with keys and values of your own types. It costs nothing to
-   * make.
+   * Returns the keys with this prefix as a map with keys and values of your own types. It costs
+   * nothing to create.
    *
    * @param prefix the beginning of all keys of the map, such as "users/"; no other map may have a
    *     prefix that begins with it
@@ -603,7 +614,7 @@ public interface ReplicatedKv {
   }
 
   /**
-   * The counter in one key. It costs nothing to make.
+   * Returns the counter in one key. It costs nothing to create.
    *
    * @param name its key, in UTF-8
    */
@@ -612,7 +623,7 @@ public interface ReplicatedKv {
   }
 
   /**
-   * A source of unique numbers.
+   * Returns a source of unique numbers.
    *
    * @param name the key of its counter, in UTF-8
    * @param blockSize how many numbers one write reserves, 1 or more
@@ -622,8 +633,8 @@ public interface ReplicatedKv {
   }
 
   /**
-   * The same store, but each of its writes commits only if the guard still holds at the commit. For
-   * example, the guard of a lock holds as long as no other holder has the lock. The guard is
+   * Returns a view of this store whose writes commit only if the guard still holds at the commit.
+   * For example, the guard of a lock holds as long as no other holder has the lock. The guard is
    * evaluated in the order of the log, so this is true however late a write arrives.
    *
    * <p>A guarded write costs what a transaction costs. {@link #deletePrefix} and {@link #putStream}
@@ -636,15 +647,15 @@ public interface ReplicatedKv {
   }
 
   /**
-   * Whether a running transaction reads and writes this store, through whichever replica. Each
-   * group is a store of its own, and so is the store over several groups. Call it in the body of
-   * the transaction. An implementation that cannot determine this returns true.
+   * Returns whether a running transaction reads and writes this store, through whichever replica.
+   * Each group is a store of its own, and so is the sharded store. Call it in the body of the
+   * transaction. An implementation that cannot determine this returns true.
    */
   default boolean owns(Transaction transaction) {
     Preconditions.notNull(transaction, "transaction");
     return true;
   }
 
-  /** The same store with another timeout for each call, from 1 ms to 1 hour. */
+  /** Returns a view of this store with a different timeout for each call, from 1 ms to 1 hour. */
   ReplicatedKv withTimeout(Duration timeout);
 }

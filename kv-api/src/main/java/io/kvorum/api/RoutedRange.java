@@ -4,7 +4,7 @@ package io.kvorum.api;
 import java.util.Optional;
 
 /**
- * A range of keys and the group that holds it, in a store that is spread over several groups.
+ * A range of keys and the group that holds it, in a sharded store.
  *
  * <pre>{@code
  * for (RoutedRange range : node.groups().ranges()) {

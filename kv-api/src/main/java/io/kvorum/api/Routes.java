@@ -28,7 +28,7 @@ public final class Routes {
 
   private static final byte[] FIRST_KEY = {};
 
-  /** The keys of a range, which one group holds. */
+  /** A range of keys and the group that holds it. */
   public record Part(KeyRange range, String group) {
     public Part {
       Preconditions.notNull(range, "range");
@@ -43,7 +43,7 @@ public final class Routes {
     this.groups = groups;
   }
 
-  /** One group holds all keys. */
+  /** Returns routes in which one group holds all keys. */
   public static Routes all(String group) {
     Preconditions.notNull(group, "group");
     NavigableMap<byte[], String> groups = new TreeMap<>(Arrays::compareUnsigned);
@@ -52,8 +52,8 @@ public final class Routes {
   }
 
   /**
-   * A copy of these routes in which another group holds the keys from {@code start} on, up to the
-   * next existing boundary.
+   * Returns a copy of these routes in which another group holds the keys from {@code start} on, up
+   * to the next existing boundary.
    */
   public Routes from(byte[] start, String group) {
     Preconditions.notNull(start, "start");
@@ -63,12 +63,12 @@ public final class Routes {
     return new Routes(changed);
   }
 
-  /** The names of all groups that hold keys. */
+  /** Returns the names of all groups that hold keys. */
   public SortedSet<String> groups() {
     return new TreeSet<>(groups.values());
   }
 
-  /** The group that holds a key. */
+  /** Returns the group that holds a key. */
   public String groupOf(byte[] key) {
     Preconditions.notNull(key, "key");
     return groups.floorEntry(key).getValue();
@@ -105,7 +105,7 @@ public final class Routes {
     return parts(KeyRange.all()).hashCode();
   }
 
-  /** The groups in the order of their keys, with the boundaries in hex. */
+  /** Returns the groups in the order of their keys, with the boundaries in hex. */
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder();

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 
 /**
- * Says where a scan continues. Any replica accepts it, until the retention has passed its
- * timestamp. All pages of a scan show the state that the first page has read, without gaps or
+ * The position at which a scan continues. Any replica accepts it, until its timestamp is older than
+ * the retention. All pages of a scan show the state that the first page has read, without gaps or
  * repeats.
  *
  * <p>A token grants a read of any range that it names, so never accept one from an untrusted
@@ -46,7 +46,7 @@ public record ScanToken(KeyRange remaining, long timestamp, boolean reverse) {
     }
   }
 
-  /** The token as bytes, for another trusted process. */
+  /** Returns the token as bytes, for another trusted process. */
   public byte[] toBytes() {
     byte[] start = remaining.start();
     byte[] end = remaining.end();

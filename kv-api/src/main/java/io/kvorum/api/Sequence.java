@@ -41,8 +41,8 @@ public final class Sequence {
   }
 
   /**
-   * A number that no other call gets. It fails as {@link Counter#add(long)} does. The body of a
-   * transaction may call it; a run that does not commit leaves a gap.
+   * Returns a number that no other call gets. It fails as {@link Counter#add(long)} does. The body
+   * of a transaction may call it; a run that does not commit leaves a gap.
    */
   public long next() {
     StackReserve.check();

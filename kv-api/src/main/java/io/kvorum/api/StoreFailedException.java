@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * The disk or the data failed, and the store or node has stopped. The first failure is the cause of
  * every later failure. Acknowledged writes are kept; the outcome of writes under way is unknown.
  *
- * <p>A client throws this exception when its cluster was restored, recovered or founded anew.
+ * <p>A client throws this exception when its cluster was restored, recovered or bootstrapped again.
  *
  * <p>Example: {@link KvException}.
  */

@@ -40,7 +40,7 @@ public record StoreOptions(
   /** The environment variable that names the sync mode. */
   public static final String FSM_SYNC_MODE_ENV = "FSM_SYNC_MODE";
 
-  /** The system property that names the sync mode; it wins over the environment. */
+  /** The system property that names the sync mode; it takes precedence over the environment. */
   public static final String FSM_SYNC_MODE_PROPERTY = "kvorum.fsm.sync.mode";
 
   /** Default of {@link #maxValueBytes}. */
@@ -72,30 +72,34 @@ public record StoreOptions(
   }
 
   /**
-   * Sync mode from property or environment, values up to 16 MiB, and a memory budget derived from
-   * the machine.
+   * Returns the defaults: the sync mode from the system property or the environment, values up to
+   * 16 MiB, and a memory budget derived from the machine.
    */
   public static StoreOptions defaults() {
     KvorumJars.check(); // the builder of an older kv-raft calls this
     return DEFAULTS;
   }
 
-  /** With this sync mode, whatever property and environment say. */
+  /**
+   * Returns a copy with this sync mode, which overrides the system property and the environment.
+   */
   public StoreOptions withFsmSyncMode(SyncMode mode) {
     return new StoreOptions(mode, maxValueBytes, memoryBudget, flushSchedule);
   }
 
-  /** With this limit for values. */
+  /** Returns a copy with this size limit for values. */
   public StoreOptions withMaxValueBytes(int bytes) {
     return new StoreOptions(fsmSyncMode, bytes, memoryBudget, flushSchedule);
   }
 
-  /** With this budget of memory, in bytes; {@link #MEMORY_BUDGET_OF_MACHINE} is allowed. */
+  /**
+   * Returns a copy with this memory budget, in bytes; {@link #MEMORY_BUDGET_OF_MACHINE} is allowed.
+   */
   public StoreOptions withMemoryBudget(long bytes) {
     return new StoreOptions(fsmSyncMode, maxValueBytes, bytes, flushSchedule);
   }
 
-  /** With this schedule of flushes in {@link SyncMode#NOWAL}. */
+  /** Returns a copy with this flush schedule for {@link SyncMode#NOWAL}. */
   public StoreOptions withFlushSchedule(FlushSchedule schedule) {
     return new StoreOptions(fsmSyncMode, maxValueBytes, memoryBudget, schedule);
   }

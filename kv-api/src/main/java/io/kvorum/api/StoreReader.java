@@ -26,7 +26,7 @@ public interface StoreReader {
     return null;
   }
 
-  /** The entries of those keys that have a value, in the order of the keys given. */
+  /** Returns the entries of those keys that have a value, in the order of the keys given. */
   default List<KeyValue> getAllAt(List<byte[]> keys, long ts) {
     List<KeyValue> found = new ArrayList<>(keys.size());
     for (byte[] key : keys) {
@@ -69,7 +69,7 @@ public interface StoreReader {
   }
 
   /**
-   * Whether each call is a round trip to another node.
+   * Returns whether each call is a round trip to another node.
    *
    * @hidden
    */

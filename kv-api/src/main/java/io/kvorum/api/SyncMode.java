@@ -20,8 +20,8 @@ public enum SyncMode {
   NOWAL;
 
   /**
-   * The mode that a configuration text names, trimmed and in any case; {@link #SYNC} for null, an
-   * empty or an unknown text, because a typing error must never cost durability.
+   * Returns the mode that a configuration text names, trimmed and in any case; {@link #SYNC} for
+   * null, an empty or an unknown text, because a typing error must never cost durability.
    */
   public static SyncMode parse(@Nullable String text) {
     return parseStrict(text).orElse(SYNC);
@@ -41,7 +41,7 @@ public enum SyncMode {
     return Optional.empty();
   }
 
-  /** The name as it stands in configuration and reports: lower case. */
+  /** Returns the lower-case name that configuration and reports use. */
   public String text() {
     return name().toLowerCase(Locale.ROOT);
   }

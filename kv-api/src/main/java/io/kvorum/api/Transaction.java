@@ -47,17 +47,17 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Transaction {
 
-  /** The timestamp of the snapshot that this transaction reads. */
+  /** Returns the timestamp of the snapshot that this transaction reads. */
   long readTimestamp();
 
   /**
-   * The value that this transaction sees; null when there is none.
+   * Returns the value that this transaction sees, or null if there is none.
    *
    * @throws LargeValueException if it is a large value; that counts as read
    */
   byte @Nullable [] get(byte[] key);
 
-  /** Whether this transaction sees a value of the key; a large value counts, too. */
+  /** Returns whether this transaction sees a value of the key; a large value counts, too. */
   default boolean exists(byte[] key) {
     try {
       return get(key) != null;
@@ -67,7 +67,7 @@ public interface Transaction {
   }
 
   /**
-   * Opens the value that this transaction sees, of any length; null when there is none. The caller
+   * Opens the value that this transaction sees, of any length, or null if there is none. The caller
    * must close the stream. A third-party transaction may throw UnsupportedOperationException.
    */
   default @Nullable LargeValue openStream(byte[] key) {
@@ -75,9 +75,9 @@ public interface Transaction {
   }
 
   /**
-   * The entries that this transaction sees under these keys, in the order given. A key without a
-   * value is left out, and a large value shows its length only. Each key counts as read. A client
-   * asks each group once, not once for each key.
+   * Returns the entries that this transaction sees under these keys, in the order given. A key
+   * without a value is left out, and a large value shows its length only. Each key counts as read.
+   * A client asks each group once, not once for each key.
    */
   default List<KeyValue> getAll(Collection<byte[]> keys) {
     Preconditions.notNull(keys, "keys");
@@ -96,14 +96,14 @@ public interface Transaction {
   }
 
   /**
-   * The first {@code limit} keys of the range that this transaction sees, ascending. If the limit
-   * was reached, only the range up to the last key counts as read.
+   * Returns the first {@code limit} keys of the range that this transaction sees, ascending. If the
+   * limit was reached, only the range up to the last key counts as read.
    */
   List<KeyValue> scan(KeyRange range, int limit);
 
   /**
-   * The last {@code limit} keys of the range that this transaction sees, descending. If the limit
-   * was reached, only the range from the lowest of them upwards counts as read.
+   * Returns the last {@code limit} keys of the range that this transaction sees, descending. If the
+   * limit was reached, only the range from the lowest of them upwards counts as read.
    */
   default List<KeyValue> reverseScan(KeyRange range, int limit) {
     List<KeyValue> all = new ArrayList<>(scan(range, limit <= 0 ? 0 : Integer.MAX_VALUE));
@@ -112,9 +112,9 @@ public interface Transaction {
   }
 
   /**
-   * The timestamp from which the value that this transaction sees is invisible; that counts as a
-   * read. The result is 0 if there is no value, if it never expires, or if the implementation
-   * cannot tell. A time to live that this transaction has given is counted from {@link
+   * Returns the expiry timestamp of the value that this transaction sees. This counts as a read.
+   * The result is 0 if there is no value, if it never expires, or if the implementation cannot
+   * determine it. A time to live that this transaction has given is counted from {@link
    * #readTimestamp}.
    */
   default long expireAt(byte[] key) {
@@ -148,7 +148,7 @@ public interface Transaction {
    * Writes a value that expires with the value that this transaction now sees at {@code owner}, as
    * an index entry does with its row. If {@code owner} has no value or no expiry, the new value
    * never expires. This counts as a read of {@code owner}. A time to live that this transaction has
-   * given begins in each group with the commit there, so two groups may differ by a moment.
+   * set starts when each group commits, so the expiries in two groups may differ slightly.
    */
   default void putWithExpiryOf(byte[] key, byte[] value, byte[] owner) {
     put(key, value, expireAt(owner));

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A {@link KvMap} inside a transaction, see {@link KvMap#in}. All its reads and writes go through
  * the transaction, so several maps change together or not at all. Use the map only while the body
- * of the transaction runs, as the {@link Transaction} itself.
+ * of the transaction runs, like the {@link Transaction} itself.
  *
  * <pre>{@code
  * kv.transact(
@@ -51,31 +51,31 @@ public final class TransactionMap<K, V> {
     this.mayRepeatFunctions = mayRepeatFunctions;
   }
 
-  /** The value; null when there is none. */
+  /** Returns the value, or null if there is none. */
   public @Nullable V get(K key) {
     byte[] stored = format.key(key);
     return format.toValueOrNull(stored, transaction.get(stored));
   }
 
-  /** The entries of those keys that have a value, see {@link Transaction#getAll}. */
+  /** Returns the entries of those keys that have a value, see {@link Transaction#getAll}. */
   public Map<K, V> getAll(Collection<? extends K> keys) {
     return format.getAll(keys, transaction::getAll);
   }
 
-  /** The value; {@code otherwise} when there is none. */
+  /** Returns the value; {@code otherwise} when there is none. */
   public V getOrDefault(K key, V otherwise) {
     V found = get(key);
     return found == null ? otherwise : found;
   }
 
-  /** Whether the key has a value. */
+  /** Returns whether the key has a value. */
   public boolean containsKey(K key) {
     return transaction.exists(format.key(key));
   }
 
   /**
-   * The first {@code limit} entries from {@code from}, inclusive, to {@code to}, exclusive, in the
-   * order of the keys; null is no bound.
+   * Returns the first {@code limit} entries from {@code from}, inclusive, to {@code to}, exclusive,
+   * in the order of the keys; null means unbounded.
    */
   public List<Map.Entry<K, V>> entries(@Nullable K from, @Nullable K to, int limit) {
     return transaction.scan(format.range(from, to), limit).stream()
@@ -93,19 +93,21 @@ public final class TransactionMap<K, V> {
     return entries().map(KvEntry::getKey);
   }
 
-  /** The number of entries. This scans all of them, so any change of the map is a conflict. */
+  /**
+   * Returns the number of entries. This scans all of them, so any change of the map is a conflict.
+   */
   public long size() {
     return entries().count();
   }
 
-  /** The entry of the key with its version; null when there is none. */
+  /** Returns the entry of the key with its version, or null if there is none. */
   public @Nullable KvEntry<K, V> getEntry(K key) {
     return format.getEntry(key, transaction::getAll);
   }
 
   /**
-   * When the value expires, see {@link Transaction#expireAt}; empty if there is none, or it never
-   * expires.
+   * Returns the time at which the value expires, see {@link Transaction#expireAt}; empty if there
+   * is none, or it never expires.
    */
   public Optional<Instant> expiryOf(K key) {
     return MapFormat.expiry(transaction.expireAt(format.key(key)));

@@ -39,6 +39,6 @@ public abstract sealed class TryLaterException extends KvException
     super(message, cause);
   }
 
-  /** A hint for how long to wait before trying again. */
+  /** Returns a hint for how long to wait before trying again. */
   public abstract Duration retryAfter();
 }

@@ -21,7 +21,7 @@ public sealed class UnavailableException extends TryLaterException permits LockB
     super(message, cause);
   }
 
-  /** A hint for how long to wait before trying again, on this or another replica. */
+  /** Returns a hint for how long to wait before trying again, on this or another replica. */
   @Override
   public Duration retryAfter() {
     return SOON;

@@ -42,7 +42,10 @@ public final class Update {
     COMPARE_AND_DELETE,
     EXPIRE;
 
-    /** Whether this kind changes a number. The other kinds have a condition, which may not hold. */
+    /**
+     * Returns whether this kind changes a number. The other kinds have a condition, which may not
+     * hold.
+     */
     public boolean isNumeric() {
       return this == ADD || this == MIN || this == MAX;
     }
@@ -121,7 +124,7 @@ public final class Update {
   }
 
   /**
-   * The same update, after which the value expires {@code timeToLive} after the commit.
+   * Returns the same update, after which the value expires {@code timeToLive} after the commit.
    *
    * @param timeToLive as in {@link Mutation#put(byte[], byte[], Duration)}
    * @throws InvalidArgumentException if this update deletes
@@ -135,8 +138,8 @@ public final class Update {
   }
 
   /**
-   * The same update, with a time to live for a value that it creates. A present value keeps its
-   * expiry, so adds count within a fixed window.
+   * Returns the same update, with a time to live for a value that it creates. A present value keeps
+   * its expiry, so adds count within a fixed window.
    *
    * @param timeToLive as in {@link Mutation#put(byte[], byte[], Duration)}
    * @throws InvalidArgumentException if this update never creates a value
@@ -160,22 +163,22 @@ public final class Update {
     return key.clone();
   }
 
-  /** The bytes to compare with; empty if this update compares nothing. */
+  /** Returns the bytes to compare with; empty if this update compares nothing. */
   public byte[] expected() {
     return expected.clone();
   }
 
-  /** The value to write, or the bytes of the number; empty if this update has neither. */
+  /** Returns the value to write, or the bytes of the number; empty if this update has neither. */
   public byte[] value() {
     return value.clone();
   }
 
-  /** The time to live in milliseconds; 0 for none. */
+  /** Returns the time to live in milliseconds; 0 for none. */
   public long timeToLiveMillis() {
     return timeToLiveMillis;
   }
 
-  /** Whether a present value keeps its expiry. If not, it gets the time to live. */
+  /** Returns whether a present value keeps its expiry. If not, it gets the time to live. */
   public boolean keepsExpiry() {
     return keepsExpiry;
   }
@@ -257,7 +260,7 @@ public final class Update {
     return Objects.hash(kind, Arrays.hashCode(key), Arrays.hashCode(value), timeToLiveMillis);
   }
 
-  /** The kind and the key in hex: values stay out of logs. */
+  /** Returns the kind and the key in hex: values stay out of logs. */
   @Override
   public String toString() {
     return "Update[" + kind + ", key=" + shownKey() + "]";

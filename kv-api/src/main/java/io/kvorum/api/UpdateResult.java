@@ -47,27 +47,32 @@ public final class UpdateResult {
     return new UpdateResult(null, List.of(), index, found == null ? null : found.clone());
   }
 
-  /** Whether all conditions held. If not, nothing was written. */
+  /** Returns whether all conditions held. If not, nothing was written. */
   public boolean isApplied() {
     return unmetIndex < 0;
   }
 
-  /** Empty if nothing was written: a condition did not hold, or all numbers stayed the same. */
+  /**
+   * Returns the commit; empty if nothing was written: a condition did not hold, or all numbers
+   * stayed the same.
+   */
   public Optional<Commit> commit() {
     return Optional.ofNullable(commit);
   }
 
-  /** The number after each add, min and max, in their order. Empty if nothing was applied. */
+  /**
+   * Returns the number after each add, min and max, in their order. Empty if nothing was applied.
+   */
   public List<Long> numbers() {
     return numbers;
   }
 
-  /** The index of the first update whose condition did not hold; -1 if all were applied. */
+  /** Returns the index of the first update whose condition did not hold; -1 if all were applied. */
   public int unmetIndex() {
     return unmetIndex;
   }
 
-  /** The stored value of that update's key; null if it has none, or all were applied. */
+  /** Returns the stored value of that update's key; null if it has none, or all were applied. */
   public byte @Nullable [] found() {
     return found == null ? null : found.clone();
   }

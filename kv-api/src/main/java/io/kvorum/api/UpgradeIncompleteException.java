@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The call needs a feature that some replicas of the group do not know yet. Nothing was written.
+ * The call needs a feature that some replicas of the group do not support yet. Nothing was written.
  * Upgrade those replicas, or remove them from the group; the call works a few seconds later.
  *
  * <p>Example: {@link TryLaterException}.
@@ -23,7 +23,7 @@ public final class UpgradeIncompleteException extends TryLaterException {
     this.members = List.copyOf(members);
   }
 
-  /** The names of the members that must be upgraded, or do not respond. */
+  /** Returns the names of the members that must be upgraded, or do not respond. */
   public List<String> members() {
     return members;
   }

@@ -53,13 +53,13 @@ public final class WriteConflictException extends ConflictException {
     this.key = key.clone();
   }
 
-  /** The first key in conflict, in the order the keys were checked. */
+  /** Returns the first key in conflict, in the order the keys were checked. */
   @Override
   public byte[] key() {
     return key.clone();
   }
 
-  /** Whether that key was to be written or had been read. */
+  /** Returns whether that key was to be written or had been read. */
   public ConflictKind kind() {
     return kind;
   }

@@ -2,8 +2,8 @@
 /**
  * The interfaces, records and exceptions that users of Kvorum compile against.
  *
- * <p>Two interfaces carry the product. {@link io.kvorum.api.ReplicatedKv} is the replicated store
- * of a node: a Raft log orders its writes, and its reads are linearizable. {@link
+ * <p>There are two main interfaces. {@link io.kvorum.api.ReplicatedKv} is the replicated store of a
+ * node: a Raft log orders its writes, and its reads are linearizable. {@link
  * io.kvorum.api.MvccStore} is one store on one disk, without replication. A replica keeps its state
  * in an {@code MvccStore}, and your service may use a second one for node-local data.
  *
@@ -11,7 +11,7 @@
  * io.kvorum.api.RecordCursor} and {@link io.kvorum.api.LargeReference} are for the state machine.
  * Users never need them.
  *
- * <p>Words that mean one thing everywhere:
+ * <p>Terms used throughout the API:
  *
  * <ul>
  *   <li><b>node</b>: one running {@code KvNode}, with its directory and port. A <i>cluster</i> is

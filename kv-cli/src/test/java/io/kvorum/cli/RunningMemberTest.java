@@ -176,7 +176,7 @@ final class RunningMemberTest {
     node.close();
     Run stopped = Run.of("get", "--dir", file("data"), "large");
     assertThat(stopped.code()).isEqualTo(2);
-    assertThat(stopped.err()).contains("only a running replica reads");
+    assertThat(stopped.err()).contains("only a running replica can read");
   }
 
   /** As a replica with TLS treats a caller without. */

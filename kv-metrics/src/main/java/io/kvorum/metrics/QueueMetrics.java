@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Shows the {@link WorkQueue#statistics} of queues in Micrometer. It needs the module kv-records.
- * The Spring Boot starter does this for every queue bean.
+ * Publishes the {@link WorkQueue#statistics} of queues in Micrometer. It needs the module
+ * kv-records. The Spring Boot starter does this for every queue bean.
  *
  * <p>The gauges are {@code kvorum.queue.depth}, {@code kvorum.queue.running}, {@code
  * kvorum.queue.dead.letters} and {@code kvorum.queue.age} (seconds), with the tag {@code queue}.

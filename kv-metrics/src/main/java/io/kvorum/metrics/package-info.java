@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Shows a replica in Micrometer, see {@link io.kvorum.metrics.KvorumMetrics}. The jar also contains
- * {@code grafana.json}, a dashboard of these metrics under their Prometheus names.
+ * Publishes the metrics of a replica to Micrometer, see {@link io.kvorum.metrics.KvorumMetrics}.
+ * The jar also contains {@code grafana.json}, a dashboard of these metrics under their Prometheus
+ * names.
  */
 @NullMarked
 package io.kvorum.metrics;

@@ -14,7 +14,7 @@ public final class Catalogs {
 
   private Catalogs() {}
 
-  /** The tables and queues of a store. */
+  /** Returns the tables and queues of a store. */
   public static Catalog of(ReplicatedKv kv) {
     return new StoredCatalog(kv, ReadOptions.linearizable());
   }

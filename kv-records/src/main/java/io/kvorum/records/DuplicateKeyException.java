@@ -36,12 +36,12 @@ public final class DuplicateKeyException extends KvException {
     this.index = index;
   }
 
-  /** The name of the table. */
+  /** Returns the name of the table. */
   public String table() {
     return table;
   }
 
-  /** The name of the unique index; empty for the primary key. */
+  /** Returns the name of the unique index; empty for the primary key. */
   public Optional<String> index() {
     return Optional.ofNullable(index);
   }

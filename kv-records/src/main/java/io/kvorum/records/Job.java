@@ -62,14 +62,15 @@ public final class Job<J> {
     return job.isSettled;
   }
 
-  /** The record that was enqueued. */
+  /** Returns the record that was enqueued. */
   public J payload() {
     return payload;
   }
 
   /**
-   * The same in every attempt: an idempotency key for other systems. It is unique, unless the
-   * application reuses an id of its {@linkplain WorkQueue#enqueueIfAbsent own choice}.
+   * Returns the job's id. It is the same in every attempt, so it can serve as an idempotency key
+   * for other systems. It is unique, unless the application reuses an id of its {@linkplain
+   * WorkQueue#enqueueIfAbsent own choice}.
    */
   public String id() {
     return claimed.ticket().jobId();
@@ -84,7 +85,10 @@ public final class Job<J> {
     return claimed.details().headers();
   }
 
-  /** 1 for the first attempt. It begins at 1 again when a dead letter is retried. */
+  /**
+   * Returns the number of this attempt, starting at 1. It begins at 1 again when a dead letter is
+   * retried.
+   */
   public int attempt() {
     return claimed.ticket().failures() + 1;
   }

@@ -49,7 +49,7 @@ public final class WorkQueue<J extends Record> {
   @FunctionalInterface
   public interface Handler<J> {
 
-    /** Runs a job. A return completes it, and any throwable fails this attempt. */
+    /** Runs a job. Returning normally completes it, and any throwable fails this attempt. */
     void handle(Job<J> job) throws Exception;
   }
 
@@ -102,7 +102,7 @@ public final class WorkQueue<J extends Record> {
     return new Builder<>(name, type);
   }
 
-  /** The name that the builder was given. */
+  /** Returns the name that the builder was given. */
   public String name() {
     return store.name;
   }
@@ -117,8 +117,8 @@ public final class WorkQueue<J extends Record> {
   }
 
   /**
-   * This queue inside a transaction: its jobs exist only if the transaction commits. Use the result
-   * only in that run of the body. {@link #work} ignores the transaction.
+   * Returns a view of this queue inside a transaction: its jobs exist only if the transaction
+   * commits. Use the result only in that run of the body. {@link #work} ignores the transaction.
    *
    * @throws InvalidArgumentException if the transaction belongs to another store
    */
@@ -298,7 +298,9 @@ public final class WorkQueue<J extends Record> {
         store, threads, (job, isAbandoned) -> Job.run(store, job, isAbandoned, payloads, handler));
   }
 
-  /** The jobs that have used up their attempts, by id. They stay until retried or discarded. */
+  /**
+   * Returns the jobs that have used up their attempts, by id. They stay until retried or discarded.
+   */
   public KvListing<DeadLetter<J>> deadLetters() {
     Codec<J> codec = opened().codec();
     KvListing<DeadLetter<J>> all =
@@ -366,19 +368,21 @@ public final class WorkQueue<J extends Record> {
       this.reading = reading;
     }
 
-    /** The jobs that are waiting, delayed, blocked or running. Dead letters do not count. */
+    /**
+     * Returns the jobs that are waiting, delayed, blocked or running. Dead letters do not count.
+     */
     public long depth() {
       return reading.depth();
     }
 
-    /** The number of dead letters. */
+    /** Returns the number of dead letters. */
     public long deadLetters() {
       return reading.deadLetters();
     }
 
     /**
-     * How long ago the oldest job of the {@link #depth} first became due; zero if none has. It is
-     * wrong by at most the difference between the clocks of the producer and this process.
+     * Returns how long ago the oldest job of the {@link #depth} first became due; zero if none has.
+     * It is wrong by at most the difference between the clocks of the producer and this process.
      */
     public Duration age() {
       return reading.age();
@@ -429,32 +433,35 @@ public final class WorkQueue<J extends Record> {
       this.codec = codec;
     }
 
-    /** The {@link Job#id}. */
+    /** Returns the {@link Job#id}. */
     public String id() {
       return letter.ticket().jobId();
     }
 
-    /** The payload; empty if this version cannot decode it. */
+    /** Returns the payload; empty if this version cannot decode it. */
     public Optional<J> payload() {
       return QueuedJob.decode(codec, letter.payload());
     }
 
-    /** The payload as it is stored. */
+    /** Returns the payload as it is stored. */
     public String json() {
       return new String(letter.payload(), UTF_8);
     }
 
-    /** The number of attempts. */
+    /** Returns the number of attempts. */
     public int attempts() {
       return letter.ticket().failures();
     }
 
-    /** When the last attempt failed. */
+    /** Returns the time at which the last attempt failed. */
     public Instant failedAt() {
       return letter.failedAt();
     }
 
-    /** Why the last attempt failed, with the causes of the exception, in up to 1,000 characters. */
+    /**
+     * Returns why the last attempt failed, with the causes of the exception, in up to 1,000
+     * characters.
+     */
     public String error() {
       return letter.error();
     }
@@ -478,8 +485,9 @@ public final class WorkQueue<J extends Record> {
   }
 
   /**
-   * The definition of a queue. Not thread-safe. Only the fields of the payload are stored, whether
-   * it is ordered, and the recurring jobs; each process uses its own settings.
+   * The definition of a queue. Not thread-safe. The store records only the payload's fields,
+   * whether the queue is ordered, and the recurring jobs. All other settings are local to each
+   * process.
    */
   public static final class Builder<J extends Record> {
 
@@ -521,8 +529,8 @@ public final class WorkQueue<J extends Record> {
      * them. A job that is delayed, waits for a retry or is a dead letter holds up the later jobs of
      * its key, and no others. Transactions that enqueue with the same key take turns.
      *
-     * <p>A queue is ordered or unordered for good: {@link #open} refuses a definition that differs
-     * in this from the first one.
+     * <p>A queue is permanently either ordered or unordered: {@link #open} refuses a definition
+     * that differs in this from the first one.
      *
      * @param key called when a job is enqueued; returns up to 1,024 bytes, or null for no order
      */
@@ -558,8 +566,9 @@ public final class WorkQueue<J extends Record> {
     }
 
     /**
-     * How often a job is tried before it becomes a dead letter; 20 by default. A dead letter takes
-     * up to 100 KiB; a job is retried further if its letter exceeds the store's limit for values.
+     * Sets how often a job is tried before it becomes a dead letter; 20 by default. A dead letter
+     * takes up to 100 KiB; a job is retried further if its letter exceeds the store's limit for
+     * values.
      *
      * <p>A job cannot crash processes for ever. The loss of a process counts as an attempt if its
      * workers held no other job, or if the job's last two processes were lost too. Workers hold
@@ -572,8 +581,8 @@ public final class WorkQueue<J extends Record> {
     }
 
     /**
-     * The pause before a retry, which doubles from {@code first} up to {@code max}; 1 second and 10
-     * minutes by default. Up to a quarter is added at random.
+     * Sets the pause before a retry, which doubles from {@code first} up to {@code max}; 1 second
+     * and 10 minutes by default. Up to a quarter is added at random.
      */
     public Builder<J> backoff(Duration first, Duration max) {
       Arguments.between(first, MILLISECOND, MAX_DELAY, "first");
@@ -583,9 +592,9 @@ public final class WorkQueue<J extends Record> {
     }
 
     /**
-     * How long a process may be silent before other workers take its jobs, from 1 second to 1 hour;
-     * 15 seconds by default. A live process renews its lease, however long its jobs run. One that
-     * finds its jobs taken interrupts their handlers.
+     * Sets how long a process may be silent before other workers take its jobs, from 1 second to 1
+     * hour; 15 seconds by default. A live process renews its lease, however long its jobs run. A
+     * process that finds that its jobs were taken over interrupts their handlers.
      */
     public Builder<J> lease(Duration lease) {
       this.lease = Arguments.between(lease, Duration.ofSeconds(1), Duration.ofHours(1), "lease");
@@ -593,8 +602,8 @@ public final class WorkQueue<J extends Record> {
     }
 
     /**
-     * How long an attempt may run; 15 minutes by default. It is then interrupted and fenced, and
-     * counts as failed.
+     * Sets how long an attempt may run; 15 minutes by default. It is then interrupted and fenced,
+     * and counts as failed.
      */
     public Builder<J> timeout(Duration timeout) {
       this.timeout = Arguments.between(timeout, MILLISECOND, MAX_DELAY, "timeout");
@@ -602,9 +611,9 @@ public final class WorkQueue<J extends Record> {
     }
 
     /**
-     * The clock for delays, backoffs and the age; the system's by default. A delay is as exact as
-     * the clocks of the producer and the worker agree. Leases, fencing and ordering keys do not
-     * depend on it.
+     * Sets the clock for delays, backoffs and the age; the system's by default. The accuracy of a
+     * delay depends on how closely the clocks of the producer and the worker agree. Leases, fencing
+     * and ordering keys do not depend on it.
      */
     public Builder<J> clock(InstantSource clock) {
       this.clock = Arguments.notNull(clock, "clock");

@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The threads that run the jobs of a queue in this process, see {@link WorkQueue#work}. They
  * outlast outages of the store, and keep the JVM alive until they or their store are closed. Close
- * them before the node or client, or the running jobs cannot complete and run again. Thread-safe.
+ * them before the node or client, because otherwise the running jobs cannot complete, and will run
+ * again. Thread-safe.
  */
 public final class Workers implements AutoCloseable {
 
@@ -143,9 +144,9 @@ public final class Workers implements AutoCloseable {
   }
 
   /**
-   * Why the workers cannot use the store at the moment; empty if they can. They keep trying. The
-   * failures of handlers are not reported here, unless so many {@linkplain #lostThreads threads are
-   * lost} that they are no longer replaced.
+   * Returns why the workers cannot use the store at the moment; empty if they can. They keep
+   * trying. The failures of handlers are not reported here, unless so many {@linkplain #lostThreads
+   * threads are lost} that they are no longer replaced.
    */
   public Optional<Throwable> failure() {
     Throwable ofStore = failure;

@@ -126,10 +126,10 @@ final class Bucket implements AutoCloseable {
   }
 
   /** A short object that others replace, so that a broken download begins again. */
-  record Note(byte[] content, String etag, Supplier<Duration> age) {}
+  record SmallObject(byte[] content, String etag, Supplier<Duration> age) {}
 
   /** Empty if there is no such object. Does not wait out an outage. */
-  Optional<Note> note(String key) throws IOException {
+  Optional<SmallObject> readSmall(String key) throws IOException {
     Optional<ResponseInputStream<GetObjectResponse>> found =
         request("read", key, () -> client.getObject(get -> get.bucket(name).key(key)));
     if (found.isEmpty()) {
@@ -142,7 +142,8 @@ final class Bucket implements AutoCloseable {
       for (int count = 0; count >= 0; count = in.readOn(buffer, 0, buffer.length)) {
         content.write(buffer, 0, count);
       }
-      return Optional.of(new Note(content.toByteArray(), about.eTag(), () -> age(key, about)));
+      return Optional.of(
+          new SmallObject(content.toByteArray(), about.eTag(), () -> age(key, about)));
     }
   }
 

@@ -109,7 +109,7 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
   public byte[] read(Path file) throws IOException {
     return bucket
         .outages()
-        .waitOut(() -> bucket.note(key(file)))
+        .waitOut(() -> bucket.readSmall(key(file)))
         .orElseThrow(() -> new NoSuchFileException(file.toString()))
         .content();
   }

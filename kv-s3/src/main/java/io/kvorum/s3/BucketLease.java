@@ -78,13 +78,13 @@ final class BucketLease implements BackupStorage.Lock {
     this.renewer = scheduler.worker("kvorum-s3-lease", this::keepRenewing);
   }
 
-  private static boolean isHeldBy(String holder, Bucket.Note lock) {
+  private static boolean isHeldBy(String holder, Bucket.SmallObject lock) {
     return new String(lock.content(), US_ASCII).startsWith(holder);
   }
 
   /** Throws StoreLockedException if another writer holds the lease. May be repeated if it fails. */
   synchronized void take() throws IOException {
-    Optional<Bucket.Note> old = bucket.note(key);
+    Optional<Bucket.SmallObject> old = bucket.readSmall(key);
     if (old.filter(lock -> isHeldBy("held ", lock) && !isHeldBy(holder, lock))
         .filter(lock -> !isHeldBy(formerHolders.getOrDefault(key, holder), lock))
         .filter(lock -> lock.age().get().compareTo(TERM) <= 0)
@@ -92,7 +92,7 @@ final class BucketLease implements BackupStorage.Lock {
       throw inUse();
     }
     renewedNanos = scheduler.nanos();
-    etag = write(this::nextContent, old.map(Bucket.Note::etag)).orElseThrow(this::inUse);
+    etag = write(this::nextContent, old.map(Bucket.SmallObject::etag)).orElseThrow(this::inUse);
     answeredNanos = scheduler.nanos();
 
     held.add(this);
@@ -130,7 +130,7 @@ final class BucketLease implements BackupStorage.Lock {
       return written;
     }
     return bucket
-        .note(key)
+        .readSmall(key)
         .filter(lock -> isHeldBy(holder, lock))
         .flatMap(lock -> bucket.put(key, content.get(), lock.etag()));
   }

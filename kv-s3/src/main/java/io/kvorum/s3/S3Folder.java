@@ -37,7 +37,7 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
  *
  * <p>The bucket must exist, and its server must honour conditional writes. Once the server has
  * answered, each request waits out an outage of up to 30 seconds. A request that fails throws
- * {@link io.kvorum.api.UnavailableException}. No message contains a key. Thread-safe.
+ * {@link io.kvorum.api.UnavailableException}. No message contains credentials. Thread-safe.
  */
 public final class S3Folder implements AutoCloseable {
 
@@ -51,7 +51,7 @@ public final class S3Folder implements AutoCloseable {
   }
 
   /**
-   * Begins to describe a folder.
+   * Returns a builder for a folder.
    *
    * @param url {@code s3://BUCKET/PREFIX}; the prefix may be empty
    * @throws InvalidArgumentException if the URL has another form
@@ -69,12 +69,17 @@ public final class S3Folder implements AutoCloseable {
     return new Builder(parts.group(1), parts.group(2));
   }
 
-  /** The folder, for Kvorum's calls. Other code can read through the path, but not write. */
+  /**
+   * Returns the folder, for Kvorum's calls. Other code can read through the path, but not write.
+   */
   public Path path() {
     return path;
   }
 
-  /** Ends the use of the path. Close the node that writes there first. Idempotent. */
+  /**
+   * Closes the folder, after which its path cannot be used. Close the node that writes there first.
+   * Idempotent.
+   */
   @Override
   public void close() {
     StackReserve.checkStep();
@@ -87,9 +92,9 @@ public final class S3Folder implements AutoCloseable {
   }
 
   /**
-   * The way to the bucket. The AWS SDK looks up each setting that is not named here in its usual
-   * places, such as {@code AWS_REGION} or the role of the host. With all three named, it asks no
-   * other host and reads no profile. One thread.
+   * The connection settings of a bucket. The AWS SDK looks up each setting that is not set here in
+   * its usual places, such as {@code AWS_REGION} or the role of the host. If the endpoint, region
+   * and keys are all set, it contacts no other host and reads no profile. Not thread-safe.
    */
   public static final class Builder {
 
@@ -113,8 +118,8 @@ public final class S3Folder implements AutoCloseable {
     }
 
     /**
-     * A server other than Amazon's, such as {@code https://s3.example.com:9000}. The bucket is then
-     * named in the path of each request.
+     * Sets a server other than Amazon's, such as {@code https://s3.example.com:9000}. The bucket is
+     * then named in the path of each request.
      */
     public Builder endpoint(String url) {
       try {
@@ -134,7 +139,7 @@ public final class S3Folder implements AutoCloseable {
               + " without credentials");
     }
 
-    /** The region of the bucket. Most servers without regions take {@code us-east-1}. */
+    /** Sets the region of the bucket. Most servers without regions take {@code us-east-1}. */
     public Builder region(String name) {
       if (name == null || !name.strip().matches("[A-Za-z0-9]+(-[A-Za-z0-9]+)*")) {
         throw new InvalidArgumentException(
@@ -144,7 +149,7 @@ public final class S3Folder implements AutoCloseable {
       return this;
     }
 
-    /** The keys that sign the requests. White space around them is dropped. */
+    /** Sets the keys that sign the requests. White space around them is dropped. */
     public Builder keys(String accessKey, String secretKey) {
       if (!isKey(accessKey) || !isKey(secretKey)) {
         throw new InvalidArgumentException(
@@ -195,8 +200,8 @@ public final class S3Folder implements AutoCloseable {
     }
 
     /**
-     * The shortest time between two objects with commits, from 1 second to 1 minute; 2 seconds by
-     * default. A longer interval saves requests, and loses more commits if all nodes are lost.
+     * Sets the shortest time between two uploads of commits, from 1 second to 1 minute; 2 seconds
+     * by default. A longer interval saves requests, and loses more commits if all nodes are lost.
      */
     public Builder commitInterval(Duration interval) {
       if (interval == null

@@ -60,7 +60,7 @@ public class KvorumAutoConfiguration {
     return new BootLogLevels();
   }
 
-  /** The replica. It is never lazy: the other replicas count on it. */
+  /** The replica. It is never lazy: the other replicas depend on it. */
   @Lazy(false)
   @Bean(name = NODE, destroyMethod = "")
   @Conditional(IsReplica.class)

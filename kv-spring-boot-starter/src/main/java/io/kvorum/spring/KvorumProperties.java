@@ -26,8 +26,8 @@ import org.springframework.util.unit.DataSize;
  * for a first try, whose directory can grow into a cluster later.
  *
  * <p>This record holds a part of the properties; the configuration metadata lists all. A property
- * that is not set has the default of {@link KvNode.Builder}. A {@link KvNodeCustomizer} makes the
- * settings that take code, such as a listener.
+ * that is not set has the default of {@link KvNode.Builder}. A {@link KvNodeCustomizer} applies the
+ * settings that need code, such as a listener.
  *
  * @param dataDir Directory for all data of the replica. Required.
  * @param id Name of this replica within its group. With seeds, the host name by default; a
@@ -39,9 +39,9 @@ import org.springframework.util.unit.DataSize;
  * @param join Members of a running group that this replica joins, host:port,host:port. The usual
  *     way is kvorum.seeds with kvorum.replicas=3 instead.
  * @param cluster Name of the cluster. Replicas of different clusters do not talk to each other.
- * @param tls Certificates of the replicas. With them, replicas encrypt and prove who they are.
- * @param insecureTransport Whether to talk to other hosts without TLS. Only for a network that no
- *     stranger can reach.
+ * @param tls Certificates of the replicas. With them, replicas encrypt their traffic and
+ *     authenticate each other.
+ * @param insecureTransport Whether to talk to other hosts without TLS. Only for a trusted network.
  * @param requestTimeout Timeout of calls without one of their own; 10 s by default.
  * @param retention How long a replaced value can still be read; 10 min by default.
  * @param memoryBudget Memory that the replica may use outside of your own objects; an eighth of the
@@ -49,7 +49,7 @@ import org.springframework.util.unit.DataSize;
  * @param maxValueSize Longest value that put accepts; 16 MB by default. Longer ones are written as
  *     streams.
  * @param diskReserve Free space below which writes are refused; 712 MB by default.
- * @param syncMode Whether the store fsyncs beside the log.
+ * @param syncMode Whether the store fsyncs its writes in addition to the Raft log.
  */
 @ConfigurationProperties("kvorum")
 public record KvorumProperties(
@@ -74,7 +74,7 @@ public record KvorumProperties(
   /**
    * Three PEM files. They are read again when they change.
    *
-   * @param cert Certificate of this replica, followed by those between it and its authority.
+   * @param cert Certificate of this replica, followed by any intermediate certificates.
    * @param key Key of the certificate, without a password.
    * @param ca Certificates of the authorities that are trusted.
    * @param optional Whether replicas without TLS are accepted, too, while the group changes from
@@ -126,9 +126,9 @@ public record KvorumProperties(
       throw new InvalidArgumentException(
           "kvorum.data-dir is "
               + Path.of(path).toAbsolutePath()
-              + ", but a replica lies in the folder "
+              + ", but a replica's data exists in the class path folder "
               + path
-              + " of the class path; move it, or give its full path");
+              + "; move that data, or set its absolute path");
     }
     return Path.of(path);
   }
@@ -150,8 +150,8 @@ public record KvorumProperties(
       builder.address(address);
     } else if (address != null) {
       throw new InvalidArgumentException(
-          "kvorum.address is set, but kvorum.id is missing. The usual way needs no id:"
-              + " give all instances the same kvorum.seeds and kvorum.replicas=3");
+          "kvorum.address is set, but kvorum.id is missing. Set it, or give all"
+              + " instances the same kvorum.seeds and kvorum.replicas=3, which needs no id");
     } else {
       set(id, builder::peer);
     }

@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * A value of any length whose bytes follow from a seed. A test can write it as a stream and compare
- * it with the stream that it reads, without holding the value in memory.
+ * A value of any length whose bytes are derived from a seed. A test can write it as a stream and
+ * compare it with the stream that it reads, without holding the value in memory.
  *
  * <pre>{@code
  * GeneratedValue generated = new GeneratedValue(42, 3 << 20);
@@ -33,12 +33,15 @@ public record GeneratedValue(long seed, long length) {
     void run() throws IOException;
   }
 
-  /** A stream of all bytes. */
+  /** Returns a stream of all bytes. */
   public InputStream stream() {
     return stream(-1, () -> {});
   }
 
-  /** A stream of all bytes that runs the interruption once, before the byte at this position. */
+  /**
+   * Returns a stream of all bytes that runs the interruption once, before the byte at this
+   * position.
+   */
   public InputStream stream(long position, Interruption interruption) {
     return new Stream(position, interruption);
   }

@@ -40,7 +40,7 @@ public final class Announcement<V> implements AutoCloseable {
   }
 
   /**
-   * Removes the entry, also in an interrupted thread. A value that was written or announced later
+   * Removes the entry, even in an interrupted thread. A value that was written or announced later
    * stays. If the store cannot be reached, the lease tries again until it is closed. A second close
    * does nothing.
    */

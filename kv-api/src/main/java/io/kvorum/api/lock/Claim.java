@@ -164,7 +164,9 @@ final class Claim extends Entry {
     if (lock != null) {
       lock.validFor(validity);
     } else if (!validity.lasts()) {
-      trouble = new UnavailableException("the answer came too late to rely on the lock", null);
+      trouble =
+          new UnavailableException(
+              "the lock was granted too late to be used safely; try again", null);
       queued = null;
       renewer.send(this);
       failed(trouble);
@@ -274,7 +276,7 @@ final class Claim extends Entry {
     } else if (trouble != null) {
       failed(trouble);
     } else if (queued != null && !queued.lasts()) {
-      giveUp(new UnavailableException("the store was not reached", renewer.trouble()));
+      giveUp(new UnavailableException("the store could not be reached", renewer.trouble()));
     } else if (since != 0) {
       giveUp(busy());
     }

@@ -60,23 +60,24 @@ public final class HeldLock implements Guard, AutoCloseable {
     this.validity = validity;
   }
 
-  /** The name of the lock. */
+  /** Returns the name of the lock. */
   public String name() {
     return seat.lock();
   }
 
   /**
-   * A number that rises with each holder of the lock: the timestamp of the commit that gave the
-   * lock to this holder.
+   * Returns a number that rises with each holder of the lock: the timestamp of the commit that gave
+   * the lock to this holder.
    */
   public long token() {
     return token;
   }
 
   /**
-   * Whether the lock is certainly held now. The result turns false before the group gives the lock
-   * to another holder, and never turns true again. After a release that an operator has forced, the
-   * result turns false within a third of the time to live; guarded writes are refused at once.
+   * Returns whether the lock is certainly held now. The result turns false before the group gives
+   * the lock to another holder, and never turns true again. After a release that an operator has
+   * forced, the result turns false within a third of the time to live; guarded writes are refused
+   * at once.
    */
   public synchronized boolean isHeld() {
     if (state == State.HELD && !validity.lasts()) {
@@ -119,16 +120,16 @@ public final class HeldLock implements Guard, AutoCloseable {
     Seat found = isHeld() ? LockTable.seat(transaction, seat) : null;
     if (found == null && isHeld() && !claim.renewer.kv.owns(transaction)) {
       throw new InvalidArgumentException(
-          "the lock \"" + name() + "\" is of another store, so it cannot guard this write");
+          "the lock \"" + name() + "\" belongs to another store, so it cannot guard this write");
     } else if (found == null || !found.owner().equals(claim.id)) {
       throw new LockLostException(name(), seat.encode());
     }
   }
 
   /**
-   * Releases the lock, also in an interrupted thread, and the claim that has waited longest gets
-   * it. If the store cannot be reached within its timeout, the call returns, and the lease tries
-   * again until it is closed. A second close does nothing.
+   * Releases the lock, even in an interrupted thread, and passes it to the caller that has waited
+   * longest. If the store cannot be reached within its timeout, the call returns, and the lease
+   * tries again until it is closed. A second close does nothing.
    */
   @Override
   public void close() {

@@ -30,8 +30,8 @@ import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sign of life of a process in the store. Locks, permits of semaphores, leaderships and entries
- * that announce the process belong to its lease, and end when the process dies.
+ * A renewable lease that owns a process's locks. Locks, semaphore permits, leaderships and
+ * registered entries all belong to the lease, and end when the process dies.
  *
  * <p>A lease is one record of the state machine, which the library renews as long as the lease is
  * open. Renewals and releases are exempt from the limit of writes in flight and the disk reserve.
@@ -63,10 +63,12 @@ public final class Lease implements AutoCloseable {
   /** The longest time to live. */
   public static final Duration LONGEST = Duration.ofHours(1);
 
-  /** The most locks, waiting calls and announced entries that one lease holds together. */
+  /**
+   * The maximum number of locks, waiting calls and announced entries that one lease holds together.
+   */
   public static final int MOST_ENTRIES = 10_000;
 
-  /** The most permits of a semaphore. */
+  /** The maximum number of permits of a semaphore. */
   public static final int MOST_PERMITS = LockKeys.MOST_PERMITS;
 
   private static final Duration MAX_WAIT = Duration.ofDays(366);
@@ -90,7 +92,7 @@ public final class Lease implements AutoCloseable {
    *
    * @param timeToLive from {@link #SHORTEST} to {@link #LONGEST}; the longest time for which a dead
    *     process keeps its locks. Ten seconds suit most services. With less than four seconds, a
-   *     pause of the garbage collector or an election may cost the locks
+   *     pause of the garbage collector or an election may cause the locks to be lost
    */
   public static Lease open(ReplicatedKv kv, Duration timeToLive) {
     StackReserve.check();
@@ -98,18 +100,18 @@ public final class Lease implements AutoCloseable {
     given(timeToLive, "timeToLive");
     if (timeToLive.compareTo(SHORTEST) < 0 || timeToLive.compareTo(LONGEST) > 0) {
       throw new InvalidArgumentException(
-          "timeToLive is " + timeToLive + ", allowed are " + SHORTEST + " to " + LONGEST);
+          "timeToLive is " + timeToLive + "; it must be between " + SHORTEST + " and " + LONGEST);
     }
     return new Lease(kv, timeToLive);
   }
 
   /**
-   * Takes a lock, and waits for it while it has another holder. The claim that has waited longest
-   * is next. The wait goes on while the store cannot be reached. If the wait ends early, even by an
-   * error or an interrupt, nothing is left behind.
+   * Takes a lock, and waits for it while it has another holder. The caller that has waited longest
+   * gets it next. The wait continues while the store cannot be reached. If the wait ends early,
+   * even by an error or an interrupt, nothing is left behind.
    *
-   * @param wait the longest wait for other holders; the store's own timeout comes on top. With zero
-   *     the call makes one attempt
+   * @param wait the longest wait for other holders; the store's own timeout is added to it. With
+   *     zero the call makes one attempt
    * @throws LockBusyException if the lock has other holders for the whole wait
    * @throws UnavailableException if the store was not reached in time
    */
@@ -163,7 +165,7 @@ public final class Lease implements AutoCloseable {
    *
    * <p>When the leadership is lost, the task is interrupted. When the task throws, this process
    * resigns and backs off. In both cases another process takes over, and this one stands by again.
-   * That goes on until the result or this lease is closed.
+   * This continues until the returned task or this lease is closed.
    *
    * @param candidate as in {@link #lead}
    * @param pause between the end of one run and the start of the next, zero or more. A new leader
@@ -185,7 +187,7 @@ public final class Lease implements AutoCloseable {
     return RetryLoop.start("kvorum-leader-" + election, kv, loop);
   }
 
-  /** The candidate that leads; empty if there is none. */
+  /** Returns the current leader's candidate name; empty if there is none. */
   public Optional<String> leader(String election) {
     given(election, "election");
     Seat seat = Seat.decode(kv.get(new SeatKey(election, 0).encode()));
@@ -232,7 +234,7 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Frees everything that the lease holds in one commit, also in an interrupted thread. The locks
+   * Frees everything that the lease holds in one commit, even in an interrupted thread. The locks
    * of the lease count as lost before that commit. Calls that wait end with an {@link
    * UnavailableException}. If the store cannot be reached, everything expires after the time to
    * live. A second close does nothing.
@@ -248,7 +250,7 @@ public final class Lease implements AutoCloseable {
     given(request.lock(), "name");
     if (request.permits() < 1 || request.permits() > MOST_PERMITS) {
       throw new InvalidArgumentException(
-          "permits is " + request.permits() + ", allowed are 1 to " + MOST_PERMITS);
+          "permits is " + request.permits() + "; it must be between 1 and " + MOST_PERMITS);
     }
     Duration unused = checked(request.longestWait(), "wait");
     Claim claim = new Claim(renewer, request, answers);
@@ -292,7 +294,7 @@ public final class Lease implements AutoCloseable {
     given(wait, name);
     if (wait.isNegative() || wait.compareTo(MAX_WAIT) > 0) {
       throw new InvalidArgumentException(
-          name + " is " + wait + ", allowed are 0 to " + MAX_WAIT.toDays() + " days");
+          name + " is " + wait + "; it must be between 0 and " + MAX_WAIT.toDays() + " days");
     }
     return wait;
   }
@@ -308,8 +310,8 @@ public final class Lease implements AutoCloseable {
   public interface LeaderTask {
 
     /**
-     * Does one round of the work. A paused process may still be here when another has taken over,
-     * so write through {@code guardedBy(leadership)}.
+     * Does one round of the work. A paused process may still be in this method when another has
+     * taken over, so write through {@code guardedBy(leadership)}.
      */
     void run(HeldLock leadership) throws Exception;
   }

@@ -180,12 +180,16 @@ final class LogChannel implements Channel {
       switch (reply.status()) {
         case APPLIED -> applied(batch, entries, sent, reply);
         case STALE ->
-            failed(batch, entries, new OutcomeUnknownException("an answer was lost", null));
+            failed(
+                batch,
+                entries,
+                new OutcomeUnknownException("the reply to a lease request was lost", null));
         case FULL ->
             failed(
                 batch,
                 entries,
-                new OverloadedException("the group has as many leases as it can", timeout));
+                new OverloadedException(
+                    "the group has reached its limit of leases; close unused leases", timeout));
         case ENDED -> {
           beginAnew();
           renewer.entriesOf(this).forEach(entry -> renewer.detached(entry, true));

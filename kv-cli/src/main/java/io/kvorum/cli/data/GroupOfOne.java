@@ -63,7 +63,8 @@ final class GroupOfOne implements KeySpace {
           dir
               + " is a replica of a group of "
               + members
-              + ", which writes only together: start them, and use --at HOST:PORT");
+              + ", which writes only together with the other replicas; start them, and use"
+              + " --at HOST:PORT");
     }
     KvNode node =
         KvNode.builder()
@@ -86,7 +87,7 @@ final class GroupOfOne implements KeySpace {
       return ReplicaIdentity.ownerOf(dir);
     } catch (IOException e) {
       throw new InvalidInputException(
-          dir + " is no data directory of a replica: " + DiskError.reason(e));
+          dir + " is not the data directory of a replica: " + DiskError.reason(e));
     }
   }
 
@@ -117,7 +118,7 @@ final class GroupOfOne implements KeySpace {
   @Override
   public <T> @Nullable T get(
       byte[] key, Function<byte[], T> loaded, Function<InputStream, T> large) {
-    throw new IllegalStateException("opened to be written");
+    throw new IllegalStateException("the store was opened only for writing");
   }
 
   @Override
@@ -146,7 +147,7 @@ final class GroupOfOne implements KeySpace {
       audit.logFor(dir, event);
     } catch (IOException e) {
       throw new KvException(
-          "the audit line was not left in " + dir + ": " + DiskError.reason(e), e);
+          "the audit log entry could not be written in " + dir + ": " + DiskError.reason(e), e);
     }
   }
 

@@ -91,7 +91,7 @@ final class StoppedStore implements KeySpace {
     try (DirectoryLock unused = lock) {
       // Nothing else is open.
     } catch (IOException e) {
-      throw new StoreFailedException("a directory stays locked: " + e.getMessage(), e);
+      throw new StoreFailedException("cannot unlock the directory: " + e.getMessage(), e);
     }
   }
 
@@ -104,9 +104,9 @@ final class StoppedStore implements KeySpace {
       return value == null ? null : loaded.apply(value);
     } catch (LargeValueException e) {
       throw new KvException(
-          "the value is a large one of "
+          "this is a large value of "
               + e.length()
-              + " bytes, which only a running replica reads; start it, and use --at HOST:PORT",
+              + " bytes, which only a running replica can read; start it, and use --at HOST:PORT",
           e);
     }
   }
@@ -127,25 +127,26 @@ final class StoppedStore implements KeySpace {
   private void checkWhole(KeyRange range) {
     if (Omissions.lacksKeys(store, range) && StateReads.routes(store).isPresent()) {
       throw new InvalidInputException(
-          "the store is spread over several groups, and --dir reads only the first, which does not hold all of"
-              + " these keys; start the node, and use --at HOST:PORT");
+          "the store is sharded (spread over several groups), and --dir reads only the"
+              + " first group, which does not hold all of these keys; start the node, and use"
+              + " --at HOST:PORT");
     }
     Omissions.ofRouted(store, range).forEach(warnings);
   }
 
   @Override
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
-    throw new IllegalStateException("opened to be read");
+    throw new IllegalStateException("the store is read-only");
   }
 
   @Override
   public ReplicatedKv kv() {
-    throw new IllegalStateException("opened to be read");
+    throw new IllegalStateException("the store is read-only");
   }
 
   @Override
   public void audit(AuditEvent event) {
-    throw new IllegalStateException("opened to be read");
+    throw new IllegalStateException("the store is read-only");
   }
 
   @Override

@@ -169,8 +169,8 @@ public final class DemoCommand implements Callable<Integer> {
       DemoReport report = new DemoRun(replicas, folder, mode, progress).run(entries, startedAt);
       return new Found(report.lines(), report.isGood());
     }
-    SpreadRun.Report report =
-        new SpreadRun(replicas, groups, folder, progress).run(entries, startedAt);
+    ShardedRun.Report report =
+        new ShardedRun(replicas, groups, folder, progress).run(entries, startedAt);
     return new Found(report.lines(), report.lost() == 0);
   }
 

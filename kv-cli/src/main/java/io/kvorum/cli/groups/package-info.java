@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code kv groups}: the routes of a store over several groups, through the port of any node. */
+/** {@code kv groups}: the routes of a sharded store, through the port of any node. */
 @NullMarked
 package io.kvorum.cli.groups;
 

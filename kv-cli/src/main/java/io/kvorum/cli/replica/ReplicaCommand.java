@@ -44,10 +44,10 @@ public final class ReplicaCommand implements Callable<Integer> {
         Map.of(
             Verification.QUESTION,
             Verification::answer,
-            Spread.HOST,
-            Spread::host,
-            Spread.READ,
-            Spread::read));
+            ShardedReplica.HOST,
+            ShardedReplica::host,
+            ShardedReplica.READ,
+            ShardedReplica::read));
   }
 
   @SuppressWarnings("deprecation") // the setting join still works

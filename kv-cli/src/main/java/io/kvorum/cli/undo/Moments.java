@@ -76,7 +76,8 @@ final class Moments implements AutoCloseable {
     BackupState state = restore(backups, moment);
     if (isExact && state.restored().end() < moment) {
       throw new InvalidInputException(
-          "the writes between the end of the backups and the mistake would be reverted too; wait for newer backups, or leave out --until");
+          "the backups end before the time to go back to, so the writes in between"
+              + " would be reverted too; wait for newer backups, or leave out --until");
     }
     return state;
   }

@@ -118,7 +118,7 @@ public final class BlobReads {
 
   /** The state records that refer to blobs, and those of the uploads that they belong to. */
   public static KeyRange records() {
-    return RecordKeys.all(UploadKeys.PARTS.space());
+    return RecordKeys.all(UploadKeys.BLOBS.space());
   }
 
   /** The blob that such a record refers to; empty for the record of an upload. */
@@ -133,6 +133,6 @@ public final class BlobReads {
    * @param upload {@link LargeReference#id}
    */
   public static RecordCursor openUpload(StoreReader store, long upload) {
-    return store.openRecords(UploadKeys.PARTS.all(upload));
+    return store.openRecords(UploadKeys.BLOBS.all(upload));
   }
 }

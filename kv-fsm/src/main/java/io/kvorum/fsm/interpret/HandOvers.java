@@ -34,7 +34,7 @@ final class HandOvers {
     this.transactions = transactions;
   }
 
-  /* Null: the group is no part of a store over several groups, and holds all keys. */
+  /* Null: the group is not part of a sharded store, and holds all keys. */
   private @Nullable Holdings holdings() {
     if (holdings == null && totals.holdingsTs() != 0) {
       byte[] record = batch.getRecord(RecordKeys.holdings());
@@ -88,7 +88,7 @@ final class HandOvers {
     return null;
   }
 
-  /** The refusal of data that is no part of this move, or not of it any more. */
+  /** The refusal of data that is not part of this move, or not of it any more. */
   @Nullable Outcome ofReceived(byte[] key, long move) {
     Holdings held = holdings();
     boolean isOfMove =

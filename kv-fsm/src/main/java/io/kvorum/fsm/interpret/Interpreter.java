@@ -124,7 +124,7 @@ public final class Interpreter {
     long now = Math.max(batch.lastCommitTs(), hint);
     if (record[0] == RecordKeys.SESSION) {
       sessions.due(RecordKeys.sessionOf(record), now);
-    } else if (record[0] == RecordKeys.UPLOAD || record[0] == UploadKeys.PARTS.space()) {
+    } else if (record[0] == RecordKeys.UPLOAD || record[0] == UploadKeys.BLOBS.space()) {
       uploads.due(RecordKeys.uploadOf(record), now);
     } else if (record[0] == RecordKeys.LEASE || record[0] == RecordKeys.UNSETTLED_LOCK) {
       leases.due(record);
@@ -193,7 +193,7 @@ public final class Interpreter {
       } else if (request instanceof Request.Upload upload) {
         return uploads.add(upload, now);
       } else if (request instanceof Request.UploadParts upload) {
-        return uploads.addParts(
+        return uploads.addBlobs(
             upload.upload(), upload.first(), upload.parts(), upload.idleMillis(), now);
       } else if (request instanceof Request.FinishUpload finish) {
         return uploads.finish(finish, now);

@@ -39,7 +39,7 @@ final class SharedUploads {
     Map<ByteBuffer, Mutation> writes = lastWrites(transaction);
     for (LargeCopy copy : transaction.copies()) {
       long upload = copy.value().id();
-      byte[] record = batch.getRecord(UploadKeys.PARTS.upload(upload));
+      byte[] record = batch.getRecord(UploadKeys.BLOBS.upload(upload));
       record = record == null ? batch.getRecord(UploadKeys.CHUNKS.upload(upload)) : record;
       UploadState state = record == null ? null : UploadState.decode(record);
       if (state == null || !state.isFinished() || state.length() != copy.value().length()) {
@@ -81,7 +81,7 @@ final class SharedUploads {
       putMore(upload, more - 1);
     } else {
       batch.deleteRecords(UploadKeys.CHUNKS.all(upload));
-      batch.deleteRecords(UploadKeys.PARTS.all(upload));
+      batch.deleteRecords(UploadKeys.BLOBS.all(upload));
     }
   }
 

@@ -118,10 +118,10 @@ public final class StateReads {
   }
 
   /**
-   * The group's holdings in a store over several groups.
+   * The group's holdings in a sharded store.
    *
    * @param stamp {@link TwoPhases#holdingsTs} of the same point in time
-   * @param holdings empty: the group is no part of such a store
+   * @param holdings empty: the group is not part of such a store
    */
   public record Held(long stamp, Optional<Holdings> holdings) {}
 

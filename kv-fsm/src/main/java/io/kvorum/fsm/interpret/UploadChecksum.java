@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The checksum of a value that is written in parts: a chain, so that it can be resumed after any
+ * The checksum of a value that is written in pieces: a chain, so that it can be resumed after any
  * chunk, and finds chunks that are damaged, missing, doubled or in another order. The checksum of
  * no chunks is 0; with one more chunk it is the CRC32C of the checksum so far, four bytes, and the
  * chunk.

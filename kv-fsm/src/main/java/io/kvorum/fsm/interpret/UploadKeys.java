@@ -6,10 +6,10 @@ import java.nio.ByteBuffer;
 
 /**
  * Where the records of uploads are: the record of an upload, and behind it one for each of its
- * chunks or parts, in order.
+ * chunks or blobs, in order.
  *
  * @param space the first byte of their keys
- * @param piece what a chunk or part is called
+ * @param piece the name of a chunk or blob in stored refusals, which must not change
  */
 record UploadKeys(byte space, String piece) {
 
@@ -17,7 +17,7 @@ record UploadKeys(byte space, String piece) {
   static final UploadKeys CHUNKS = new UploadKeys(RecordKeys.UPLOAD, "chunk");
 
   /** Uploads whose bytes are kept beside the log; the records refer to them. */
-  static final UploadKeys PARTS = new UploadKeys((byte) 'p', "part");
+  static final UploadKeys BLOBS = new UploadKeys((byte) 'p', "part");
 
   private static final int UPLOAD_BYTES = 1 + Long.BYTES;
 
@@ -26,7 +26,7 @@ record UploadKeys(byte space, String piece) {
     return ByteBuffer.allocate(UPLOAD_BYTES).put(space).putLong(upload).array();
   }
 
-  /** The record of one of its chunks or parts. */
+  /** The record of one of its chunks or blobs. */
   byte[] pieceOf(long upload, long number) {
     return ByteBuffer.allocate(UPLOAD_BYTES + Long.BYTES)
         .put(space)
@@ -40,7 +40,7 @@ record UploadKeys(byte space, String piece) {
     return KeyRange.of(upload(upload), upload(upload + 1)); // unsigned: behind the highest as well
   }
 
-  /** Whether a key is that of an upload, and not of a chunk or part. */
+  /** Whether a key is that of an upload, and not of a chunk or blob. */
   static boolean isUpload(byte[] key) {
     return key.length == UPLOAD_BYTES;
   }

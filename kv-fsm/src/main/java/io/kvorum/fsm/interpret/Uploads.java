@@ -20,7 +20,7 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values that are written in parts: their chunks are state records that no read shows, until the
+ * Values that are written in pieces: their chunks are state records that no read shows, until the
  * upload is finished and a version of its key says where they are.
  */
 final class Uploads {
@@ -56,7 +56,7 @@ final class Uploads {
    * The pieces that a request adds to an upload.
    *
    * @param first the number of the first piece
-   * @param pieces chunks, or references to parts
+   * @param pieces chunks, or references to blobs
    * @param length tells how many bytes of the value are in such a piece
    */
   private record Added(
@@ -79,11 +79,11 @@ final class Uploads {
   /**
    * Adds references to bytes that are kept beside the log; none to begin, or to prolong the upload.
    */
-  Outcome addParts(long upload, long first, List<Blob> parts, long idleMillis, long now) {
+  Outcome addBlobs(long upload, long first, List<Blob> blobs, long idleMillis, long now) {
     checkIdle(idleMillis);
-    List<byte[]> references = parts.stream().map(Blob::encode).toList();
+    List<byte[]> references = blobs.stream().map(Blob::encode).toList();
     return add(
-        upload, new Added(UploadKeys.PARTS, first, references, Blob::lengthOf), idleMillis, now);
+        upload, new Added(UploadKeys.BLOBS, first, references, Blob::lengthOf), idleMillis, now);
   }
 
   private static void checkIdle(long idleMillis) {
@@ -215,28 +215,28 @@ final class Uploads {
 
   /** Puts references in the place of chunks; versions go on to name the same upload. */
   Outcome replace(Request.ReplaceUpload replace, long now) {
-    UploadKeys parts = UploadKeys.PARTS;
-    UploadState state = openAt(parts, replace.upload(), now);
+    UploadKeys blobs = UploadKeys.BLOBS;
+    UploadState state = openAt(blobs, replace.upload(), now);
     byte[] chunks = batch.getRecord(UploadKeys.CHUNKS.upload(replace.replaced()));
     if (state == null || chunks == null) {
       return new Outcome.UploadUnknown();
     }
-    checkComplete(parts, state, replace.parts(), replace.length(), replace.checksum());
+    checkComplete(blobs, state, replace.parts(), replace.length(), replace.checksum());
     UploadState replaced = UploadState.decode(chunks);
     if (!replaced.isFinished() || replaced.length() != state.length()) {
       throw new InvalidArgumentException(
           "an upload of " + state.length() + " bytes cannot replace " + replaced);
     }
     for (long number = 0; number < state.chunks(); number++) {
-      byte[] part = batch.getRecord(parts.pieceOf(replace.upload(), number));
-      if (part == null) {
+      byte[] blob = batch.getRecord(blobs.pieceOf(replace.upload(), number));
+      if (blob == null) {
         throw new StoreCorruptException("blob " + number + " of an upload is missing", null);
       }
-      batch.putRecord(parts.pieceOf(replace.replaced(), number), part);
+      batch.putRecord(blobs.pieceOf(replace.replaced(), number), blob);
     }
-    batch.putRecord(parts.upload(replace.replaced()), state.finished().encode());
+    batch.putRecord(blobs.upload(replace.replaced()), state.finished().encode());
     batch.deleteRecords(UploadKeys.CHUNKS.all(replace.replaced()));
-    giveUp(parts, replace.upload());
+    giveUp(blobs, replace.upload());
     batch.advanceTo(now);
     return new Outcome.Committed(now);
   }
@@ -306,8 +306,8 @@ final class Uploads {
   }
 
   private UploadKeys keysOf(long upload) {
-    boolean hasParts = batch.getRecord(UploadKeys.PARTS.upload(upload)) != null;
-    return hasParts ? UploadKeys.PARTS : UploadKeys.CHUNKS;
+    boolean hasBlobs = batch.getRecord(UploadKeys.BLOBS.upload(upload)) != null;
+    return hasBlobs ? UploadKeys.BLOBS : UploadKeys.CHUNKS;
   }
 
   /** The state of an unfinished upload; an expired upload is removed here and now. */

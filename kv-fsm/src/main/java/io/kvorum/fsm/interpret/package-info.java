@@ -238,8 +238,8 @@
  *   'm' u64 upload                     -> u64                         references to it besides one
  *   'n' key of seat 0                  -> nothing                     unsettled lock
  *   'o' u64 session u64 run            -> OutcomesRecordProto         sequences of the run
- *   'p' u64 upload                     -> UploadRecordProto           of parts
- *   'p' u64 upload u64 number          -> sha256(32) u32 length       part, beside the log
+ *   'p' u64 upload                     -> UploadRecordProto           of blobs
+ *   'p' u64 upload u64 number          -> sha256(32) u32 length       blob, outside the log
  *   'r'                                -> u64 version bytes           catalog of routes
  *   's' u64 session                    -> SessionRecordProto
  *   'u' u64 upload                     -> UploadRecordProto
@@ -294,7 +294,7 @@
  *       time.
  *   <li>T11. Above the watermark the commit records name every commit that changed data, once, with
  *       the keys it changed, and nothing else. {@code Received} is no commit.
- *   <li>T12. The chunks or parts of an upload are all there, and none that belongs to no upload;
+ *   <li>T12. The chunks or blobs of an upload are all there, and none that belongs to no upload;
  *       each upload is open, or belongs to as many versions and prepared transactions as are
  *       counted. Every large version that a read at or above the watermark can see has its upload.
  *   <li>T13. Attachments and the keys of leases name each other, and each lease counts its keys.

@@ -449,7 +449,7 @@ public sealed interface Request {
   }
 
   /**
-   * Add chunks to a value that is written in parts, and is visible only once it is finished.
+   * Add chunks to a value that is written in pieces, and is visible only once it is finished.
    *
    * @param upload 0 to begin an upload: {@link Outcome.Committed#commitTs} is its name
    * @param first the number of the first of these chunks, counted from 0; a chunk that is there
@@ -497,13 +497,13 @@ public sealed interface Request {
   }
 
   /**
-   * Add parts to a value whose bytes are kept beside the log. Its first request adds none: so the
-   * value has begun before the first part is stored anywhere.
+   * Add blobs to a value whose bytes are kept beside the log. Its first request adds none: so the
+   * value has begun before the first blob is stored anywhere.
    *
    * @param upload 0 to begin an upload: {@link Outcome.Committed#commitTs} is its name
-   * @param first the number of the first of these parts, counted from 0; a part that is there
+   * @param first the number of the first of these blobs, counted from 0; a blob that is there
    *     already is compared and not written again
-   * @param parts which a majority of the voters holds
+   * @param parts the blobs, which a majority of the voters holds
    * @param idleMillis time made by the log without progress after which the upload is given up
    */
   record UploadParts(long upload, long first, List<Blob> parts, long idleMillis)
@@ -523,10 +523,10 @@ public sealed interface Request {
    * Let a value that was written in chunks refer to the same bytes beside the log instead. No read
    * sees a difference.
    *
-   * @param upload holds the parts; it is gone afterwards
+   * @param upload holds the blobs; it is gone afterwards
    * @param replaced the finished upload with the chunks
-   * @param parts how many there are
-   * @param length bytes of all parts
+   * @param parts the number of blobs
+   * @param length bytes of all blobs
    * @param checksum of the references, see {@code io.kvorum.fsm.interpret.UploadChecksum}
    */
   record ReplaceUpload(long upload, long replaced, long parts, long length, int checksum)
@@ -539,7 +539,7 @@ public sealed interface Request {
   }
 
   /**
-   * Make a value that was written in parts visible, all of it, as a version of a key.
+   * Make a value that was written in pieces visible, all of it, as a version of a key.
    *
    * @param chunks how many there are
    * @param length bytes of all chunks
@@ -629,7 +629,7 @@ public sealed interface Request {
     }
   }
 
-  /** Forget a value that was written in parts and is not finished. */
+  /** Forget a value that was written in pieces and is not finished. */
   record AbortUpload(long upload) implements Request {}
 
   /**

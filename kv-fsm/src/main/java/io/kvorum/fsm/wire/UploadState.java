@@ -5,7 +5,7 @@ import io.kvorum.fsm.wire.WireProto.UploadRecordProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * The stored state of a value that is, or was, written in parts, besides its chunks.
+ * The stored state of a value that is, or was, written in pieces, besides its chunks.
  *
  * @param expireAt the time from which the upload is given up, if it makes no progress before; 0: it
  *     is finished

@@ -82,13 +82,13 @@ final class Transcript {
         new byte[] {
           RecordKeys.SWEEP,
           RecordKeys.MORE_VERSIONS,
-          UploadKeys.PARTS.space(),
+          UploadKeys.BLOBS.space(),
           RecordKeys.UPLOAD,
           RecordKeys.LARGE_VERSION
         }) {
       for (KeyValue record : store.scanRecords(RecordKeys.all(space), Integer.MAX_VALUE)) {
         boolean state =
-            (space == RecordKeys.UPLOAD || space == UploadKeys.PARTS.space())
+            (space == RecordKeys.UPLOAD || space == UploadKeys.BLOBS.space())
                 && UploadKeys.isUpload(record.key());
         text.append("    ").append(HexFormat.of().formatHex(record.key())).append(" -> ");
         text.append(

@@ -34,7 +34,7 @@ final class UploadInvariants {
       return store.getAt(key, ts);
     }
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    boolean hasParts = store.getRecord(UploadKeys.PARTS.upload(large.id())) != null;
+    boolean hasParts = store.getRecord(UploadKeys.BLOBS.upload(large.id())) != null;
     try (RecordCursor records =
         hasParts
             ? BlobReads.openUpload(store, large.id())
@@ -73,7 +73,7 @@ final class UploadInvariants {
     assertThat(totals == null ? 0 : ByteBuffer.wrap(totals).getInt(16)).isEqualTo((int) unfinished);
     for (KeyValue due : store.scanRecords(RecordKeys.all(RecordKeys.DUE), Integer.MAX_VALUE)) {
       byte[] record = RecordKeys.recordOfDue(due.key());
-      if (record[0] == RecordKeys.UPLOAD || record[0] == UploadKeys.PARTS.space()) {
+      if (record[0] == RecordKeys.UPLOAD || record[0] == UploadKeys.BLOBS.space()) {
         UploadState state = uploads.get(RecordKeys.uploadOf(record));
         assertThat(
                 state == null
@@ -92,11 +92,11 @@ final class UploadInvariants {
     Map<Long, UploadState> uploads = new TreeMap<>();
     Map<Long, UploadState> found = new TreeMap<>();
     List<KeyValue> records = new ArrayList<>();
-    for (UploadKeys keys : List.of(UploadKeys.CHUNKS, UploadKeys.PARTS)) {
+    for (UploadKeys keys : List.of(UploadKeys.CHUNKS, UploadKeys.BLOBS)) {
       records.addAll(store.scanRecords(RecordKeys.all(keys.space()), Integer.MAX_VALUE));
     }
     for (KeyValue record : records) {
-      boolean hasParts = record.key()[0] == UploadKeys.PARTS.space();
+      boolean hasParts = record.key()[0] == UploadKeys.BLOBS.space();
       long upload = RecordKeys.uploadOf(record.key());
       if (record.key().length == 9) {
         UploadState state = UploadState.decode(record.value());
@@ -105,7 +105,7 @@ final class UploadInvariants {
         continue;
       }
       UploadState before = Objects.requireNonNull(found.get(upload), "chunks without an upload");
-      UploadKeys keys = hasParts ? UploadKeys.PARTS : UploadKeys.CHUNKS;
+      UploadKeys keys = hasParts ? UploadKeys.BLOBS : UploadKeys.CHUNKS;
       assertThat(record.key()).isEqualTo(keys.pieceOf(upload, before.chunks()));
       found.put(
           upload,

@@ -35,7 +35,7 @@ public final class StoreCheck {
    */
   public record Report(long keys, long versions, List<String> problems) {
 
-    /** Whether nothing is broken. */
+    /** Returns whether nothing is broken. */
     public boolean isSound() {
       return problems.isEmpty();
     }
@@ -44,7 +44,7 @@ public final class StoreCheck {
   /**
    * Checks the store in a directory, every bit of its table files included. Takes time in
    * proportion to the data, and 8 to 40 bytes of memory for each key and version that is indexed as
-   * garbage, and for each version of the one key under way.
+   * garbage, and for each version of the key that is being checked.
    *
    * @throws io.kvorum.api.StoreLockedException if the store is open
    * @throws io.kvorum.api.InvalidArgumentException if the directory holds no store
@@ -59,7 +59,7 @@ public final class StoreCheck {
   }
 
   /**
-   * As {@link #check(Path)}, for a bare database that is no store of its own, such as the one in a
+   * As {@link #check(Path)}, for a bare database that is not a complete store, such as the one in a
    * checkpoint. The caller must ensure that no other code uses the database.
    *
    * @throws io.kvorum.api.StoreCorruptException if the database cannot be read at all, or a

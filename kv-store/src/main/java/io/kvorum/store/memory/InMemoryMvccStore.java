@@ -68,7 +68,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
     this.syncMode = SyncModes.resolve(options);
   }
 
-  /** An empty store. */
+  /** Returns an empty store. */
   public static InMemoryMvccStore create(StoreOptions options) {
     ArgumentChecks.notNull(options, "options");
     return new InMemoryMvccStore(options);
@@ -88,7 +88,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   }
 
   /**
-   * Public for the replica; no part of the API.
+   * Public for the replica; not part of the API.
    *
    * @hidden
    */
@@ -124,7 +124,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   }
 
   /**
-   * Public for the replica; no part of the API.
+   * Public for the replica; not part of the API.
    *
    * @hidden
    */
@@ -374,13 +374,13 @@ public final class InMemoryMvccStore implements CheckpointableStore {
         });
   }
 
-  /** As durable as anything is here: the applied position. */
+  /** Returns the applied position, because this store has no separate durable state. */
   @Override
   public LogPosition durablePosition() {
     return appliedPosition();
   }
 
-  /** Memory does not fail. */
+  /** Never calls the listener, because an in-memory store does not fail. */
   @Override
   public void onFailure(Consumer<StoreFailedException> listener) {
     ArgumentChecks.notNull(listener, "listener");

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The store without a disk: the same behaviour as the store on RocksDB to the letter, but
- * everything is gone when it is closed. For tests, and the reference that the other store is
- * compared with.
+ * The store without a disk: exactly the same behaviour as the store on RocksDB, but everything is
+ * gone when it is closed. For tests, and the reference that the other store is compared with.
  *
  * <p>The whole state is one immutable {@code Content}. A writer builds the next content and
  * publishes it with a single volatile write; a reader, cursor or snapshot keeps the content that it

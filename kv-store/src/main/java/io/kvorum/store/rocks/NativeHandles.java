@@ -25,14 +25,16 @@ public final class NativeHandles {
    */
   public record Open(String what, Throwable openedAt) {}
 
-  /** How many native objects are open: 0 when every store, cursor and snapshot was closed. */
+  /**
+   * Returns how many native objects are open: 0 when every store, cursor and snapshot was closed.
+   */
   public static long count() {
     return NativeHandle.count();
   }
 
   /**
-   * All native objects that are open now, in no order; always empty when {@link #isDetecting} is
-   * false.
+   * Returns all native objects that are open now, in no order; always empty when {@link
+   * #isDetecting} is false.
    */
   public static List<Open> list() {
     return NativeHandle.kept().stream()
@@ -40,7 +42,7 @@ public final class NativeHandles {
         .toList();
   }
 
-  /** Whether {@link #list} knows anything. */
+  /** Returns whether leak detection is on, so that {@link #list} reports the open objects. */
   public static boolean isDetecting() {
     return NativeHandle.DETECTING;
   }

@@ -325,7 +325,7 @@ public final class Chaos {
         throw new AssertionError(
             id
                 + (code == ChaosReplica.LEAKS
-                    ? " has not given back all native handles"
+                    ? " has not released all native handles"
                     : " ended with exit code " + code));
       }
       for (ReplicaCheck.Part part : ReplicaCheck.check(cluster.directory(id))) {

@@ -14,17 +14,17 @@ import java.util.Set;
  *
  * @param folder for the data and logs of the replicas; new or empty
  * @param time after which no new fault is injected
- * @param seed from which the faults follow
- * @param callsPerSecond of all clients together, at most
+ * @param seed determines the faults
+ * @param callsPerSecond the maximum rate of all clients together
  * @param faults the faults that may be injected
  */
 public record ChaosOptions(
     Path folder, Duration time, long seed, int callsPerSecond, Set<Fault> faults) {
 
-  /** The highest rate: histories of more calls take too long to judge. */
+  /** The highest rate: histories of more calls take too long to check. */
   public static final int MOST_CALLS_PER_SECOND = 1_000;
 
-  /** With all kinds of faults. */
+  /** Creates options with all kinds of faults. */
   public ChaosOptions(Path folder, Duration time, long seed, int callsPerSecond) {
     this(folder, time, seed, callsPerSecond, EnumSet.allOf(Fault.class));
   }

@@ -45,7 +45,7 @@ final class ChaosReplica {
 
   static final int LEAKS = 3;
 
-  /** The setting that directs the commands to the store over several groups. */
+  /** The setting that directs the commands to the sharded store. */
   static final String SHARDED = "sharded";
 
   /** TLS with the files in the folder of this name, beside the data directory. */

@@ -34,7 +34,7 @@ public record ChaosReport(
     long mostMemoryBytes,
     Optional<String> problem) {
 
-  /** One {@code name: value} a line, for people and scripts. */
+  /** Returns one {@code name: value} pair per line, for people and scripts. */
   public List<String> lines() {
     List<String> lines = new ArrayList<>();
     lines.add("seed: " + seed);

@@ -66,7 +66,10 @@ public final class ChaosSetup {
     this.placed = placed;
   }
 
-  /** The setup that follows from a seed. It has no TLS on a machine without {@code openssl}. */
+  /**
+   * Returns the setup that is derived from a seed. It has no TLS on a machine without {@code
+   * openssl}.
+   */
   public static ChaosSetup drawn(long seed) {
     SplittableRandom random = new SplittableRandom(seed); // Random begins alike for close seeds
     return new ChaosSetup(
@@ -78,21 +81,21 @@ public final class ChaosSetup {
         null);
   }
 
-  /** A copy of this setup with another origin. */
+  /** Returns a copy of this setup with another origin. */
   public ChaosSetup withOrigin(Origin other) {
     return new ChaosSetup(other, seedList, tls, sharded, backups, placed);
   }
 
   /**
-   * Whether a cluster that grows from one replica is started with {@code seeds}. If not, its first
-   * replica is started alone, and the others with {@code join}.
+   * Returns a copy that sets whether a cluster that grows from one replica is started with {@code
+   * seeds}. If not, its first replica is started alone, and the others with {@code join}.
    */
   public ChaosSetup withSeedList(boolean used) {
     return new ChaosSetup(origin, used, tls, sharded, backups, placed);
   }
 
   /**
-   * Whether the replicas use TLS.
+   * Returns a copy that sets whether the replicas use TLS.
    *
    * @throws InvalidArgumentException if TLS is requested, and this machine has no {@code openssl}
    */
@@ -103,15 +106,15 @@ public final class ChaosSetup {
     return new ChaosSetup(origin, seedList, used, sharded, backups, placed);
   }
 
-  /** Whether the clients work on one store over several groups. */
+  /** Returns a copy that sets whether the clients work on a sharded store. */
   public ChaosSetup withSharded(boolean used) {
     return new ChaosSetup(origin, seedList, tls, used, backups, placed);
   }
 
   /**
-   * Whether the cluster places its replicas itself; a setup that is drawn from a seed never does.
-   * All nodes then have the same settings. Without a seed list, their seeds are one name with an
-   * address for each node.
+   * Returns a copy that sets whether the cluster places its replicas itself; a setup that is drawn
+   * from a seed never does. All nodes then have the same settings. Without a seed list, their seeds
+   * are one name with an address for each node.
    */
   public ChaosSetup withPlacement(boolean used) {
     return new ChaosSetup(

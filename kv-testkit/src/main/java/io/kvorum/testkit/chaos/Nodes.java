@@ -96,7 +96,9 @@ final class Nodes {
             cluster.ids().forEach(this::checkRuns);
             return applied(id) >= index.get();
           });
-      Patience.await(id + " counts again", () -> Directories.isAdmitted(cluster.directory(id)));
+      Patience.await(
+          id + " counts towards the majority again",
+          () -> Directories.isAdmitted(cluster.directory(id)));
       if (!isPlaced) {
         Patience.await(
             id + " knows the members", () -> voters(id).equals(Set.copyOf(cluster.ids())));

@@ -174,7 +174,7 @@ final class Operator {
     nodes.awaitWhole();
     // A recovery may lose the writes that the survivor lacks, so the survivor must catch up first.
     nodes.awaitWrites(List.of(id));
-    Patience.await(id + " holds all parts", () -> holdsParts(id));
+    Patience.await(id + " holds all blobs", () -> holdsParts(id));
     continueWith(id);
   }
 
@@ -388,7 +388,7 @@ final class Operator {
 
   /**
    * Starts the pods with the lowest free numbers on their retained volumes, and then stops as many
-   * pods with the highest numbers at once. Only a store of several groups needs a call for that.
+   * pods with the highest numbers at once. Only a sharded store needs a call for that.
    */
   void scale(Duration grace) throws InterruptedException {
     int size = cluster.ids().size();

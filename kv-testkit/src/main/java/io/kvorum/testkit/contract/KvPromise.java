@@ -5,11 +5,11 @@ import io.kvorum.api.ReplicatedKv;
 import java.util.List;
 
 /**
- * One promise.
+ * One guarantee of the store, with a check for it.
  *
  * <p>Example: {@link ReplicatedKvContract}.
  *
- * @param words the promise in words
+ * @param words a description of the guarantee
  */
 public record KvPromise(String words, Check check) {
 

@@ -118,7 +118,7 @@ final class LockPromises {
   private static void until(String what, BooleanSupplier condition) {
     long end = System.nanoTime() + WAIT.toNanos();
     while (!condition.getAsBoolean()) {
-      that(System.nanoTime() - end < 0, "waited for " + what);
+      that(System.nanoTime() - end < 0, "timed out waiting for " + what);
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
     }
   }

@@ -56,7 +56,7 @@ final class MirrorPromises {
   private static void until(String what, BooleanSupplier condition) {
     long end = System.nanoTime() + PATIENCE.toNanos();
     while (!condition.getAsBoolean()) {
-      that(System.nanoTime() - end < 0, "waited for " + what);
+      that(System.nanoTime() - end < 0, "timed out waiting for " + what);
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
     }
   }

@@ -40,7 +40,9 @@ final class OutcomePromises {
     long end = System.nanoTime() + MAX_NANOS;
     int found = 0;
     for (int i = 0; found < IN_DOUBT; i++) {
-      that(System.nanoTime() - end < 0, "writes of a millisecond all end in time");
+      that(
+          System.nanoTime() - end < 0,
+          "no write with a timeout of a millisecond had an unknown outcome");
       String key = prefix + i;
       // With one millisecond left a write is not sent to another node, so a client needs two.
       Duration tooShort = Duration.ofMillis(1 + i / replicas.size() % 2);

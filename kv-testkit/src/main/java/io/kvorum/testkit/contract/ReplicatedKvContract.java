@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * All promises of {@link io.kvorum.api.ReplicatedKv} that a working group can show.
+ * All promises of {@link io.kvorum.api.ReplicatedKv} that a working group can demonstrate.
  *
  * <pre>{@code
  * for (KvPromise promise : ReplicatedKvContract.promises()) {
@@ -18,7 +18,7 @@ public final class ReplicatedKvContract {
 
   private ReplicatedKvContract() {}
 
-  /** The promises; each may be checked on its own, in any order. */
+  /** Returns the promises; each may be checked on its own, in any order. */
   public static List<KvPromise> promises() {
     List<KvPromise> promises = new ArrayList<>(WritePromises.all());
     promises.addAll(ReadPromises.all());

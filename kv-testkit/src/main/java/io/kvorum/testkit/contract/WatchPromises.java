@@ -145,7 +145,7 @@ final class WatchPromises {
         List<String> written = puts.events();
         equal(written, all.take(10), "all");
         equal(written.subList(0, 2), watch.take(2), "as many as were asked for");
-        that(watch.isEmpty(), "more came than were asked for");
+        that(watch.isEmpty(), "more events arrived than were requested");
         watch.request(8);
         equal(written.subList(2, 10), watch.take(8), "the rest");
       }

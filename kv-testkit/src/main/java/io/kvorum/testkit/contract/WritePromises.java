@@ -138,7 +138,7 @@ final class WritePromises {
       // Expiry is judged at the newest commit: the value stays until a commit reaches its expiry.
       long end = System.nanoTime() + MAX_NANOS;
       while (kv.put(bytes(prefix + "clock"), bytes("1")).timestamp() < soon) {
-        that(System.nanoTime() - end < 0, "the time of the log stands still");
+        that(System.nanoTime() - end < 0, "the log's clock does not advance");
       }
     }
     for (ReplicatedKv reader : replicas) {

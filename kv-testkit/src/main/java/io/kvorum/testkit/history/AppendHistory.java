@@ -77,12 +77,14 @@ public final class AppendHistory {
     calls.add(call);
   }
 
-  /** How many calls there are. */
+  /** Returns how many calls there are. */
   public int size() {
     return calls.size();
   }
 
-  /** An anomaly that no strictly serializable store could produce; empty if there is none. */
+  /**
+   * Returns an anomaly that no strictly serializable store could produce; empty if there is none.
+   */
   public Optional<String> flaw() {
     try {
       new Judgement(List.copyOf(calls)).judge();

@@ -34,7 +34,7 @@ public interface BasicKv {
   /** See {@link ReplicatedKv#transact}. */
   ScriptedTransaction.Run transact(ScriptedTransaction transaction);
 
-  /** These calls on a replica in this process. */
+  /** Returns an implementation that calls a replica in this process. */
   static BasicKv of(ReplicatedKv kv) {
     return new BasicKv() {
       @Override

@@ -97,11 +97,11 @@ final class CommitOrder {
             Words.who(commit)
                 + " was committed at "
                 + commit.commitTs()
-                + ", below "
+                + ", below the timestamp "
                 + earliest.commitTs()
-                + ", which "
+                + " of "
                 + Words.who(earliest)
-                + " was acknowledged with before it began",
+                + ", which was acknowledged before that call began",
             List.of(commit, earliest));
       }
       if (commit.outcome() == Outcome.OK

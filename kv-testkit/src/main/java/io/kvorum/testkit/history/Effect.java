@@ -8,7 +8,7 @@ package io.kvorum.testkit.history;
  */
 public sealed interface Effect {
 
-  /** Whether this effect may change this key. */
+  /** Returns whether this effect may change this key. */
   boolean touches(String key);
 
   /** A value was written. */

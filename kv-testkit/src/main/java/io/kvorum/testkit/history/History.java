@@ -26,7 +26,7 @@ public record History(List<Operation> operations, List<WatchRun> watches) {
     watches = List.copyOf(watches);
   }
 
-  /** A history without watches. */
+  /** Returns a history without watches. */
   public static History of(Operation... operations) {
     return new History(List.of(operations), List.of());
   }

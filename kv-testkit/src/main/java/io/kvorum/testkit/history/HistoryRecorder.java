@@ -23,12 +23,12 @@ public final class HistoryRecorder {
   private final Queue<Operation> ended = new ConcurrentLinkedQueue<>();
   private final Queue<RecordedWatch> watches = new ConcurrentLinkedQueue<>();
 
-  /** A call begins now. Its reads, if any, promise to be linearizable. */
+  /** Records the start of a call. Its reads, if any, promise to be linearizable. */
   public RecordedCall begin(String client, Kind kind) {
     return begin(client, kind, new ReadPromise.Linearizable());
   }
 
-  /** A call begins now. */
+  /** Records the start of a call. */
   public RecordedCall begin(String client, Kind kind, ReadPromise promise) {
     RecordedCall call = new RecordedCall(this, client, kind, promise, System.nanoTime());
     open.add(call);
@@ -36,7 +36,8 @@ public final class HistoryRecorder {
   }
 
   /**
-   * A watch of the keys from {@code start} to {@code end} begins, for commits above a timestamp.
+   * Records the start of a watch of the keys from {@code start} to {@code end}, for commits above a
+   * timestamp.
    */
   public RecordedWatch watch(
       String client, @Nullable String start, @Nullable String end, long afterTs) {
@@ -45,7 +46,7 @@ public final class HistoryRecorder {
     return watch;
   }
 
-  /** The history so far; calls still under way have an unknown outcome. */
+  /** Returns the history so far; calls still under way have an unknown outcome. */
   public History history() {
     List<RecordedCall> running = List.copyOf(open);
     List<Operation> operations = new ArrayList<>(ended);

@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes as the text of a history, one char a byte, and back.
+ * Converts between bytes and the strings of a history, with one char per byte.
  *
  * <p>Example: {@link RecordedCall}.
  */
@@ -14,18 +14,18 @@ public final class Latin {
 
   private Latin() {}
 
-  /** The text of these bytes. */
+  /** Returns the text of these bytes. */
   public static String text(byte[] bytes) {
     return new String(bytes, ISO_8859_1);
   }
 
-  /** The text of these bytes; null for null. */
+  /** Returns the text of these bytes; null for null. */
   public static @Nullable String textOrNull(byte @Nullable [] bytes) {
     return bytes == null ? null : text(bytes);
   }
 
   /**
-   * The bytes of this text.
+   * Returns the bytes of this text.
    *
    * @throws IllegalArgumentException if the text has a char above 255
    */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Observation {
 
-  /** Whether a change of this key could change this observation. */
+  /** Returns whether a change of this key could change this observation. */
   boolean covers(String key);
 
   /**

@@ -35,7 +35,7 @@ public record Operation(
     List<Observation> observations,
     List<Effect> effects) {
 
-  /** In place of a timestamp that is not known. */
+  /** Marks an unknown timestamp. */
   public static final long NO_TIMESTAMP = -1;
 
   public Operation {

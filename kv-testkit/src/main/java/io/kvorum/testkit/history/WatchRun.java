@@ -29,7 +29,7 @@ public record WatchRun(
   }
 
   /**
-   * One commit, as far as it lies in the range.
+   * The changes of one commit within the range.
    *
    * @param arrivedAt {@link System#nanoTime} when it was delivered
    */

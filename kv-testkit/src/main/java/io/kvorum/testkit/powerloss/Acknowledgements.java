@@ -50,7 +50,7 @@ public final class Acknowledgements implements AutoCloseable {
     process.environment().put(FILE_ENVIRONMENT, file.toString());
   }
 
-  /** The acknowledgements in a file, in order; a truncated acknowledgement is left out. */
+  /** Returns the acknowledgements in a file, in order; a truncated acknowledgement is left out. */
   public static List<byte[]> read(Path file) throws IOException {
     List<byte[]> all = new ArrayList<>();
     ByteBuffer in = ByteBuffer.wrap(Files.readAllBytes(file));

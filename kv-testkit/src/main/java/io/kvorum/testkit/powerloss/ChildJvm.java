@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /**
  * A JVM started by a test, with the class path of this JVM. Its standard output and error go to one
  * file; its temporary folder is its own, because a killed JVM leaves native libraries behind there.
- * {@link #close} kills the child if it still runs and deletes that folder. One thread.
+ * {@link #close} kills the child if it still runs and deletes that folder. Not thread-safe.
  *
  * <pre>{@code
  * try (ChildJvm child = ChildJvm.startRecorded(main, all, root, log)) {
@@ -40,18 +40,21 @@ public final class ChildJvm implements AutoCloseable {
     this.output = output;
   }
 
-  /** A child that is not recorded. */
+  /** Starts a child that is not recorded. */
   public static ChildJvm start(Class<?> main, List<String> arguments) throws IOException {
     return start(main, arguments, HEAP_MEBIBYTES);
   }
 
-  /** A child that is not recorded, with a heap of the given size. */
+  /** Starts a child that is not recorded, with a heap of the given size. */
   public static ChildJvm start(Class<?> main, List<String> arguments, int heapMebibytes)
       throws IOException {
     return start(main, arguments, heapMebibytes, List.of(), process -> {});
   }
 
-  /** A child that sees a disk and acknowledges into a file outside of it. */
+  /**
+   * Starts a child that can access the disk, and writes its acknowledgements to a file outside of
+   * it.
+   */
   public static ChildJvm startInside(
       Disk disk, Class<?> main, List<String> arguments, Path acknowledgements) throws IOException {
     return start(
@@ -62,7 +65,7 @@ public final class ChildJvm implements AutoCloseable {
         process -> Acknowledgements.into(process, acknowledgements));
   }
 
-  /** A child whose changes under {@code root} are recorded into {@code log}. */
+  /** Starts a child whose changes under {@code root} are recorded into {@code log}. */
   public static ChildJvm startRecorded(Class<?> main, List<String> arguments, Path root, Path log)
       throws IOException {
     return start(
@@ -143,12 +146,12 @@ public final class ChildJvm implements AutoCloseable {
     }
   }
 
-  /** Whether the child still runs. */
+  /** Returns whether the child still runs. */
   public boolean isAlive() {
     return process.isAlive();
   }
 
-  /** The output of the child so far. */
+  /** Returns the output of the child so far. */
   public String output() {
     try {
       return Files.readString(output);

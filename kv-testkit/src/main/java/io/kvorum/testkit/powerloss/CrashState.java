@@ -57,16 +57,17 @@ public final class CrashState {
   }
 
   /**
-   * The acknowledgements of the child before the crash, in order. The arrays are shared: do not
-   * change them.
+   * Returns the acknowledgements of the child before the crash, in order. The arrays are shared: do
+   * not change them.
    */
   public List<byte[]> acknowledged() {
     return acknowledged;
   }
 
   /**
-   * The number of bytes that completed writes had put into files that had a name at the crash, and
-   * that are missing from this state. A result above 0 means that unsynced data was really lost.
+   * Returns the number of written bytes that are missing from this state. Only completed writes to
+   * files that had a name at the crash count. A result above 0 means that unsynced data was really
+   * lost.
    */
   public long lostBytes() {
     return lostBytes;

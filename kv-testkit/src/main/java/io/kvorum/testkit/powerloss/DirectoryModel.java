@@ -7,7 +7,7 @@ package io.kvorum.testkit.powerloss;
  * <p>Example: {@link RecordedRun}.
  */
 public enum DirectoryModel {
-  /** POSIX to the letter: only a sync of that directory, opened as a file. */
+  /** Strict POSIX: only a sync of that directory, opened as a file. */
   STRICT,
   /**
    * ext4 and XFS: one journal for the whole file system, so an fsync of any file or directory

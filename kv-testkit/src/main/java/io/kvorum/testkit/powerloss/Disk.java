@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A real ext4 that can lose its power while processes write to it: data that was not fsynced is
- * lost as the kernel loses it. Needs root. One thread.
+ * lost as the kernel loses it. Needs root. Not thread-safe.
  *
  * <p>Only writes that were acknowledged before {@link #losePower} count as promised: a sync that is
  * under way at that time may report success and be lost.
@@ -68,10 +68,10 @@ public final class Disk implements AutoCloseable {
     reader.start();
   }
 
-  /** Why no such disk can be created here, in one line; empty if it can. */
+  /** Returns why no such disk can be created here, in one line; empty if it can. */
   public static Optional<String> unavailableReason() {
     if (!"root".equals(System.getProperty("user.name"))) {
-      return Optional.of("a file system is only shut down by root");
+      return Optional.of("only root can shut down a file system");
     }
     for (String tool : TOOLS) {
       if (find(tool).isEmpty()) {
@@ -82,11 +82,11 @@ public final class Disk implements AutoCloseable {
       disk.losePower();
       return Optional.empty();
     } catch (IOException e) {
-      return Optional.of("this machine cannot shut an ext4 down: " + firstLine(e));
+      return Optional.of("this machine cannot shut down an ext4 file system: " + firstLine(e));
     }
   }
 
-  /** An empty file system. */
+  /** Creates an empty file system. */
   public static Disk open() throws IOException {
     Path folder = Files.createTempDirectory("kvorum-disk");
     Process shell =
@@ -107,12 +107,12 @@ public final class Disk implements AutoCloseable {
     }
   }
 
-  /** The mount point, for processes that were started with {@link #inside}. */
+  /** Returns the mount point, for processes that were started with {@link #inside}. */
   public Path root() {
     return folder.resolve("disk");
   }
 
-  /** The command prefix for a process that must see this disk. */
+  /** Returns the command prefix for a process that must see this disk. */
   public List<String> inside() {
     return List.of("nsenter", "-m", "-t", Long.toString(shell.pid()), "--");
   }

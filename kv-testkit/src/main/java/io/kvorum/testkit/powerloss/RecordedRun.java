@@ -46,8 +46,8 @@ public final class RecordedRun {
   }
 
   /**
-   * The same run on a medium that ignores the syncs of some files: for the control of a test, which
-   * must detect the resulting loss.
+   * Returns the same run on a medium that ignores the syncs of some files: for a control test,
+   * which must detect the resulting loss.
    *
    * @param files chosen by the path they were created under, relative to the root
    */
@@ -55,12 +55,12 @@ public final class RecordedRun {
     return new RecordedRun(events, new History(events, files));
   }
 
-  /** How many events were recorded; crash points are 0 to this number, inclusive. */
+  /** Returns how many events were recorded; crash points are 0 to this number, inclusive. */
   public int eventCount() {
     return events.size();
   }
 
-  /** The crash points right after each acknowledgement, in order. */
+  /** Returns the crash points right after each acknowledgement, in order. */
   public List<Integer> acknowledgementPoints() {
     List<Integer> points = new ArrayList<>();
     for (int i = 0; i < events.size(); i++) {
@@ -72,10 +72,10 @@ public final class RecordedRun {
   }
 
   /**
-   * The crash points right before the events whose text matches as a whole. The text is the kind of
-   * event (CREATE, WRITE, TRUNCATE, ALLOCATE, SYNC_BEGIN, SYNC_END, RENAME, LINK, UNLINK, MKDIR,
-   * RMDIR) and the path, relative to the root: where the file was created, and for RENAME and LINK
-   * the source and the target.
+   * Returns the crash points right before the events whose text matches as a whole. The text is the
+   * kind of event (CREATE, WRITE, TRUNCATE, ALLOCATE, SYNC_BEGIN, SYNC_END, RENAME, LINK, UNLINK,
+   * MKDIR, RMDIR) and the path, relative to the root: where the file was created, and for RENAME
+   * and LINK the source and the target.
    */
   public List<Integer> pointsAt(Pattern text) {
     List<Integer> points = new ArrayList<>();
@@ -99,7 +99,7 @@ public final class RecordedRun {
   }
 
   /**
-   * The state after a power loss between two events.
+   * Returns the state after a power loss between two events.
    *
    * @param point number of events that had happened, 0 to {@link #eventCount}
    * @param seed decides which changes {@link Survivors#PREFIX} and {@link Survivors#PAGES} keep

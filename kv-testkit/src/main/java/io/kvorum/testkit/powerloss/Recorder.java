@@ -23,12 +23,12 @@ public final class Recorder {
 
   private Recorder() {}
 
-  /** Whether power loss can be recorded on this machine. */
+  /** Returns whether power loss can be recorded on this machine. */
   public static boolean isAvailable() {
     return unavailableReason().isEmpty();
   }
 
-  /** Why recording is not available, and what to install; empty if it is available. */
+  /** Returns why recording is not available, and what to install; empty if it is available. */
   public static Optional<String> unavailableReason() {
     return LIBRARY.unavailableReason();
   }

@@ -41,7 +41,7 @@ public final class SlowDiskHosts implements Hosts {
   }
 
   /**
-   * Gives hosts such disks.
+   * Wraps hosts so that their disks can be slowed down.
    *
    * @param folder for the files that tell the processes their delay
    * @param hosts released by {@link #close}
@@ -51,12 +51,12 @@ public final class SlowDiskHosts implements Hosts {
     return new SlowDiskHosts(folder, hosts);
   }
 
-  /** Why such hosts cannot be made here; empty if they can. */
+  /** Returns why such hosts cannot be created here; empty if they can. */
   public static Optional<String> unavailable() {
     return LIBRARY.unavailableReason();
   }
 
-  /** Lets no fsync of this host return until its disk is healed. */
+  /** Blocks every fsync of this host until its disk is healed. */
   public void hang(String id) {
     slow(id, Long.MAX_VALUE);
   }

@@ -7,15 +7,15 @@ package io.kvorum.testkit.powerloss;
  * <p>Example: {@link RecordedRun}.
  */
 public enum Survivors {
-  /** Nothing. */
+  /** No unsynced change survives. */
   NONE,
-  /** Everything, as after the death of the process alone. */
+  /** All changes survive, as when only the process crashes. */
   ALL,
   /** All changes up to one point in time, over all files; the last write is torn at any byte. */
   PREFIX,
   /**
-   * Each 4 KiB page of each file, each file's size and each directory as of its own point in time:
-   * later pages without earlier pages, and zeros where a page is missing inside the size.
+   * Each 4 KiB page, each file size and each directory survives as of its own point in time. Later
+   * pages may survive without earlier ones, and a missing page within a file reads as zeros.
    */
   PAGES
 }

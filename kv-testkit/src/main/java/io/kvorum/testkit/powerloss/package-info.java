@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Losing power on purpose: data that was written but not fsynced is really gone.
+ * Simulates power loss: data that was written but not fsynced is really gone.
  *
  * <p>Killing a process is not enough, because the page cache of the operating system survives it.
  * Here a child JVM ({@link io.kvorum.testkit.powerloss.ChildJvm}) runs with a small C library
@@ -9,7 +9,7 @@
  * child ({@link io.kvorum.testkit.powerloss.Acknowledgements}). From that record ({@link
  * io.kvorum.testkit.powerloss.RecordedRun}) any number of states of the directory can be rebuilt as
  * a power loss could have left them ({@link io.kvorum.testkit.powerloss.CrashState}), so one run
- * pays for hundreds of crashes. The grammar of the record is at the head of {@code recorder.c}.
+ * yields hundreds of crashes. The grammar of the record is at the head of {@code recorder.c}.
  *
  * <p>The strongest form needs root: {@link io.kvorum.testkit.powerloss.Disk} is a real file system
  * that the kernel shuts down under the process.

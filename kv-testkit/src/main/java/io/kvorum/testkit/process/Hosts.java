@@ -15,10 +15,10 @@ import java.util.stream.IntStream;
  */
 public interface Hosts extends AutoCloseable {
 
-  /** The address, host and port, of each replica by its name. */
+  /** Returns the address, host and port, of each replica by its name. */
   SortedMap<String, String> addresses();
 
-  /** The command prefix that starts a replica's process on its host. */
+  /** Returns the command prefix that starts a replica's process on its host. */
   List<String> commandPrefix(String id);
 
   /** Options that a replica's JVM needs on its host; usually none. */
@@ -55,7 +55,7 @@ public interface Hosts extends AutoCloseable {
     };
   }
 
-  /** The names of this number of replicas. */
+  /** Returns the names of this number of replicas. */
   static List<String> names(int replicas) {
     return IntStream.rangeClosed(1, replicas).mapToObj(i -> "n" + i).toList();
   }

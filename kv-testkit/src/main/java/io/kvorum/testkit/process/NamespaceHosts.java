@@ -54,7 +54,7 @@ public final class NamespaceHosts implements Hosts {
     this.ids = Hosts.names(replicas);
   }
 
-  /** Makes the hosts. */
+  /** Creates the hosts. */
   public static NamespaceHosts create(int replicas) {
     NamespaceHosts hosts = new NamespaceHosts(replicas);
     try {
@@ -66,7 +66,7 @@ public final class NamespaceHosts implements Hosts {
     }
   }
 
-  /** Why such hosts cannot be made here; empty if they can. */
+  /** Returns why such hosts cannot be created here; empty if they can. */
   public static Optional<String> unavailable() {
     try (NamespaceHosts unused = create(1)) {
       return Optional.empty();

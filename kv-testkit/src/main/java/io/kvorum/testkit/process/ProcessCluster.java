@@ -113,17 +113,17 @@ public final class ProcessCluster implements AutoCloseable {
     }
   }
 
-  /** The names of all members, running or not. */
+  /** Returns the names of all members, running or not. */
   public List<String> ids() {
     return List.copyOf(members.keySet());
   }
 
-  /** The names of all members except the given one. */
+  /** Returns the names of all members except the given one. */
   public List<String> others(String id) {
     return ids().stream().filter(other -> !other.equals(id)).toList();
   }
 
-  /** The process of a replica; its latest process if it was restarted. */
+  /** Returns the process of a replica; its latest process if it was restarted. */
   public ReplicaProcess process(String id) {
     ReplicaProcess process = processes.get(id);
     if (process == null) {
@@ -132,14 +132,14 @@ public final class ProcessCluster implements AutoCloseable {
     return process;
   }
 
-  /** The store as a replica offers it. */
+  /** Returns the store as a replica offers it. */
   public BasicKv kv(String id, Duration timeout) {
     return new ProcessKv(process(id), timeout);
   }
 
   /**
-   * The next events of a watch at a replica: up to {@code limit} events, or as many as arrive
-   * within the given time. Each call is a new subscription.
+   * Returns the next events of a watch at a replica: up to {@code limit} events, or as many as
+   * arrive within the given time. Each call is a new subscription.
    *
    * @throws io.kvorum.api.KvException as the watch, or if the replica does not answer
    */
@@ -149,7 +149,8 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /**
-   * The value in a replica's own copy, read without contacting other replicas: not linearizable.
+   * Returns the value in a replica's own copy, read without contacting other replicas: not
+   * linearizable.
    */
   public Optional<byte[]> localGet(String id, byte[] key) {
     String word = process(id).ask("LOCAL-GET " + Words.word(key), QUESTION);
@@ -299,7 +300,7 @@ public final class ProcessCluster implements AutoCloseable {
     process(id).kill();
   }
 
-  /** The directory of a replica. */
+  /** Returns the directory of a replica. */
   public Path directory(String id) {
     return folder.resolve(id);
   }

@@ -78,7 +78,7 @@ public final class RelayedHosts implements Hosts {
   }
 
   /**
-   * Makes the hosts.
+   * Creates the hosts.
    *
    * @param folder for the hosts files of the replicas
    */
@@ -89,7 +89,7 @@ public final class RelayedHosts implements Hosts {
   }
 
   /**
-   * Makes hosts like the pods of a headless service. They have the same port, and their names are
+   * Creates hosts like the pods of a headless service. They have the same port, and their names are
    * unknown until they are {@linkplain #announce announced}.
    */
   public static RelayedHosts createService(Path folder, int hosts) {

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The child's side of the conversation that the package specifies.
+ * The child's side of the protocol that the package documentation specifies.
  *
  * <pre>{@code
  * ReplicaConversation.Question count =
@@ -79,7 +79,7 @@ public final class ReplicaConversation {
   /**
    * As {@link #run(Supplier, Map)}, for a chosen store.
    *
-   * @param store the store that the questions are about, for example the store over several groups
+   * @param store the store that the questions are about, for example the sharded store
    */
   public static int run(
       Supplier<KvNode> start, Function<KvNode, ReplicatedKv> store, Map<String, Question> more)

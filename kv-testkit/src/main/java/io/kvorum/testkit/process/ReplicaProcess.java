@@ -91,19 +91,19 @@ public final class ReplicaProcess implements AutoCloseable {
     }
   }
 
-  /** The replica's name in its group. */
+  /** Returns the replica's name in its group. */
   public String id() {
     return id;
   }
 
-  /** The replica's hash, at the position it has now. */
+  /** Returns the replica's hash, at the position it has now. */
   public ReplicaHash hash() {
     String[] words = ask("HASH", HASH).split(" ", -1);
     LogPosition position = new LogPosition(Long.parseLong(words[0]), Long.parseLong(words[1]));
     return new ReplicaHash(position, words[2]);
   }
 
-  /** The last log entry that the replica has applied, and the leader that it knows. */
+  /** Returns the last log entry that the replica has applied, and the leader that it knows. */
   public Status status() {
     String[] words = ask("STATUS", STATUS).split(" ", -1);
     return new Status(
@@ -189,17 +189,17 @@ public final class ReplicaProcess implements AutoCloseable {
     }
   }
 
-  /** Whether the process runs, paused or not. */
+  /** Returns whether the process runs, paused or not. */
   public boolean isAlive() {
     return process.isAlive();
   }
 
-  /** The exit code of the process, which has ended. */
+  /** Returns the exit code of the process, which has ended. */
   public int exitCode() {
     return process.exitValue();
   }
 
-  /** The peak memory of the process, as Linux reports it; 0 if it is not known. */
+  /** Returns the peak memory of the process, as Linux reports it; 0 if it is not known. */
   public long mostMemoryBytes() {
     try (Stream<String> lines = Files.lines(Path.of("/proc/" + process.pid() + "/status"))) {
       return lines

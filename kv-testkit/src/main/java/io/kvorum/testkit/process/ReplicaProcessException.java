@@ -28,8 +28,8 @@ public final class ReplicaProcessException extends RuntimeException {
   }
 
   /**
-   * The simple name of the exception in the child; UnavailableException if the child had ended
-   * before it was asked; empty if the child did not answer.
+   * Returns the simple name of the exception in the child; UnavailableException if the child had
+   * ended before it was asked; empty if the child did not answer.
    */
   public String kind() {
     return kind;

@@ -17,7 +17,7 @@ import java.util.function.UnaryOperator;
 /**
  * The program that the processes of a {@link ProcessCluster} run: {@code id group dir *setting}.
  * The group is that of {@link KvNode.Builder#group}, or the addresses of {@link
- * KvNode.Builder#join} behind {@value #JOIN}. A setting is one of
+ * KvNode.Builder#join} after {@value #JOIN}. A setting is one of
  *
  * <pre>
  * sync=mode  election=minMillis-maxMillis  reserve=bytes  budget=bytes  checkpoint=bytes
@@ -43,7 +43,7 @@ public final class ReplicaProgram {
 
   private ReplicaProgram() {}
 
-  /** The program without anything added. */
+  /** Runs a replica without additional settings or commands. */
   public static void main(String[] arguments) throws IOException {
     System.exit(run(arguments, builder -> builder, Map.of()));
   }

@@ -5,7 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Routes;
 import io.kvorum.cli.entries.EntryList;
-import io.kvorum.cli.replica.Spread;
+import io.kvorum.cli.replica.ShardedReplica;
 import io.kvorum.cli.replica.Verification;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.process.ReplicaProcess;
@@ -24,8 +24,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** The demo of a store over several groups: half way through, keys move and a replica is killed. */
-final class SpreadRun {
+/** The demo of a sharded store: half way through, keys move and a replica is killed. */
+final class ShardedRun {
 
   private static final Duration LEADER = Duration.ofSeconds(30);
   private static final Duration MOVE = Duration.ofSeconds(60);
@@ -35,7 +35,7 @@ final class SpreadRun {
   private final Path folder;
   private final Progress progress;
 
-  SpreadRun(Group replicas, int groups, Path folder, Progress progress) {
+  ShardedRun(Group replicas, int groups, Path folder, Progress progress) {
     this.replicas = replicas;
     this.folder = folder;
     this.progress = progress;
@@ -131,7 +131,7 @@ final class SpreadRun {
     Routes routes = Routes.all(groups.get(0));
     for (int i = 0; i < groups.size(); i++) {
       String group = groups.get(i);
-      replicas.children().forEach(child -> Spread.host(child, group, members));
+      replicas.children().forEach(child -> ShardedReplica.host(child, group, members));
       String unused = node.groups().add(group, members).awaitLeader(LEADER);
       routes = i == 0 ? routes : routes.from(borders.get(i - 1), group);
     }
@@ -143,9 +143,9 @@ final class SpreadRun {
     Path list = folder.resolve("acknowledged");
     try {
       EntryList.write(list, expected);
-      long lost = Spread.read(replicas.embedded(), list).lost();
+      long lost = ShardedReplica.read(replicas.embedded(), list).lost();
       for (ReplicaProcess child : replicas.children()) {
-        Verification found = Spread.read(child, list);
+        Verification found = ShardedReplica.read(child, list);
         lost += found.lost() + expected.size() - found.checked();
       }
       return lost;

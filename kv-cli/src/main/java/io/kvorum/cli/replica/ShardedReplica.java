@@ -12,14 +12,14 @@ import java.time.Duration;
 import java.util.Arrays;
 
 /** The requests to the replicas of {@code kv demo --groups}. */
-public final class Spread {
+public final class ShardedReplica {
 
   static final String HOST = "HOST";
   static final String READ = "READ";
 
   private static final Duration ANSWER = Duration.ofMinutes(2);
 
-  private Spread() {}
+  private ShardedReplica() {}
 
   /** Makes a replica host an additional group. */
   public static void host(ReplicaProcess replica, String group, String members) {
