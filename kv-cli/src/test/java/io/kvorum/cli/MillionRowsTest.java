@@ -11,10 +11,13 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -24,7 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Import, export and check of a large table, each in a process with a heap of 256 MiB. It prints
- * the times for a tenth of the rows and for all; {@code -Dkvorum.rows} sets their number.
+ * the wall and processor times for a tenth of the rows and for all; {@code -Dkvorum.rows} sets
+ * their number.
  */
 @Tag("nightly")
 @Timeout(3_600)
@@ -75,16 +79,36 @@ class MillionRowsTest {
       List<String> words = new ArrayList<>(List.of("tables", command, "--at", address, "orders"));
       Stream.of(files).forEach(file -> words.add(dir.resolve(file).toString()));
       long begin = System.nanoTime();
-      Run run = Run.alone(dir, "", words.toArray(String[]::new));
+      Duration nodeBefore = processorTime(ProcessHandle.current()).orElse(Duration.ZERO);
+      Duration used = Duration.ZERO;
+      Process process =
+          Run.process(dir, words.toArray(String[]::new))
+              .redirectOutput(dir.resolve("out").toFile())
+              .start();
+      try {
+        while (!process.waitFor(100, TimeUnit.MILLISECONDS)) {
+          used = processorTime(process.toHandle()).orElse(used); // unknown once it has ended
+        }
+      } finally {
+        process.destroyForcibly();
+      }
+      Duration node = processorTime(ProcessHandle.current()).orElse(nodeBefore).minus(nodeBefore);
       System.out.printf(
           Locale.ROOT,
-          "%d rows, %s %s: %.1f s%n",
+          "%d rows, %s %s: %.1f s; processor time: command %.1f s, node %.1f s%n",
           rows,
           command,
           List.of(files),
-          (System.nanoTime() - begin) / 1e9);
-      assertThat(run.code()).as(run.err()).isZero();
-      return run.err();
+          (System.nanoTime() - begin) / 1e9,
+          used.toMillis() / 1e3,
+          node.toMillis() / 1e3);
+      String errors = Files.readString(dir.resolve("err"));
+      assertThat(process.exitValue()).as(errors).isZero();
+      return errors;
+    }
+
+    private static Optional<Duration> processorTime(ProcessHandle process) {
+      return process.info().totalCpuDuration();
     }
   }
 }

@@ -8,15 +8,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.ReplicatedKv;
 import io.kvorum.records.Catalogs;
 import io.kvorum.records.JobState;
 import io.kvorum.records.Schedule;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.records.internal.Reversal;
-import io.kvorum.testkit.LocalCluster;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -27,41 +24,22 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code kv queues reopen}. Each damaged queue has a new name, so it has no history to use. */
 @Tag("slow")
 @Timeout(400)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@SuppressWarnings("NullAway.Init")
-final class ReopenQueueTest {
+final class ReopenQueueTest extends OneNodeFixture {
 
   record Mail(String to, boolean fails) {}
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  private LocalCluster cluster;
-  private ReplicatedKv kv;
   private int queues;
-
-  @BeforeAll
-  void start(@TempDir Path dir) {
-    cluster = LocalCluster.start(dir, 1, node -> node.requestTimeout(PATIENCE));
-    kv = cluster.awaitKv();
-  }
-
-  @AfterAll
-  void stop() {
-    cluster.close();
-  }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
@@ -207,9 +185,5 @@ final class ReopenQueueTest {
         Catalogs.of(kv).reversal(name, new Reversal.History(schema, false, null, schema), true);
     undo.close();
     return undo;
-  }
-
-  private Run run(String line) {
-    return Run.of((line + " --at=" + cluster.address(cluster.awaitLeader().id())).split(" ", -1));
   }
 }

@@ -14,53 +14,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
-import io.kvorum.api.ReplicatedKv;
 import io.kvorum.cli.TableService.Member;
 import io.kvorum.cli.TableService.User;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.internal.Json;
-import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code kv tables}, and the refusals of the commands for keys. */
 @Tag("slow")
 @Timeout(300)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@SuppressWarnings("NullAway.Init")
-final class TablesCommandTest {
-
-  private LocalCluster cluster;
-  private ReplicatedKv kv;
-  private String at;
-
-  @BeforeAll
-  void start(@TempDir Path dir) {
-    cluster = LocalCluster.start(dir, 1, node -> node.requestTimeout(Duration.ofMinutes(1)));
-    kv = cluster.awaitKv();
-    at = "--at=" + cluster.address(cluster.awaitLeader().id());
-  }
-
-  @AfterAll
-  void stop() {
-    cluster.close();
-  }
-
-  private Run run(int code, String line) {
-    Run run = Run.of((line + " " + at).split(" ", -1));
-    assertThat(run.code()).as("%s: %s", line, run).isEqualTo(code);
-    return run;
-  }
+final class TablesCommandTest extends OneNodeFixture {
 
   @Test
   void tablesAreListedAndRead() {
@@ -155,7 +126,12 @@ final class TablesCommandTest {
   @Test
   void theShellPassesItsOptionsOn(@TempDir Path dir) throws Exception {
     Table<Long, User> table = first(kv, "shell");
-    Run run = Run.alone(dir, "tables put shell '{\"id\":1}'\ndelete shell/schema\n", "shell", at);
+    Run run =
+        Run.alone(
+            dir,
+            "tables put shell '{\"id\":1}'\ndelete shell/schema\n",
+            "shell",
+            "--at=" + address);
     assertThat(run.err()).contains("use kv tables delete").doesNotContain("line 1");
     assertThat(table.get(1L)).isNotNull();
   }

@@ -16,7 +16,6 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvMap;
-import io.kvorum.api.ReplicatedKv;
 import io.kvorum.cli.TableService.Member;
 import io.kvorum.cli.TableService.User;
 import io.kvorum.records.Catalogs;
@@ -25,51 +24,22 @@ import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.Reversal;
-import io.kvorum.testkit.LocalCluster;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** {@code kv undo} of tables whose service keeps running. */
 @Tag("slow")
 @Tag("gate")
 @Timeout(300)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@SuppressWarnings("NullAway.Init")
-final class UndoRowsTest {
-
-  private LocalCluster cluster;
-  private ReplicatedKv kv;
-  private String at;
-
-  @BeforeAll
-  void start(@TempDir Path dir) {
-    cluster = LocalCluster.start(dir, 1, node -> node.requestTimeout(Duration.ofMinutes(1)));
-    kv = cluster.awaitKv();
-    at = "--at=" + cluster.address(cluster.awaitLeader().id());
-  }
-
-  @AfterAll
-  void stop() {
-    cluster.close();
-  }
-
-  private Run run(int code, String line) {
-    Run run = Run.of((line + " " + at).split(" ", -1));
-    assertThat(run.code()).as("%s: %s", line, run).isEqualTo(code);
-    return run;
-  }
+final class UndoRowsTest extends OneNodeFixture {
 
   private String undoToNow(String name) {
     return "undo --yes --prefix=" + name + "/ --timestamp=" + kv.readTimestamp();
@@ -286,5 +256,29 @@ final class UndoRowsTest {
     run(0, undo);
 
     assertThat(restarted.statistics().depth()).isOne();
+  }
+
+  @Test
+  void aScriptConfirmsWithItsNextLine() {
+    Table<Long, User> table = first(kv, "script");
+    table.insert(user(1));
+    String undo = undoToNow("script").replace(" --yes", "");
+    table.remove(1L);
+
+    Run run =
+        Run.answering(
+            String.join("\r\n", undo, "no", undo, undo, "yes", "tables get script 2"),
+            () -> {},
+            "shell",
+            "--at=" + address);
+
+    assertThat(run.out()).containsOnlyOnce("Done: 1 row was changed.");
+    assertThat(
+            Pattern.compile("kv: line (\\d)")
+                .matcher(run.err())
+                .results()
+                .map(failed -> failed.group(1)))
+        .containsExactly("1", "3", "6");
+    assertThat(table.get(1L)).isEqualTo(user(1));
   }
 }

@@ -26,6 +26,7 @@ import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.Reversal;
 import io.kvorum.testkit.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,7 +78,8 @@ final class WritingCommandsTest {
     UNDO_OVERWRITE,
     UNDO_BOTH,
     RETRY,
-    DISCARD
+    DISCARD,
+    REOPEN
   }
 
   private record Turn(Step step, boolean isInterrupted) {}
@@ -229,6 +231,23 @@ final class WritingCommandsTest {
         complete(turn, spoil(turn.step(), before));
         assertThat(quietRows()).isEqualTo(before);
       }
+      case REOPEN -> {
+        IntStream.range(0, 100).forEach(job -> queue.enqueue(user(job)));
+        long depth = queue.statistics().depth();
+        byte[] schema = kv.get(bytes("q/schema"));
+        Catalogs.of(kv)
+            .reversal("q", new Reversal.History(schema, false, null, schema), true)
+            .close();
+        kv.deletePrefix(bytes("q/live/"));
+        kv.deletePrefix(bytes("q/count/"));
+        interrupt(turn, "queues", "reopen", "q");
+        Run last = run("queues", "reopen", "q");
+        expect(turn.isInterrupted() && last.err().contains("already open") ? 2 : 0, last);
+        assertThat(queue.statistics().depth()).isEqualTo(depth);
+        try (var unused = WorkQueue.builder("q", User.class).open(kv).work(8, job -> {})) {
+          await().atMost(PATIENCE).until(() -> queue.statistics().depth() == 0);
+        }
+      }
       case RETRY, DISCARD -> {
         buryJobs();
         complete(
@@ -282,12 +301,18 @@ final class WritingCommandsTest {
    * Runs a command to its end, perhaps after a run that is interrupted once it has begun to write.
    */
   private void complete(Turn turn, String... words) throws Exception {
+    interrupt(turn, words);
+    expect(0, run(words));
+  }
+
+  private void interrupt(Turn turn, String... words) throws InterruptedException {
     if (turn.isInterrupted()) {
       Supplier<Object> state =
           () ->
               List.of(
                   Arrays.hashCode(kv.get(rowKey("t", BUSY_ROWS))),
                   queue.statistics().deadLetters(),
+                  count("q/live/ready/"),
                   turn.step() == Step.REPAIR ? (count("t/index/") + 200) / 400 : 0);
       Object untouched = state.get();
       Thread command = new Thread(() -> System.out.println("interrupted: " + run(words)));
@@ -305,7 +330,6 @@ final class WritingCommandsTest {
         assertSound(kv, "t", newer);
       }
     }
-    expect(0, run(words));
   }
 
   private void verify(List<FutureTask<?>> service) {

@@ -2,7 +2,10 @@
 package io.kvorum.records;
 
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
 import io.kvorum.records.internal.Defect;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Reservation;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -10,21 +13,21 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The mark in a schema that keeps the application out during an undo. It names its owner, whose
- * transactions all check it. A running owner cannot be told from a dead one, so the next command
- * takes over, and thereby stops the previous one.
+ * The mark in a schema that keeps the application out during an undo or import. It names its owner,
+ * whose transactions all check it. A running owner cannot be told from a dead one, so the next
+ * command takes over, and thereby stops the previous one.
  */
 final class Closure {
 
   private final ReplicatedKv kv;
   private final String name;
-  private final boolean overwrites;
+  private final Description.Closure kind;
   private final String owner = UUID.randomUUID().toString();
 
-  Closure(ReplicatedKv kv, String name, boolean overwrites) {
+  Closure(ReplicatedKv kv, String name, Description.Closure kind) {
     this.kv = kv;
     this.name = name;
-    this.overwrites = overwrites;
+    this.kind = kind;
   }
 
   /** Stores a schema with this mark, if the stored value is the expected one. */
@@ -35,8 +38,29 @@ final class Closure {
             throw new SchemaException(
                 name, "the schema has changed while this command was running; run it again");
           }
-          return schema.closedBytes(overwrites, owner);
+          return schema.closedBytes(kind, owner);
         });
+  }
+
+  /** Applies this mark to a schema that is not yet stored. */
+  Reservation reservation(Schema schema) {
+    byte[] key = Schema.key(name);
+    return new Reservation() {
+      @Override
+      public void acquire(Transaction tx) {
+        byte[] stored = tx.get(key);
+        if (stored != null
+            && Schema.describe(name, stored).filter(found -> found.closure() == kind).isEmpty()) {
+          throw new SchemaException(name, "it was created while the file was being checked");
+        }
+        tx.put(key, schema.closedBytes(kind, owner));
+      }
+
+      @Override
+      public void checkOwner(Transaction tx) {
+        check(tx.get(key));
+      }
+    };
   }
 
   /** Parses the stored schema, which must still have this mark. */
@@ -56,7 +80,7 @@ final class Closure {
     replace(
         stored -> {
           check(stored);
-          return schema.closedBytes(overwrites, owner);
+          return schema.closedBytes(kind, owner);
         });
     return new IndexCheck(kv, schema, this::check, true, listener).run();
   }

@@ -166,16 +166,19 @@ final class Schema {
     if (!json.containsKey("undo")) {
       return Description.Closure.OPEN;
     }
-    return Objects.equals(json.get("undo"), "reset")
-        ? Description.Closure.RESET
-        : Description.Closure.MERGE;
+    return switch (String.valueOf(json.get("undo"))) {
+      case "reset" -> Description.Closure.RESET;
+      case "import" -> Description.Closure.IMPORT;
+      default -> Description.Closure.MERGE;
+    };
   }
 
   Schema checkOpen() {
     if (closure(json) != Description.Closure.OPEN) {
       throw new SchemaException(
           name,
-          "kv undo is writing these keys; if it was interrupted, run it again, or keep the present data with "
+          describe().closedBy()
+              + " is writing these keys; if it was interrupted, run it again, or keep the present data with "
               + describe().reopenCommand());
     }
     return this;
@@ -260,9 +263,15 @@ final class Schema {
   }
 
   /* Release 0.5 would open a "merge" without repairing the indexes, so that word is not used. */
-  byte[] closedBytes(boolean overwrites, String owner) {
+  byte[] closedBytes(Description.Closure kind, String owner) {
     Map<String, Object> closed = new LinkedHashMap<>();
-    closed.put("undo", overwrites ? "reset" : "revert");
+    closed.put(
+        "undo",
+        switch (kind) {
+          case RESET -> "reset";
+          case IMPORT -> "import";
+          default -> "revert";
+        });
     closed.put("undoOwner", owner);
     toJson().forEach(closed::putIfAbsent);
     return Json.bytes(closed);

@@ -38,7 +38,8 @@ final class SchemaReversal implements Reversal {
     this.kv = kv;
     this.name = name;
     this.history = history;
-    closure = new Closure(kv, name, overwrites);
+    closure =
+        new Closure(kv, name, overwrites ? Description.Closure.RESET : Description.Closure.MERGE);
     present = parse(name, history.now());
     Schema old = parse(name, history.before());
     Schema after = parse(name, history.after());

@@ -14,6 +14,7 @@ import io.kvorum.records.internal.Catalog;
 import io.kvorum.records.internal.Defect;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Jobs;
+import io.kvorum.records.internal.Reservation;
 import io.kvorum.records.internal.Reversal;
 import io.kvorum.records.internal.Rows;
 import java.time.Duration;
@@ -132,8 +133,17 @@ record StoredCatalog(ReplicatedKv kv, ReadOptions options) implements Catalog {
 
   @Override
   public Rows rows(KeyValue schema) {
-    return new StoredRows(
-        kv, options, Schema.parse(nameOf(schema.key()).orElseThrow(), schema.value()));
+    return new StoredRows(kv, options, parse(schema));
+  }
+
+  @Override
+  public Reservation reservation(KeyValue entry) {
+    Schema schema = parse(entry);
+    return new Closure(kv, schema.name, Description.Closure.IMPORT).reservation(schema);
+  }
+
+  private Schema parse(KeyValue entry) {
+    return Schema.parse(nameOf(entry.key()).orElseThrow(), entry.value());
   }
 
   @Override
@@ -148,8 +158,7 @@ record StoredCatalog(ReplicatedKv kv, ReadOptions options) implements Catalog {
     if (!reopens || !schema.describe().isClosed()) {
       return new IndexCheck(kv, schema.checkOpen(), schema::reread, true, listener).run();
     }
-    Closure closure =
-        new Closure(kv, table, schema.describe().closure() == Description.Closure.RESET);
+    Closure closure = new Closure(kv, table, schema.describe().closure());
     closure.take(schema::wasReadFrom, schema);
     long rows = closure.repair(schema, listener);
     closure.release(Schema::openBytes);

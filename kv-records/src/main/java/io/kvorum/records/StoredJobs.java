@@ -8,6 +8,7 @@ import io.kvorum.api.KvPage;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Jobs;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -124,7 +125,7 @@ final class StoredJobs implements Jobs {
   @Override
   public Repair reopen() {
     // As a reset: an undo cannot merge the old state with the keys that the repair writes.
-    Closure closure = new Closure(queue.kv, queue.name, true);
+    Closure closure = new Closure(queue.kv, queue.name, Description.Closure.RESET);
     closure.take(schema::wasReadFrom, schema);
     Repair repair = new QueueRepair(queue, schema.isOrderedQueue(), closure).run();
     closure.release(Schema::openBytes);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.backup;
 
+import io.kvorum.cli.data.AddressOption;
 import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TlsFiles;
@@ -34,13 +35,7 @@ import picocli.CommandLine.Spec;
     })
 public final class BackupCommand implements Callable<Integer> {
 
-  @Option(
-      names = "--at",
-      paramLabel = "HOST:PORT",
-      required = true,
-      split = ",",
-      description = "where members of the group listen; the first that answers is used")
-  private List<String> addresses = List.of();
+  @Mixin private AddressOption at = new AddressOption();
 
   @Mixin private GroupOption group = new GroupOption();
 
@@ -70,7 +65,7 @@ public final class BackupCommand implements Callable<Integer> {
 
   private int backUp(Path folder) {
     Terminal terminal = Terminal.of(spec);
-    try (RunningMember member = RunningMember.reach(addresses, tls.dialling(), group.name())) {
+    try (RunningMember member = RunningMember.reach(at.addresses(), tls.dialling(), group.name())) {
       if (sharded) {
         Instant moment = member.backupAll(folder);
         terminal.print(

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.console;
 
+import io.kvorum.cli.data.AddressOption;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Terminal;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
@@ -21,13 +21,7 @@ import picocli.CommandLine.Spec;
     description = "Shows a cluster, its data and its jobs in a browser.",
     footer = {"", "It listens on 127.0.0.1 until Ctrl-C. The address contains a secret token."})
 public final class ConsoleCommand implements Callable<Integer> {
-  @Option(
-      names = "--at",
-      paramLabel = "HOST:PORT",
-      split = ",",
-      required = true,
-      description = "where members of a running cluster listen")
-  private List<String> addresses = List.of();
+  @Mixin private AddressOption at = new AddressOption();
 
   @Mixin private TlsFiles tls = new TlsFiles();
 
@@ -45,7 +39,7 @@ public final class ConsoleCommand implements Callable<Integer> {
       throw new InvalidInputException("--port is " + port + "; it must be between 0 and 65535");
     }
     Terminal terminal = Terminal.of(spec);
-    try (WebConsole console = new WebConsole(addresses, tls.dialling(), port, allowsChanges)) {
+    try (WebConsole console = new WebConsole(at.addresses(), tls.dialling(), port, allowsChanges)) {
       terminal.print(console.address());
       terminal.out().flush();
       terminal.say("open this address in a browser; Ctrl-C ends the console");

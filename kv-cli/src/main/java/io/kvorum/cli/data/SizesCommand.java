@@ -36,13 +36,7 @@ public final class SizesCommand implements Callable<Integer> {
 
   static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  @Option(
-      names = "--at",
-      paramLabel = "HOST:PORT",
-      split = ",",
-      required = true,
-      description = "where members of a running cluster listen")
-  private List<String> addresses = List.of();
+  @Mixin private AddressOption at = new AddressOption();
 
   @Mixin private GroupOption group = new GroupOption();
 
@@ -79,7 +73,7 @@ public final class SizesCommand implements Callable<Integer> {
     byte[] start = start();
     List<PrefixSize> sizes;
     try (AdminClient cluster =
-        new AdminClient(addresses, TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
+        new AdminClient(at.addresses(), TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
       sizes = cluster.sizes(start, sharded);
     }
     Terminal terminal = Terminal.of(spec);

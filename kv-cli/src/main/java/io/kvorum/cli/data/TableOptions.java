@@ -84,7 +84,10 @@ public final class TableOptions {
   public static void checkOpen(Rows table) {
     if (table.description().isClosed()) {
       throw new KvException(
-          table.description() + " is closed by kv undo; if that was interrupted, run it again");
+          table.description()
+              + " is closed by "
+              + table.description().closedBy()
+              + "; if that was interrupted, run it again");
     }
   }
 

@@ -2,13 +2,13 @@
 package io.kvorum.cli.large;
 
 import io.kvorum.api.KvException;
+import io.kvorum.cli.data.AddressOption;
 import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.cluster.admin.AdminClient;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** {@code kv move-large}. */
@@ -34,13 +33,7 @@ public final class MoveLargeCommand implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final double MIB = 1024 * 1024;
 
-  @Option(
-      names = "--at",
-      paramLabel = "HOST:PORT",
-      required = true,
-      split = ",",
-      description = "where members of the group listen; the first that answers is used")
-  private List<String> addresses = List.of();
+  @Mixin private AddressOption at = new AddressOption();
 
   @Mixin private GroupOption group = new GroupOption();
 
@@ -51,7 +44,7 @@ public final class MoveLargeCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (AdminClient member =
-        new AdminClient(addresses, TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
+        new AdminClient(at.addresses(), TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
       AdminClient.Moved moved = member.moveLargeValues();
       while (!moved.ended()) {
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);

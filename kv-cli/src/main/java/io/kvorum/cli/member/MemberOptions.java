@@ -1,25 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.member;
 
+import io.kvorum.cli.data.AddressOption;
 import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.raft.internal.cluster.admin.AdminClient;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
-import java.util.List;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** How a command reaches a running group. */
 public final class MemberOptions {
 
-  @Option(
-      names = "--at",
-      required = true,
-      split = ",",
-      paramLabel = "HOST:PORT",
-      description = "where members of the group listen; one that answers is enough")
-  private List<String> addresses = List.of();
+  @Mixin private AddressOption at = new AddressOption();
 
   @Option(
       names = "--timeout",
@@ -42,6 +36,7 @@ public final class MemberOptions {
 
   /** The group that the option selects. */
   AdminClient connect(GroupOption group) {
-    return new AdminClient(addresses, timeout(), tls.dialling(), group.name(), Scheduler.SYSTEM);
+    return new AdminClient(
+        at.addresses(), timeout(), tls.dialling(), group.name(), Scheduler.SYSTEM);
   }
 }

@@ -5,6 +5,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.cli.data.KeySpaceOptions;
+import io.kvorum.cli.data.ListingCommand;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
@@ -16,14 +17,11 @@ import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Jobs;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code kv queues}, with the subcommands that only read. */
 @Command(
@@ -32,30 +30,12 @@ import picocli.CommandLine.Spec;
     description = "Lists work queues with their depth and age, or works on one queue.",
     subcommands = {ResolveCommand.Retry.class, ResolveCommand.Discard.class, ReopenCommand.class},
     footer = {"", "The depth excludes dead letters. The age is that of the oldest due job."})
-public final class QueuesCommand implements Callable<Integer> {
+public final class QueuesCommand extends ListingCommand {
 
   private static final int PAGE = 200;
 
-  @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
-
-  @Option(names = "--json", description = "print a line of JSON for each queue")
-  private boolean json;
-
-  @Spec private @Nullable CommandSpec spec;
-
   @Override
-  public Integer call() {
-    return list(keySpace, json);
-  }
-
-  @Command(
-      name = "list",
-      mixinStandardHelpOptions = true,
-      description = "Lists the queues; the default.")
-  int list(
-      @Mixin KeySpaceOptions keySpace,
-      @Option(names = "--json", description = "print a line of JSON for each queue") boolean json) {
-    Terminal terminal = Terminal.of(spec);
+  protected void printList(KeySpaceOptions keySpace, boolean json, Terminal terminal) {
     try (RunningMember cluster = keySpace.toRunning("kv queues")) {
       Catalog catalog = Catalogs.of(cluster.kv());
       List<Description> queues = catalog.list().stream().filter(Description::isQueue).toList();
@@ -66,7 +46,6 @@ public final class QueuesCommand implements Callable<Integer> {
         terminal.say("there are no queues");
       }
     }
-    return 0;
   }
 
   @Command(
@@ -101,7 +80,7 @@ public final class QueuesCommand implements Callable<Integer> {
       name = "jobs",
       mixinStandardHelpOptions = true,
       description = "Lists jobs, each with the causes of its last failure.",
-      footer = {"", "A job that changes during the listing may be missed or appear twice."})
+      footer = {"", "The list is one snapshot of the queue."})
   int jobs(
       @Mixin QueueOptions options,
       @Option(

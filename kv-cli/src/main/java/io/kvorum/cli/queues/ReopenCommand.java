@@ -20,10 +20,10 @@ import picocli.CommandLine.Mixin;
     name = "reopen",
     mixinStandardHelpOptions = true,
     description =
-        "Opens a queue that an interrupted kv undo has left closed, with the jobs that it has now.",
+        "Opens a queue that an interrupted kv undo or kv import has left closed, with the jobs that it has now.",
     footer = {
       "",
-      "Use it if the undo cannot be repeated. Stop the producers and workers first. In an ordered queue, jobs may change places, and those that have lost their ordering key become dead letters.",
+      "Use it if that command cannot be repeated. Stop the producers and workers first. In an ordered queue, jobs may change places, and those that have lost their ordering key become dead letters.",
       "Exit code: 0 done, 1 it failed and can be repeated, 2 the queue is open or invalid arguments."
     })
 final class ReopenCommand implements Callable<Integer> {

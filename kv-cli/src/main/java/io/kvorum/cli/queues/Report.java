@@ -45,7 +45,7 @@ record Report(List<String> lines, Map<String, Object> fields) {
             + ", age "
             + age.toLowerCase(Locale.ROOT)
             + (status.isUnattended() ? ", no workers" : "")
-            + (queue.isClosed() ? ", closed by kv undo" : "");
+            + (queue.isClosed() ? ", closed by " + queue.closedBy() : "");
     return new Report(new ArrayList<>(List.of(line)), fields);
   }
 

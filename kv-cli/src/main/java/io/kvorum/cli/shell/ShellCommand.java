@@ -7,10 +7,9 @@ import io.kvorum.api.KvException;
 import io.kvorum.cli.data.GetCommand;
 import io.kvorum.cli.data.KeySpaceOptions;
 import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.StandardInput;
 import io.kvorum.cli.text.Terminal;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,7 +39,7 @@ import picocli.CommandLine.Spec;
       "",
       "Type get, scan, put, delete and so on without the options given here. Tab completes; help"
           + " lists the commands; exit or Ctrl-D ends. An argument with spaces stands between"
-          + " quotes. A line that begins with # is a comment.",
+          + " quotes. A line that begins with # is a comment. In a script, confirm a command with --yes, or with yes on the next line.",
       "Exit code: that of the last command; for a script, at least that of each line that failed."
     })
 public final class ShellCommand implements Callable<Integer> {
@@ -67,7 +66,9 @@ public final class ShellCommand implements Callable<Integer> {
     List<KeySpaceOptions.Argument> unused = keySpace.arguments(); // refuses bad options now
     try (var terminal = TerminalBuilder.builder().system(true).dumb(true).build()) {
       if (terminal.getType().startsWith(TYPE_DUMB)) {
-        return run(commands, script(commands.getOut()), true);
+        try (StandardInput script = StandardInput.openScript()) {
+          return run(commands, () -> piped(script, commands.getOut()), script);
+        }
       }
       DefaultParser parser = new DefaultParser();
       parser.setEscapeChars(null); // a backslash in a key is taken literally
@@ -79,7 +80,7 @@ public final class ShellCommand implements Callable<Integer> {
               .variable(LineReader.HISTORY_FILE, history)
               .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
               .build();
-      return run(commands, () -> typed(reader), false);
+      return run(commands, () -> typed(reader), null);
     } catch (IOException e) {
       throw new KvException("the terminal cannot be used: " + e.getMessage(), e);
     }
@@ -92,15 +93,10 @@ public final class ShellCommand implements Callable<Integer> {
   }
 
   /* Not through the line editor, which would take a tab or a control character for a key press. */
-  private static Lines script(PrintWriter out) {
-    BufferedReader in =
-        new BufferedReader(new InputStreamReader(System.in, Terminal.charset("stdin.encoding")));
-    return () -> {
-      out.print(PROMPT);
-      out.flush();
-      String line = in.readLine();
-      return line != null && line.startsWith("\uFEFF") ? line.substring(1) : line;
-    };
+  private static @Nullable String piped(StandardInput script, PrintWriter out) throws IOException {
+    out.print(PROMPT);
+    out.flush();
+    return script.readLine();
   }
 
   private static @Nullable String typed(LineReader reader) {
@@ -113,12 +109,12 @@ public final class ShellCommand implements Callable<Integer> {
     }
   }
 
-  private int run(CommandLine commands, Lines lines, boolean isScript) throws IOException {
+  private int run(CommandLine commands, Lines lines, @Nullable StandardInput script)
+      throws IOException {
     int last = 0;
     int worst = 0;
-    long number = 0;
     for (String line = lines.next(); line != null; line = lines.next()) {
-      number++;
+      long number = script == null ? 0 : script.lineNumber();
       if (line.isBlank() || line.strip().startsWith("#")) {
         continue;
       }
@@ -134,7 +130,7 @@ public final class ShellCommand implements Callable<Integer> {
         say(String.valueOf(e.getMessage()));
         last = CommandLine.ExitCode.USAGE;
       }
-      if (isScript && last != 0 && !isAnswer) {
+      if (script != null && last != 0 && !isAnswer) {
         say("line " + number + " has failed");
         worst = Math.max(worst, last);
       }

@@ -37,7 +37,9 @@ final class DefectReport implements Defect.Listener, AutoCloseable {
     if (table.isClosed()) {
       throw new KvException(
           table
-              + " is closed by kv undo. If that was interrupted, run it again, or keep the rows as they are with kv tables repair --reopen");
+              + " is closed by "
+              + table.closedBy()
+              + ". If that was interrupted, run it again, or keep the rows as they are with kv tables repair --reopen");
     }
   }
 

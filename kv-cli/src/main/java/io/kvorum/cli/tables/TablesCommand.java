@@ -2,6 +2,7 @@
 package io.kvorum.cli.tables;
 
 import io.kvorum.cli.data.KeySpaceOptions;
+import io.kvorum.cli.data.ListingCommand;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
@@ -18,13 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code kv tables}: lists the tables, and is the parent of the commands for one table. */
 @Command(
@@ -42,28 +37,10 @@ import picocli.CommandLine.Spec;
       RepairTableCommand.class
     },
     footer = {"", "A size includes the indexes. A ~ marks an estimate from samples."})
-public final class TablesCommand implements Callable<Integer> {
-
-  @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
-
-  @Option(names = "--json", description = "print a line of JSON for each table")
-  private boolean json;
-
-  @Spec private @Nullable CommandSpec spec;
+public final class TablesCommand extends ListingCommand {
 
   @Override
-  public Integer call() {
-    return list(keySpace, json);
-  }
-
-  @Command(
-      name = "list",
-      mixinStandardHelpOptions = true,
-      description = "Lists the tables; the default command.")
-  int list(
-      @Mixin KeySpaceOptions keySpace,
-      @Option(names = "--json", description = "print a line of JSON for each table") boolean json) {
-    Terminal terminal = Terminal.of(spec);
+  protected void printList(KeySpaceOptions keySpace, boolean json, Terminal terminal) {
     List<Description> tables;
     List<byte[]> prefixes = new ArrayList<>();
     try (RunningMember cluster = keySpace.toRunning("kv tables")) {
@@ -83,7 +60,6 @@ public final class TablesCommand implements Callable<Integer> {
     if (tables.isEmpty()) {
       terminal.say("there are no tables");
     }
-    return 0;
   }
 
   /** Whether the arguments of a command are keys or rows, which may look like options. */
@@ -100,10 +76,10 @@ public final class TablesCommand implements Callable<Integer> {
               + ": "
               + (rows.isEstimate() ? "~" : "")
               + Amounts.count(rows.keys())
-              + " rows, "
+              + (rows.keys() == 1 ? " row, " : " rows, ")
               + (all.isEstimate() ? "~" : "")
               + Amounts.bytes(all.bytes())
-              + (table.isClosed() ? ", closed by kv undo" : ""));
+              + (table.isClosed() ? ", closed by " + table.closedBy() : ""));
       addFields("", table.fields(), lines);
       for (Description.Index index : table.indexes()) {
         lines.add(

@@ -18,6 +18,11 @@ public final class Shown {
 
   private Shown() {}
 
+  /** A number with its noun, such as "1 row" or "2 rows". */
+  public static String count(long number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
+  }
+
   /** Keys and values: as text, a byte that belongs to no character as {@code \xff}. */
   public static String bytes(byte[] bytes) {
     String text = ByteForm.TEXT.write(bytes);

@@ -4,9 +4,7 @@ package io.kvorum.cli.text;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
@@ -78,9 +76,7 @@ public record Terminal(PrintWriter out, PrintWriter err) {
     out.print("Type yes to go on: ");
     out.flush();
     try {
-      String answer =
-          new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())).readLine();
-      return answer != null && answer.trim().equalsIgnoreCase("yes");
+      return StandardInput.readConfirmation();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -75,12 +75,14 @@ public final class ExportRowsCommand implements Callable<Integer> {
     Terminal terminal = common.terminal();
     result.warnings().forEach(warning -> terminal.say(Shown.sentence(warning)));
     if (result.expiring() > 0) {
-      terminal.say(result.expiring() + " rows expire; the file does not hold their expiries");
+      terminal.say(
+          Shown.count(result.expiring(), "row")
+              + " will expire; the file does not include expiry times");
     }
     if (common.json) {
       terminal.print(new JsonObject().put("rows", result.rows()).toString());
     } else {
-      terminal.say("exported " + result.rows() + " rows");
+      terminal.say("exported " + Shown.count(result.rows(), "row"));
     }
   }
 

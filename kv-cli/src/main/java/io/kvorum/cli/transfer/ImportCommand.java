@@ -104,7 +104,7 @@ public final class ImportCommand implements Callable<Integer> {
   private void write(
       Source source, KeySpace to, RecordsGuard guard, byte[] prefix, int maxValueBytes) {
     Terminal terminal = Terminal.of(spec);
-    Loading loading = new Loading(to, keepExisting);
+    Loading loading = new Loading(to, keepExisting, guard::reservationOf);
     long before = to.timestamp(KeyRange.prefix(prefix));
     boolean mayOverwrite =
         !keepExisting && before != 0 && !to.kv().scan(KeyRange.prefix(prefix), 1).isEmpty();

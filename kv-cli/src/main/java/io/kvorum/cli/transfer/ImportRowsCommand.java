@@ -119,8 +119,8 @@ public final class ImportRowsCommand implements Callable<Integer> {
         throw new KvException(
             e.getMessage()
                 + " ("
-                + loading.written()
-                + " rows were written; run the command again for the rest)",
+                + Shown.count(loading.written(), "row")
+                + " written; run the command again for the rest)",
             e);
       }
       after = to.timestamp(keys);

@@ -3,10 +3,12 @@ package io.kvorum.cli.transfer;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Transaction;
 import io.kvorum.cli.data.Expiries;
 import io.kvorum.cli.data.GuardedWrite;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.data.Written;
+import io.kvorum.records.internal.Reservation;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -16,6 +18,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes many entries, many in a commit, and some commits at a time. Of entries with the same key
@@ -32,6 +38,7 @@ final class Loading implements EntryVisitor {
 
   private final KeySpace keys;
   private final boolean keepsExisting;
+  private final Function<byte[], @Nullable Reservation> reservations;
   private final Deque<Sent> underWay = new ArrayDeque<>();
   private Map<ByteBuffer, Mutation.Put> batch = new LinkedHashMap<>();
   private int batchBytes;
@@ -40,7 +47,12 @@ final class Loading implements EntryVisitor {
   private long kept;
   private long lastCommitTs;
 
-  Loading(KeySpace keys, boolean keepsExisting) {
+  /**
+   * @param reservations gives the reservation that the commit of a key must check, if any
+   */
+  Loading(
+      KeySpace keys, boolean keepsExisting, Function<byte[], @Nullable Reservation> reservations) {
+    this.reservations = reservations;
     this.keepsExisting = keepsExisting;
     this.keys = keys;
   }
@@ -72,8 +84,8 @@ final class Loading implements EntryVisitor {
     expired += all - batch.size();
     List<Mutation> puts =
         batch.values().stream().<Mutation>map(put -> Expiries.accepted(put, now)).toList();
-    if (keepsExisting) {
-      writeAbsent(puts);
+    if (keepsExisting || !reservationsOf(puts).isEmpty()) {
+      commit(puts, !keepsExisting);
     } else if (!puts.isEmpty()) {
       underWay.add(new Sent(batch.keySet(), keys.write(puts)));
     }
@@ -81,10 +93,22 @@ final class Loading implements EntryVisitor {
     batchBytes = 0;
   }
 
-  private void writeAbsent(List<Mutation> puts) {
+  private List<Reservation> reservationsOf(List<Mutation> puts) {
+    return puts.stream()
+        .flatMap(put -> Stream.ofNullable(reservations.apply(put.key())))
+        .distinct()
+        .toList();
+  }
+
+  /** Writes entries in one transaction, and waits for it. */
+  void commit(List<Mutation> puts, boolean overwrites) {
+    List<GuardedWrite> writes =
+        puts.stream().map(put -> new GuardedWrite(put, Objects::isNull)).toList();
+    Consumer<Transaction> guard = tx -> reservationsOf(puts).forEach(each -> each.checkOwner(tx));
     GuardedWrite.Result result =
-        GuardedWrite.commit(
-            keys.kv(), puts.stream().map(put -> new GuardedWrite(put, Objects::isNull)).toList());
+        overwrites
+            ? GuardedWrite.force(keys.kv(), writes, guard)
+            : GuardedWrite.commit(keys.kv(), writes, guard);
     written += result.written();
     kept += puts.size() - result.written();
     lastCommitTs = Math.max(lastCommitTs, result.commitTs());

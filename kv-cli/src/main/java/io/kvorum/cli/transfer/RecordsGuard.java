@@ -14,8 +14,10 @@ import io.kvorum.records.internal.Catalog;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.FieldException;
 import io.kvorum.records.internal.Fingerprints;
+import io.kvorum.records.internal.Reservation;
 import io.kvorum.records.internal.Rows;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -26,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps {@code kv import} from damaging tables and queues. It refuses the keys of those that exist.
- * A whole export may go into an empty prefix; its schema is written last, so that no service opens
- * half a table. One thread.
+ * A whole export may go into an empty prefix; it stays closed until all its keys are written, so
+ * that no service opens half a table. One thread.
  */
 final class RecordsGuard {
 
@@ -43,8 +45,22 @@ final class RecordsGuard {
   /** The tables and queues whose schemas are in the file. */
   private final Map<String, Whole> wholes = new LinkedHashMap<>();
 
+  /** The first line of each table or queue that another import has closed. */
+  private final Map<Description, Place> unfinished = new HashMap<>();
+
+  /** For each whole, the sum of the {@link #checksum}s of its entries in the file. */
+  private final Map<String, Long> checksums = new HashMap<>();
+
   private record Whole(
-      Description description, Mutation.Put schema, Place place, @Nullable Rows rows) {}
+      Description description,
+      Mutation.Put schema,
+      Place place,
+      Reservation reservation,
+      @Nullable Rows rows) {
+    boolean isSchema(byte[] key) {
+      return Arrays.equals(schema.key(), key);
+    }
+  }
 
   RecordsGuard(KeySpace to) {
     this.to = to;
@@ -68,21 +84,23 @@ final class RecordsGuard {
                         found,
                         entry,
                         place,
+                        catalog.reservation(schema),
                         found.keyField() == null ? null : catalog.rows(schema))));
   }
 
   private void refuseExisting() {
     List<byte[]> schemas = pending.keySet().stream().map(catalog::schemaKey).toList();
-    List<Description> owners = to.owners(schemas);
-    if (!owners.isEmpty()) {
-      Description owner = owners.get(0);
-      throw requireNonNull(pending.get(owner.name()))
-          .refused(
-              "the key belongs to "
-                  + owner
-                  + ", so nothing was written; use "
-                  + (owner.isQueue() ? "kv queues" : "kv tables export and kv tables import")
-                  + ", or kv undo for an earlier state");
+    for (Description owner : to.owners(schemas)) {
+      Place place = requireNonNull(pending.get(owner.name()));
+      if (owner.closure() != Description.Closure.IMPORT) {
+        throw place.refused(
+            "the key belongs to "
+                + owner
+                + ", so nothing was written; use "
+                + (owner.isQueue() ? "kv queues" : "kv tables export and kv tables import")
+                + ", or kv undo for an earlier state");
+      }
+      unfinished.putIfAbsent(owner, place);
     }
     pending.clear();
   }
@@ -94,6 +112,15 @@ final class RecordsGuard {
    */
   void finish(Consumer<EntryVisitor> file) {
     refuseExisting();
+    unfinished.forEach(
+        (owner, place) -> {
+          if (!wholes.containsKey(owner.name())) {
+            throw place.refused(
+                "the key belongs to "
+                    + owner
+                    + ", whose import has not finished; import its whole export again");
+          }
+        });
     if (!wholes.isEmpty()) {
       try (HashFile values = new HashFile()) {
         file.accept((entry, place) -> remember(entry, place, values));
@@ -106,12 +133,17 @@ final class RecordsGuard {
   }
 
   private void remember(Mutation.Put entry, Place place, HashFile values) {
-    Whole whole = owner(entry);
+    Whole whole = owner(entry.key());
     if (whole != null) {
       try {
         long value = fingerprints.of(entry.value());
         long earlier = values.putIfAbsent(entry.key(), value);
-        if (earlier != HashFile.ABSENT && earlier != value) {
+        if (earlier == HashFile.ABSENT) {
+          checksums.merge(
+              whole.description().name(),
+              checksum(whole, new KeyValue(entry.key(), entry.value())),
+              Long::sum);
+        } else if (earlier != value) {
           throw place.refused(
               "this key of "
                   + whole.description()
@@ -124,7 +156,7 @@ final class RecordsGuard {
   }
 
   private void checkRow(Mutation.Put entry, Place place, HashFile values) {
-    Whole whole = owner(entry);
+    Whole whole = owner(entry.key());
     Rows table = whole == null ? null : whole.rows();
     if (table != null && table.range().contains(entry.key()) && !isSound(table, entry, values)) {
       throw place.refused(
@@ -145,13 +177,13 @@ final class RecordsGuard {
     }
   }
 
-  /* An interrupted import of the same file has left only entries that the file has. */
+  /* An interrupted import of the same file has left only its closed schema and entries that the file has. */
   private void checkPrefix(Whole whole, HashFile values) {
     to.forEach(
         whole.description().keys(),
         false,
         (stored, expireAt) -> {
-          if (!isInFile(stored, values)) {
+          if (!isInFile(stored, values) && catalog.describe(stored).isEmpty()) {
             throw whole
                 .place()
                 .refused(
@@ -168,34 +200,69 @@ final class RecordsGuard {
     return !entry.isLarge() && values.get(entry.key()) == fingerprints.of(entry.value());
   }
 
-  private @Nullable Whole owner(Mutation.Put entry) {
-    return catalog.nameOf(entry.key()).map(wholes::get).orElse(null);
+  private @Nullable Whole owner(byte[] key) {
+    return catalog.nameOf(key).map(wholes::get).orElse(null);
   }
 
-  /** Writes the entries of the file, and the schemas once all others are durable. */
+  @Nullable Reservation reservationOf(byte[] key) {
+    Whole whole = owner(key);
+    return whole == null ? null : whole.reservation();
+  }
+
+  /** Writes closed schemas, then the other entries, and finally the schemas of the file. */
   void write(Consumer<EntryVisitor> file, Loading loading) {
+    if (!wholes.isEmpty()) {
+      to.kv()
+          .transact(
+              tx -> {
+                wholes.values().forEach(whole -> whole.reservation().acquire(tx));
+                return null;
+              });
+    }
     file.accept(
         (entry, place) -> {
-          Whole whole = owner(entry);
-          if (whole == null || !Arrays.equals(whole.schema().key(), entry.key())) {
+          Whole whole = owner(entry.key());
+          if (whole == null || !whole.isSchema(entry.key())) {
             loading.visit(entry, place);
           }
         });
     loading.finish();
-    // A service may have created one of them before the first key arrived.
-    List<Description> created =
-        to.owners(wholes.keySet().stream().map(catalog::schemaKey).toList());
-    if (!created.isEmpty()) {
-      Description first = created.get(0);
-      throw new KvException(
-          "a service has created "
-              + first
-              + " during the import; "
-              + (first.isQueue()
-                  ? "its counts and order may be wrong. Stop the service, revert the import with kv undo --overwrite, and repeat it"
-                  : "run kv tables repair " + first.name()));
+    List<Mutation> schemas = new ArrayList<>();
+    List<String> repairs = new ArrayList<>();
+    for (Whole whole : wholes.values()) {
+      if (whole.description().isQueue() && differsFromFile(whole)) {
+        repairs.add(whole.description().reopenCommand());
+      } else {
+        schemas.add(whole.schema());
+      }
     }
-    wholes.values().forEach(whole -> loading.visit(whole.schema(), whole.place()));
-    loading.finish();
+    if (!schemas.isEmpty()) {
+      loading.commit(schemas, true);
+    }
+    if (!repairs.isEmpty()) {
+      throw new KvException(
+          "a queue was used during the import, and stays closed; stop its producers and workers, and run "
+              + String.join(" and ", repairs));
+    }
+  }
+
+  /* The producers and workers of a deleted queue may still run, and they do not read the schema. */
+  private boolean differsFromFile(Whole queue) {
+    long[] rest = {requireNonNull(checksums.get(queue.description().name()))};
+    to.forEach(
+        queue.description().keys(),
+        false,
+        (stored, expireAt) -> {
+          rest[0] -= checksum(queue, stored);
+          return true;
+        });
+    return rest[0] != 0;
+  }
+
+  private long checksum(Whole whole, KeyValue entry) {
+    long key = fingerprints.of(entry.key()) | 1;
+    return whole.isSchema(entry.key()) || entry.isLarge()
+        ? key
+        : key * fingerprints.of(entry.value());
   }
 }

@@ -11,9 +11,11 @@ import io.kvorum.api.WriteConflictException;
 import io.kvorum.cli.data.Expiries;
 import io.kvorum.cli.data.GuardedWrite;
 import io.kvorum.cli.text.Progress;
+import io.kvorum.cli.text.Shown;
 import io.kvorum.raft.internal.client.KvClient;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +73,7 @@ final class PlanWriter {
       add(Mutation.delete(change.key()), change.expected(), 0);
     } else if (change.isLarge()) {
       flush(); // its entries could expire while the stream is sent
-      stream(change, value);
+      stream(change, new SequenceInputStream(value, guardedEnd()));
     } else {
       add(
           new Mutation.Put(
@@ -104,6 +106,25 @@ final class PlanWriter {
     count(batch.size(), result);
     batch.clear();
     batchBytes = 0;
+  }
+
+  /* A stream cannot join a transaction, so the guard runs between its last byte and its commit. */
+  private InputStream guardedEnd() {
+    return new InputStream() {
+      @Override
+      public int read() {
+        return kv.transact(
+            tx -> {
+              guard.accept(tx);
+              return -1;
+            });
+      }
+
+      @Override
+      public int read(byte[] into, int offset, int length) {
+        return length == 0 ? 0 : read();
+      }
+    };
   }
 
   private void stream(PlanFile.Change change, InputStream value) {
@@ -149,11 +170,14 @@ final class PlanWriter {
 
   /** How much was written, as a sentence without its full stop. */
   String summary() {
-    String keys = (written - writtenRows) + " keys";
-    return (writtenRows == 0
-            ? keys
-            : writtenRows + " rows" + (written == writtenRows ? "" : " and " + keys))
-        + " were changed";
+
+    if (writtenRows == 0) {
+      return written + " keys were changed"; // as released, even for one key
+    }
+    return Shown.count(writtenRows, "row")
+        + (written == writtenRows ? "" : " and " + Shown.count(written - writtenRows, "key"))
+        + (written == 1 ? " was" : " were")
+        + " changed";
   }
 
   long written() {

@@ -59,7 +59,13 @@ final class TableUndo {
             .flatMap(catalog::describe)
             .map(Description::closure)
             .orElse(Closure.OPEN);
-    if (old.filter(then -> then.closure() == Closure.RESET || (then.isClosed() && then.isQueue()))
+    if (old.filter(then -> then.closure() == Closure.IMPORT).isPresent()) {
+      throw new InvalidInputException(
+          table + " was being imported at that moment; choose another one");
+    } else if (closure == Closure.IMPORT && !states.overwrites()) {
+      throw needsOverwrite(table, "its import has not finished");
+    } else if (old.filter(
+            then -> then.closure() == Closure.RESET || (then.isClosed() && then.isQueue()))
         .isPresent()) {
       throw new InvalidInputException(
           "an undo of " + table + " was in progress at that time; choose an earlier one");
@@ -115,7 +121,7 @@ final class TableUndo {
                 ? "; its writes after --until count as part of the mistake"
                 : ""));
     if (closure != Closure.OPEN) {
-      remarks.add("was closed by another undo; if that is still running, this one stops it");
+      remarks.add("was closed by another command; if that is still running, this one stops it");
     }
     if (repairsIndexes) {
       remarks.add("has indexes that differ from its rows; they will be repaired");

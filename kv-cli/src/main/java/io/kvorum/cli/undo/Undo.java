@@ -4,6 +4,7 @@ package io.kvorum.cli.undo;
 import io.kvorum.api.KeyRange;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;
+import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.records.internal.Catalog;
 import io.kvorum.records.internal.Defect;
@@ -126,8 +127,8 @@ final class Undo implements AutoCloseable {
         terminal.say(
             table
                 + " has "
-                + indexing.defects
-                + " duplicate or damaged rows; kv tables repair lists them");
+                + Shown.count(indexing.defects, "duplicate or damaged row")
+                + "; run kv tables repair for details");
       }
     }
     writer.write(plain, tx -> {}, false);

@@ -222,7 +222,9 @@ public final class UndoCommand implements Callable<Integer> {
                     ? ""
                     : " "
                         + undo.unreverted()
-                        + " rows were written again after --until, and are not reverted; --overwrite resets them.")
+                        + (undo.unreverted() == 1
+                            ? " row was written again after --until, and is not reverted; --overwrite resets it."
+                            : " rows were written again after --until, and are not reverted; --overwrite resets them."))
                 + (writer.raced() == 0
                     ? ""
                     : " "

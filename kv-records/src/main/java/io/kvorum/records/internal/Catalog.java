@@ -86,4 +86,7 @@ public interface Catalog {
 
   /** Plans the undo of a table or queue. Reads nothing. */
   Reversal reversal(String name, Reversal.History schemas, boolean overwrites);
+
+  /** Prepares the import of the table or queue whose schema this entry is. Reads nothing. */
+  Reservation reservation(KeyValue schema);
 }

@@ -22,13 +22,15 @@ public record Description(
     List<Field> fields,
     List<Index> indexes) {
 
-  /** Whether a running or interrupted undo keeps the application out. */
+  /** Whether a running or interrupted command keeps the application out. */
   public enum Closure {
     OPEN,
     /** Closed by an undo that keeps newer data. */
     MERGE,
     /** Closed by an undo with {@code --overwrite}. */
-    RESET
+    RESET,
+    /** Closed by the import of a whole export. */
+    IMPORT
   }
 
   /**
@@ -62,7 +64,12 @@ public record Description(
     return closure != Closure.OPEN;
   }
 
-  /** The command that ends a closure without completing its undo. */
+  /** The command that has closed it, if it is closed. */
+  public String closedBy() {
+    return closure == Closure.IMPORT ? "kv import" : "kv undo";
+  }
+
+  /** The command that opens it without completing the undo or import. */
   public String reopenCommand() {
     return isQueue ? "kv queues reopen " + name : "kv tables repair " + name + " --reopen";
   }

@@ -57,8 +57,9 @@ public final class Findings {
             finding(
                 Kind.CLOSED,
                 each,
-                "is closed by kv undo. If that command is no longer running, repeat it with the same moment (kv undo --prefix %1$s/%2$s --timestamp TS), or keep the present data with %3$s.",
-                each.closure() == Description.Closure.RESET ? " --overwrite" : "",
+                "is closed by %2$s. If that command is no longer running, repeat it with the same %3$s, or keep the present data with %4$s.",
+                each.closedBy(),
+                inputToRepeat(each),
                 each.reopenCommand()));
       } else if (each.isQueue()) {
         addQueue(each, found);
@@ -80,6 +81,14 @@ public final class Findings {
   /** Searches for tables and queues with a bounded effort. */
   public Catalog.Search search() {
     return catalog.search(MAX_SCANS);
+  }
+
+  private static String inputToRepeat(Description closed) {
+    if (closed.closure() == Description.Closure.IMPORT) {
+      return "file";
+    }
+    String overwrite = closed.closure() == Description.Closure.RESET ? " --overwrite" : "";
+    return "moment (kv undo --prefix " + closed.name() + "/" + overwrite + " --timestamp TS)";
   }
 
   private void addQueue(Description queue, List<Finding> found) {
