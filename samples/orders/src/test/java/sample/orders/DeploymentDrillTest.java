@@ -77,6 +77,7 @@ class DeploymentDrillTest {
   private final Set<String> unpaid = ConcurrentHashMap.newKeySet();
   private final List<Future<?>> buyers = new ArrayList<>();
   private volatile boolean isOver;
+  private volatile int wantedOrders;
   private Fleet fleet;
   private Shop shop;
 
@@ -177,9 +178,10 @@ class DeploymentDrillTest {
   }
 
   private void awaitOrders() throws Exception {
-    int wanted = placed.size() + 20;
+    wantedOrders = placed.size() + 20;
     Fleet.await(
-        "more orders", () -> placed.size() >= wanted || buyers.stream().anyMatch(Future::isDone));
+        "more orders",
+        () -> placed.size() >= wantedOrders || buyers.stream().anyMatch(Future::isDone));
     for (Future<?> buyer : buyers) {
       if (buyer.isDone()) {
         buyer.get();
@@ -189,6 +191,7 @@ class DeploymentDrillTest {
 
   private Void buy(String customer) throws Exception {
     for (int i = 0; !isOver; i++) {
+      long begin = System.nanoTime();
       String order = customer + "-" + i;
       if (i % 10 == 0) {
         put("/customers/" + customer, "{'email': '" + order + "@example.com'}");
@@ -202,9 +205,19 @@ class DeploymentDrillTest {
         placedByApp.add(order);
       }
       placed.add(order);
-      Thread.sleep(100); // leaves the processor to the instance that is starting
+      pause(Duration.ofNanos(System.nanoTime() - begin));
     }
     return null;
+  }
+
+  /**
+   * The slower the machine, the longer the pause: a fixed rate would starve a starting instance.
+   */
+  private void pause(Duration lastOrder) throws InterruptedException {
+    long end = System.nanoTime() + 10 * lastOrder.toNanos();
+    do {
+      Thread.sleep(100);
+    } while (System.nanoTime() - end < 0 && placed.size() >= wantedOrders && !isOver);
   }
 
   /** Tries any instance, until one is available and the order to ship is paid. */
