@@ -61,6 +61,9 @@ final class Backlog {
   /** Replaced whenever a watch has ended, so that late events reach only their own view. */
   private View view = new View();
 
+  /** The queue's clock at the last refresh. The watch must not call the application's clock. */
+  private long clockMillis;
+
   Backlog(QueueStore queue, String self, Runnable onChange) {
     this.queue = queue;
     recurring = new RecurringJobs(queue);
@@ -76,7 +79,12 @@ final class Backlog {
   }
 
   private View watched() {
+    long now = queue.nowMillis();
     synchronized (this) {
+      if (clockMillis - now > RecurringJobs.MAX_SKEW_MILLIS) {
+        view.isWatching = false; // the clock was set back: judge the recurring jobs again
+      }
+      clockMillis = now;
       Throwable failure = view.failure;
       view.failure = null;
       if (failure != null) {
@@ -343,7 +351,7 @@ final class Backlog {
     final Lane later = new Lane(QueueStore.LATER);
     final NavigableMap<String, Peer> peers = new TreeMap<>();
 
-    /** For each recurring job, the time of its next occurrence. */
+    /** For each recurring job, when to check whether it is due. */
     final Map<String, Long> occurrences = new TreeMap<>();
 
     long noOccurrenceBefore = Long.MAX_VALUE;
@@ -367,11 +375,15 @@ final class Backlog {
         occurrences.compute(
             last,
             (name, before) ->
-                value == null ? null : RecurringJobs.Progress.parse(value).nextMillis());
+                value == null ? null : nextCheck(RecurringJobs.Progress.parse(value)));
         noOccurrenceBefore =
             Math.min(noOccurrenceBefore, occurrences.getOrDefault(last, Long.MAX_VALUE));
         occurrenceEvents++;
       }
+    }
+
+    private long nextCheck(RecurringJobs.Progress progress) {
+      return progress.isAheadOf(clockMillis) ? 0 : progress.nextMillis();
     }
 
     @Override

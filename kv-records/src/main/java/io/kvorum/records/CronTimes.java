@@ -65,6 +65,11 @@ final class CronTimes {
     if (fields.length != 5 && fields.length != 6) {
       return expression.toLowerCase(Locale.ROOT); // a macro, or an error
     }
+    // A step as long as the whole range matches only 0, but the library refuses it.
+    int hour = fields.length - 4;
+    for (int i = 0; i <= hour; i++) {
+      fields[i] = fields[i].replaceFirst(i == hour ? "^[*0]/24$" : "^[*0]/60$", "0");
+    }
     String days = fields[fields.length - 3];
     if (days.matches("(28|29|30|31)W") || (days.contains(",") && days.matches(".*[LW].*"))) {
       throw new IllegalArgumentException("the day of the month " + days + " is not supported");

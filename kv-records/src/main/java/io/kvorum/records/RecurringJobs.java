@@ -6,9 +6,12 @@ import static io.kvorum.records.QueueStore.RECURRING;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvMap;
+import io.kvorum.api.MvccCursor;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.records.internal.Jobs;
 import io.kvorum.records.internal.Json;
 import java.time.Duration;
@@ -29,18 +32,30 @@ final class RecurringJobs {
   /** An occurrence that is later than this stands for all that were missed since. */
   private static final long CATCH_UP_MILLIS = 60_000;
 
+  /** A smaller difference between clocks is waited out, so that no occurrence runs twice. */
+  static final long MAX_SKEW_MILLIS = 3_600_000;
+
   private static final long INCOMPLETE_MILLIS = 5_000;
   private static final String EVERY = "every ";
 
-  /** The times of the next occurrence, and of the last one that was enqueued. */
-  record Progress(long nextMillis, long lastMillis) {
+  /**
+   * The times of the next occurrence, and of the last one that was enqueued.
+   *
+   * @param clockMillis the time that the writer took for the present
+   */
+  record Progress(long nextMillis, long lastMillis, long clockMillis) {
     static Progress parse(byte[] bytes) {
       String[] parts = new String(bytes, UTF_8).split(" ", -1);
-      return new Progress(Long.parseLong(parts[0]), Long.parseLong(parts[1]));
+      return new Progress(
+          Long.parseLong(parts[0]), Long.parseLong(parts[1]), Long.parseLong(parts[2]));
+    }
+
+    boolean isAheadOf(long nowMillis) {
+      return clockMillis - nowMillis > MAX_SKEW_MILLIS;
     }
 
     byte[] bytes() {
-      return (nextMillis + " " + lastMillis).getBytes(UTF_8);
+      return (nextMillis + " " + lastMillis + " " + clockMillis).getBytes(UTF_8);
     }
   }
 
@@ -85,13 +100,14 @@ final class RecurringJobs {
     Progress before = stored == null ? null : Progress.parse(stored);
     long now = queue.nowMillis();
     long last = before == null ? 0 : before.lastMillis();
+    long from = Math.max(now, last);
     // A deployment must neither skip an occurrence that is due, nor repeat one with a slow clock.
     Progress progress =
         old != null
                 && before != null
                 && (old.schedule().equals(wanted.schedule()) || before.nextMillis() <= now)
             ? before
-            : new Progress(next(schedule, Math.max(now, last)), last);
+            : new Progress(next(schedule, from), last, from);
     if (!wanted.equals(old) || !progress.equals(before)) {
       QueueStore.allOrNothing(
           tx,
@@ -146,16 +162,27 @@ final class RecurringJobs {
       // An undo or an import may write the two keys in different commits.
       return found.isEmpty() ? Long.MAX_VALUE : queue.nowMillis() + INCOMPLETE_MILLIS;
     }
-    long due = Progress.parse(found.get(1).value()).nextMillis();
+    Progress progress = Progress.parse(found.get(1).value());
+    long due = progress.nextMillis();
     long now = queue.nowMillis();
-    if (due > now) {
+    if (due > now && !progress.isAheadOf(now)) {
       return due;
     }
+    long committed = progress.isAheadOf(now) ? commitMillis(progressKey(name)) : 0;
     Definition definition;
     long next;
     try {
       definition = Definition.parse(found.get(0).value());
-      next = next(parse(definition.schedule()), now - due > CATCH_UP_MILLIS ? now : due);
+      Schedule schedule = parse(definition.schedule());
+      if (committed != 0) {
+        // This clock or the writer's is wrong, and the cluster's decides. A fast worker has run the
+        // first occurrence early. While it goes on writing, the second never becomes due.
+        due = Math.min(due, next(schedule, next(schedule, committed)));
+      }
+      if (due > now) {
+        return due;
+      }
+      next = next(schedule, now - due > CATCH_UP_MILLIS ? now : due);
     } catch (RuntimeException e) { // for example a time zone that only a newer JDK knows
       throw new SchemaException(queue.name, "cannot evaluate the recurring job " + name + ": " + e);
     }
@@ -163,8 +190,15 @@ final class RecurringJobs {
         new QueueStore.Content(
             definition.json().getBytes(UTF_8), definition.orderingKey(), Map.of());
     queue.enqueueIfAbsent(tx, name + "@" + Instant.ofEpochMilli(due), content, 0);
-    tx.put(progressKey(name), new Progress(next, due).bytes());
+    tx.put(progressKey(name), new Progress(next, due, now).bytes());
     return next;
+  }
+
+  /** When a key was written, by the cluster's clock; 0 if it has no value. */
+  private long commitMillis(byte[] key) {
+    try (MvccCursor cursor = CallCursor.of(queue.kv.openCursor(KeyRange.only(key)))) {
+      return cursor.next() ? cursor.commitTs() >>> StoredCatalog.LOGICAL_BITS : 0;
+    }
   }
 
   private static Schedule parse(String text) {

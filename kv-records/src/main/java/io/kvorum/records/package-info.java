@@ -37,7 +37,8 @@
  * details/id           {"due": DUE_MILLIS, "path": where the ticket was put last,
  *                       "headers": {NAME: TEXT}, "error": TEXT, "losses": N, "deferrals": N}
  * recurring/NAME       {"schedule": schedule, "payload": JSON as TEXT, "orderingKey": TEXT | null}
- * live/recurring/NAME  NEXT_MILLIS " " LAST_MILLIS, the next and the last occurrence
+ * live/recurring/NAME  NEXT_MILLIS " " LAST_MILLIS " " CLOCK_MILLIS: the next and the last
+ *                      occurrence, and the writer's clock
  * count/job/N          Codec.int64; the sum over all N is the depth
  * count/dead/N         the same for dead letters
  *   id       := 12 hex digits of DUE_MILLIS, "a" or, with headers, "b", 19 hex digits

@@ -281,6 +281,39 @@ class JobVerbsTest {
   }
 
   @Test
+  void aScheduleResumesAfterAClockWasFarAhead() throws Exception {
+    Duration period = Duration.ofDays(3650); // so that no occurrence passes in the cluster's time
+    now.set(Instant.now());
+    Instant first = queue.putRecurring("r", Schedule.every(period), ANY);
+    try (Workers unused = queue.work(1, ran::add)) {
+      advance(period.multipliedBy(9));
+      await(() -> ran.size() == 1);
+      now.set(first.plus(period));
+      await(() -> ran.size() == 2);
+      advance(period);
+      await(() -> ran.size() == 3);
+    }
+    assertThat(ran)
+        .map(Job::id)
+        .isEqualTo(Stream.of(0, 1, 2).map(i -> "r@" + first.plus(period.multipliedBy(i))).toList());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-30, 30})
+  void workersWhoseClocksDifferByDaysRepeatNoOccurrence(int days) throws Exception {
+    now.set(Instant.now());
+    queue.putRecurring("r", Schedule.every(Duration.ofDays(1)), ANY);
+    WorkQueue<Task> wrong = tasks().clock(() -> now.get().plus(Duration.ofDays(days))).open(kv);
+    for (WorkQueue<Task> each : List.of(wrong, queue, wrong)) {
+      try (Workers unused = each.work(1, ran::add)) {
+        each.enqueue(ANY); // a worker checks the schedules before its first claim
+        await(() -> queue.statistics().depth() == 0);
+      }
+    }
+    assertThat(ran).filteredOn(job -> job.id().startsWith("r@")).hasSize(days > 0 ? 1 : 0);
+  }
+
+  @Test
   void aDamagedJobStopsNoOther() throws Exception {
     List.of("a", "b").forEach(id -> queue.enqueueIfAbsent(id, ANY));
     kv.put(bytes("q/details/a"), bytes("{"));
