@@ -204,7 +204,7 @@ class RowFilesTest {
     Run export = done(run("tables", "export", name, dir.resolve("a.csv"), "--timestamp", then));
     assertThat(Files.readAllLines(dir.resolve("a.csv")))
         .containsExactly("\"id\",\"email\",\"city\"", "\"-1\",\"'=cmd()\",\"007\"");
-    assertThat(export.err()).contains("may change values of city", "1 rows expire");
+    assertThat(export.err()).contains("may change values of city", "1 row will expire");
   }
 
   @ParameterizedTest

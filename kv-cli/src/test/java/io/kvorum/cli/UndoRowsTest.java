@@ -104,7 +104,7 @@ final class UndoRowsTest extends OneNodeFixture {
     table.put(new User(1, "new", "WRONG"));
 
     assertThat(run(0, undo).out())
-        .contains("done row 0: city \"WRONG\" -> \"Oslo\"", "Partly done: 1 rows")
+        .contains("done row 0: city \"WRONG\" -> \"Oslo\"", "Partly done: 1 row was")
         .doesNotContain("Done", "index/");
     assertThat(run(0, undo + " --overwrite").out()).contains("Done: 1 rows");
     assertThat(kv.expiryOf(kv.scan(KeyRange.prefix(bytes("done/index/")), 1).get(0).key()))
@@ -145,7 +145,7 @@ final class UndoRowsTest extends OneNodeFixture {
     String undo = undoToNow("twins");
     kv.deletePrefix(bytes("twins/"));
 
-    assertThat(run(0, undo).err()).contains("1 duplicate or damaged rows");
+    assertThat(run(0, undo).err()).contains("1 duplicate or damaged row;");
     assertThat(rows(table)).hasSize(2);
   }
 

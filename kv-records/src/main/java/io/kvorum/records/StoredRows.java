@@ -22,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -168,7 +169,8 @@ final class StoredRows implements Rows {
             "is too long for index \"" + index.name() + "\"");
       }
     }
-    return row(new KeyValue(store.rowKey(key), Json.bytes(tree)));
+    KeyValue entry = new KeyValue(store.rowKey(key), Json.bytes(tree));
+    return stored instanceof StoredRow old && old.entry.equals(entry) ? old : row(entry);
   }
 
   private static Map<String, Object> merge(
@@ -259,8 +261,14 @@ final class StoredRows implements Rows {
     return wanted.isEmpty() ? List.of() : store.kv.getAll(wanted, options);
   }
 
+  private record Parsed(Map<String, Object> tree, Map<String, Object> fields) {}
+
   private final class StoredRow implements Row {
     private final KeyValue entry;
+
+    // Computed at first use: an import asks several times for each row.
+    private volatile @Nullable Parsed parsed;
+    private volatile @Nullable List<UniqueValue> uniqueValues;
 
     StoredRow(KeyValue entry) {
       this.entry = entry;
@@ -277,9 +285,9 @@ final class StoredRows implements Rows {
         return keys.decode(key())
             .orElseGet(
                 () ->
-                    Json.text(
-                        parse(
-                            tree ->
+                    parse(
+                        tree ->
+                            Json.text(
                                 Trees.fromStored(schema.row.field(keyField), tree.get(keyField)))));
       } catch (CodecException damaged) {
         return keys.show(key());
@@ -288,11 +296,20 @@ final class StoredRows implements Rows {
 
     @Override
     public Map<String, Object> fields() {
-      return Json.object(parse(tree -> Trees.fromStored(schema.row, tree)));
+      return parsed().fields();
     }
 
     @Override
     public List<UniqueValue> uniqueValues() {
+      List<UniqueValue> known = uniqueValues;
+      if (known == null) {
+        known = List.copyOf(findUniqueValues());
+        uniqueValues = known;
+      }
+      return known;
+    }
+
+    private List<UniqueValue> findUniqueValues() {
       List<UniqueValue> values = new ArrayList<>();
       for (Index index : schema.indexes.values()) {
         Index.Entry own =
@@ -323,15 +340,25 @@ final class StoredRows implements Rows {
 
     /** The stored tree, once it is known to fit the schema. */
     Map<String, Object> tree() {
-      return Json.object(
-          parse(
-              tree -> {
-                Trees.fromStored(schema.row, tree);
-                return tree;
-              }));
+      return parsed().tree();
     }
 
-    private @Nullable Object parse(Function<Map<String, Object>, @Nullable Object> reader) {
+    private Parsed parsed() {
+      Parsed known = parsed;
+      if (known == null) {
+        known =
+            parse(
+                tree ->
+                    new Parsed(
+                        tree,
+                        Collections.unmodifiableMap(
+                            Json.object(Trees.fromStored(schema.row, tree)))));
+        parsed = known;
+      }
+      return known;
+    }
+
+    private <T> T parse(Function<Map<String, Object>, T> reader) {
       try {
         return reader.apply(Json.parse(entry.value()));
       } catch (IllegalArgumentException | LargeValueException e) {

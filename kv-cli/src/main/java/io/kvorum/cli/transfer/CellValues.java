@@ -23,6 +23,8 @@ record CellValues(String key, NumberText numbers, TimeText times) {
   private static final Pattern TRUE =
       Pattern.compile("(?i)1|t|y|yes|wahr|vrai|verdadero|verdadeiro|vero|waar");
   private static final Pattern FALSE = Pattern.compile("(?i)0|f|n|no|falsch|faux|falso|onwaar");
+  private static final Pattern NUMBER =
+      Pattern.compile("-?\\d{1,99}(\\.\\d{1,99})?([eE][-+]?\\d{1,3})?");
   private static final Pattern EDGES = Pattern.compile("^\\h++|(?<!\\h)\\h++$");
 
   /**
@@ -79,7 +81,7 @@ record CellValues(String key, NumberText numbers, TimeText times) {
 
   @Nullable Object ofJson(Column column, @Nullable Object value) {
     if (value instanceof Json.Numeral number && column.isWhole()) {
-      return number.text().replaceFirst("\\.0+$", "");
+      return NumberText.withoutZeroFraction(number.text());
     }
     return value instanceof String text && !text.isEmpty() && !column.isText()
         ? ofText(column, text, true)
@@ -90,7 +92,7 @@ record CellValues(String key, NumberText numbers, TimeText times) {
   private static String ofNumber(Column column, String text) {
     if (column.field().type().equalsIgnoreCase("double")
         || column.field().type().equalsIgnoreCase("float")
-        || !text.matches("-?\\d{1,99}(\\.\\d{1,99})?([eE][-+]?\\d{1,3})?")) {
+        || !NUMBER.matcher(text).matches()) {
       return text;
     }
     BigDecimal number = new BigDecimal(text, NumberText.SPREADSHEET);

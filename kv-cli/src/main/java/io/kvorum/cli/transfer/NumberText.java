@@ -20,6 +20,8 @@ final class NumberText {
   /** A spreadsheet keeps 15 digits. */
   static final MathContext SPREADSHEET = new MathContext(15);
 
+  private static final Pattern ZERO_FRACTION = Pattern.compile("\\.0+$");
+  private static final Pattern GROUPING = Pattern.compile("[^-\\d]");
   private static final Pattern DIGITS = Pattern.compile("[-+]?\\d+");
   private static final Pattern SHORTENED = Pattern.compile("-?\\d([.,]\\d{1,14})?E\\+\\d{2,3}");
   private static final Pattern PLAIN =
@@ -46,7 +48,7 @@ final class NumberText {
       Matcher parts = number.matcher(text);
       return !parts.matches()
           ? null
-          : parts.group(1).replaceAll("[^-\\d]", "")
+          : GROUPING.matcher(parts.group(1)).replaceAll("")
               + (parts.group(2) == null ? "" : "." + parts.group(2))
               + Objects.toString(parts.group(3), "");
     }
@@ -108,9 +110,11 @@ final class NumberText {
     if (DIGITS.matcher(text).matches()) {
       return text;
     }
-    return (mark == null ? new NumberText(null, false) : this)
-        .read(text)
-        .replaceFirst("\\.0+$", "");
+    return withoutZeroFraction((mark == null ? new NumberText(null, false) : this).read(text));
+  }
+
+  static String withoutZeroFraction(String number) {
+    return ZERO_FRACTION.matcher(number).replaceFirst("");
   }
 
   /** Whether this is how a spreadsheet shows a long number, such as 1.23457E+15. */

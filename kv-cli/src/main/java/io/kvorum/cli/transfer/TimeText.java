@@ -31,6 +31,7 @@ record TimeText(@Nullable Order order, @Nullable ZoneId zone) {
     MDY
   }
 
+  private static final Pattern SERIAL = Pattern.compile("-?\\d{1,7}(\\.\\d+)?([eE]-\\d+)?");
   private static final Pattern PARTS =
       Pattern.compile(
           "(?i)(?:(.{6,20}?),?(?:T|\\h+))?(\\d{1,2}):(\\d\\d(?::\\d\\d(?:[.,]\\d{1,9})?)?)"
@@ -48,7 +49,7 @@ record TimeText(@Nullable Order order, @Nullable ZoneId zone) {
 
   /** The text of a workbook's date cell, which counts days. Less than a day is a time of day. */
   static String ofSerial(String days, LocalDate epoch) {
-    if (!days.matches("-?\\d{1,7}(\\.\\d+)?([eE]-\\d+)?")) {
+    if (!SERIAL.matcher(days).matches()) {
       return days;
     }
     LocalDateTime time =
