@@ -153,14 +153,17 @@ public final class Kv implements Runnable {
     return spec;
   }
 
+  private static boolean selectsKeys(CommandSpec spec) {
+    return spec.userObject() instanceof KeySpaceOptions
+        || spec.mixins().values().stream().anyMatch(Kv::selectsKeys);
+  }
+
   /* A key or value like -h must not turn a write into a help text with exit code 0. */
   private static int execute(ParseResult parsed) {
     ParseResult command = parsed.subcommand();
     if (command != null && command.hasSubcommand()) {
       // Options of the parent would be ignored, and a write could go to another group.
-      if (command.commandSpec().mixins().values().stream()
-              .anyMatch(mixin -> mixin.userObject() instanceof KeySpaceOptions)
-          && !command.matchedOptions().isEmpty()) {
+      if (selectsKeys(command.commandSpec()) && !command.matchedOptions().isEmpty()) {
         throw new ParameterException(
             command.subcommand().commandSpec().commandLine(),
             "put the options after " + command.subcommand().commandSpec().name());

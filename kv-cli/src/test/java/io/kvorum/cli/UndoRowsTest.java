@@ -106,7 +106,7 @@ final class UndoRowsTest extends OneNodeFixture {
     assertThat(run(0, undo).out())
         .contains("done row 0: city \"WRONG\" -> \"Oslo\"", "Partly done: 1 row was")
         .doesNotContain("Done", "index/");
-    assertThat(run(0, undo + " --overwrite").out()).contains("Done: 1 rows");
+    assertThat(run(0, undo + " --overwrite").out()).contains("Done: 1 row was");
     assertThat(kv.expiryOf(kv.scan(KeyRange.prefix(bytes("done/index/")), 1).get(0).key()))
         .isEqualTo(expiry);
   }

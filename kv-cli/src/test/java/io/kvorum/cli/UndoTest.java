@@ -266,7 +266,7 @@ final class UndoTest {
     Run part = Run.of("undo", at, "--prefix=whole/row/", before, "--yes");
     assertThat(part.code()).isEqualTo(2);
     assertThat(part.err()).contains("part of table whole", "--prefix whole/");
-    assertThat(undo("whole", before, "--yes").out()).contains("Done: 1 rows");
+    assertThat(undo("whole", before, "--yes").out()).contains("Done: 1 row was");
     assertThat(users.getBy("email", "ann")).isEqualTo(new User(1, "ann"));
     assertThatThrownBy(() -> users.insert(new User(2, "ann")))
         .isInstanceOf(DuplicateKeyException.class);
