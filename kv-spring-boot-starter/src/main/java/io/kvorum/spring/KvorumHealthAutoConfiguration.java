@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import org.springframework.beans.factory.annotation.Autowired;
+import java.util.function.UnaryOperator;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -35,6 +37,14 @@ import org.springframework.core.env.Environment;
 @ConditionalOnEnabledHealthIndicator("kvorum")
 public class KvorumHealthAutoConfiguration {
 
+  private UnaryOperator<HealthAnswer> withRecords = UnaryOperator.identity();
+
+  /* A setter, because the constructor and the bean methods have released signatures. */
+  @Autowired
+  void setRecords(ObjectProvider<RecordsStatus> records) {
+    withRecords = store -> RecordsStatus.of(records).ready(store);
+  }
+
   /** Whether this process can go on, see {@link KvNode#live}. */
   @Bean(ProbeMembers.LIVE)
   @ConditionalOnBean(KvNode.class)
@@ -48,9 +58,9 @@ public class KvorumHealthAutoConfiguration {
   @Bean(ProbeMembers.READY)
   @ConditionalOnBean(KvNode.class)
   public HealthIndicator kvorumReady(
-      ObjectProvider<KvNode> node, ObjectProvider<RecordsStatus> records) {
+      ObjectProvider<KvNode> node) {
     return () ->
-        health(RecordsStatus.of(records).ready(node.getObject().ready()), Status.OUT_OF_SERVICE);
+        health(withRecords.apply(node.getObject().ready()), Status.OUT_OF_SERVICE);
   }
 
   @Bean(ProbeMembers.LIVE)
@@ -61,8 +71,8 @@ public class KvorumHealthAutoConfiguration {
 
   @Bean(ProbeMembers.READY)
   @ConditionalOnMissingBean(KvNode.class)
-  HealthIndicator clientReady(KvorumClient client, ObjectProvider<RecordsStatus> records) {
-    return () -> health(RecordsStatus.of(records).ready(client.ready()), Status.OUT_OF_SERVICE);
+  HealthIndicator clientReady(KvorumClient client) {
+    return () -> health(withRecords.apply(client.ready()), Status.OUT_OF_SERVICE);
   }
 
   private static Health health(HealthAnswer answer, Status otherwise) {
