@@ -4,6 +4,7 @@ package io.kvorum.fsm.apply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 
 /**
  * The {@link io.kvorum.fsm.interpret.AppliedChecksum} at some earlier indexes, in memory. Replicas
@@ -81,6 +82,22 @@ public final class RecentChecksums {
   /** The mark at an index; empty if it is not kept. */
   public synchronized Optional<Mark> at(long index) {
     return upTo(index).stream().filter(mark -> mark.index() == index).findFirst();
+  }
+
+  /** The oldest kept mark at or above an index; empty if there is none. */
+  public synchronized Optional<Mark> firstFrom(long index) {
+    if (index > last) {
+      return Optional.empty();
+    }
+    return LongStream.of(STRIDES)
+        .map(
+            stride -> {
+              long lowest = Math.max(Math.max(index, first), last - SLOTS * stride + 1);
+              return (lowest + stride - 1) / stride * stride;
+            })
+        .boxed()
+        .min(Long::compare)
+        .flatMap(this::at);
   }
 
   /** The last mark of each stride at or below an index, as far as it is kept; the newest first. */

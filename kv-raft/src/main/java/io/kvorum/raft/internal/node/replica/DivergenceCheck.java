@@ -248,17 +248,20 @@ final class DivergenceCheck {
       Set<String> others = votersExcept(Set.of(self));
       differences.keySet().retainAll(others);
       for (String peer : others) {
-        scheduler.watch(
-            peers
-                .call(peer, new PeerRequest.Checksums(newest.index()))
-                .thenAccept(
-                    response ->
-                        response
-                            .answer()
-                            .filter(answer -> answer.history().equals(id))
-                            .ifPresentOrElse(
-                                answer -> count(peer, answer), () -> differences.remove(peer))));
+        ask(peer, newest, answer -> count(peer, answer));
       }
+    }
+
+    private void ask(String peer, Mark upTo, Consumer<PeerAnswer.Checksums> answered) {
+      scheduler.watch(
+          peers
+              .call(peer, new PeerRequest.Checksums(upTo.index()))
+              .thenAccept(
+                  response ->
+                      response
+                          .answer()
+                          .filter(answer -> answer.history().equals(id))
+                          .ifPresentOrElse(answered, () -> differences.remove(peer))));
     }
 
     /* The newest common index decides: its checksum covers the earlier ones. */
@@ -274,17 +277,33 @@ final class DivergenceCheck {
       for (Mark theirs : answer.marks()) {
         Mark own = checksums.at(theirs.index()).orElse(null);
         if (theirs.equals(own)) {
+          differences.remove(peer);
           agrees(peer, theirs);
           return;
         } else if (own != null) {
           differs(peer, own.index());
+          compareCopiedEntries(peer);
           return;
         }
       }
     }
 
-    private void agrees(String peer, Mark mark) {
-      differences.remove(peer);
+    /* A difference that began after the copied entries must not keep them unverified. */
+    private void compareCopiedEntries(String peer) {
+      Mark own = isVerified() ? null : checksums.firstFrom(caughtUpAt).orElse(null);
+      if (own != null) {
+        ask(
+            peer,
+            own,
+            answer -> {
+              if (answer.marks().contains(own)) {
+                agrees(peer, own);
+              }
+            });
+      }
+    }
+
+    private synchronized void agrees(String peer, Mark mark) {
       agreeing.put(peer, mark.index());
       new TreeSet<>(agreeing.values()).forEach(this::judgeAgreement);
     }

@@ -10,12 +10,17 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.node.resources.DivergenceNote;
+import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -132,5 +137,46 @@ final class DivergenceCheckTest {
     assertThat(check.answer(new PeerRequest.Checksums(9)))
         .isEqualTo(
             new PeerAnswer.Checksums(HISTORY, List.of(new Mark(9, 1)), RecentChecksums.NONE));
+  }
+
+  /**
+   * Three unverified voters restart at index 8 and catch up to index 10 before their first round.
+   */
+  @ParameterizedTest
+  @CsvSource({"11, 12, true", "100, 500, true", "10, 12, false", "9, 500, false"})
+  void restartedVotersDecideOnlyAboutEntriesAfterTheirCatchUp(
+      long wrongFrom, long last, boolean stops) throws Exception {
+    Files.writeString(dir.resolve(ReplicaIdentity.FILE), "cluster=c\nreplica=self\n");
+    List<String> ids = List.of("n1", "n2", "self");
+    Map<String, DivergenceCheck> checks = new TreeMap<>();
+    for (String id : ids) {
+      RecentChecksums marks = new RecentChecksums();
+      marks.restart(8, 8);
+      marks.copiedAfter(5);
+      DivergenceCheck check =
+          new DivergenceCheck(
+              id,
+              marks,
+              () -> HISTORY,
+              () -> new Voters(Set.copyOf(ids), Set.of()),
+              (peer, request) ->
+                  CompletableFuture.completedFuture(
+                      Objects.requireNonNull(checks.get(peer))
+                          .answer((PeerRequest.Checksums) request)),
+              new DivergenceNote(dir),
+              failures::add,
+              new ManualClock().scheduler());
+      check.start(ReplicaIdentity.read(dir), 8, CompletableFuture.completedFuture(10L));
+      checks.put(id, check);
+      for (long index = 9; index <= last; index++) {
+        marks.add(index, id.equals("self") && index >= wrongFrom ? -index : index);
+      }
+    }
+    checks.values().forEach(DivergenceCheck::compare);
+    checks.values().forEach(DivergenceCheck::compare);
+    awaitStop();
+    assertThat(failures)
+        .hasSize(stops ? 1 : 0)
+        .allSatisfy(failure -> assertThat(failure).hasMessageContaining("n1 and n2"));
   }
 }
