@@ -2,7 +2,9 @@
 package io.kvorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.rules.ShortTimeout;
 import java.net.InetAddress;
@@ -58,6 +60,18 @@ class JoiningTest {
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining(deaf + "=no answer")
           .hasMessageContaining(closed + "=");
+    }
+  }
+
+  @Test
+  void addMemberRefusesALeaderlessNodeOfAnotherGroupWithTheSameNames() throws Exception {
+    try (ThreeNodes ours = new ThreeNodes(folder.resolve("ours"));
+        ThreeNodes theirs = new ThreeNodes(folder.resolve("theirs"))) {
+      KvNode n1 = ours.found();
+      theirs.start(2, 3);
+      assertThatThrownBy(() -> n1.addMember("n2", theirs.address(2), Duration.ofSeconds(30)))
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContaining("join(");
     }
   }
 }

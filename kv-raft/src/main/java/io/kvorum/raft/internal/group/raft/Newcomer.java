@@ -36,6 +36,8 @@ public record Newcomer(String id, String address) {
    * @param members address of each member, by name
    * @param hasGreeted whether a replica, by name and start, has greeted this one. That proves that
    *     it means this group, even if it knows the members under other addresses
+   * @param willGreet whether a greeting is worth waiting for. It is not if an operator has named
+   *     the address, which may belong to another group
    */
   public CompletableFuture<Void> check(
       PeerLinks links,
@@ -43,11 +45,12 @@ public record Newcomer(String id, String address) {
       int level,
       SortedMap<String, String> members,
       BiPredicate<String, String> hasGreeted,
+      boolean willGreet,
       Ticker ticker) {
     PeerLinks link = links.beyond(address);
     return new MemberLookup(link, ticker, ANSWER_MILLIS)
         .ask(address)
-        .thenAccept(response -> judge(group, level, members, hasGreeted, response))
+        .thenAccept(response -> judge(group, level, members, hasGreeted, willGreet, response))
         .whenComplete((nothing, error) -> link.close());
   }
 
@@ -56,6 +59,7 @@ public record Newcomer(String id, String address) {
       int level,
       SortedMap<String, String> members,
       BiPredicate<String, String> hasGreeted,
+      boolean willGreet,
       Response<PeerAnswer.Members> response) {
     PeerAnswer.Members reply = response.answer().orElse(null);
     if (response.isInvalid()) {
@@ -70,7 +74,8 @@ public record Newcomer(String id, String address) {
       throw refused("is of another cluster: check the name that it was given with cluster(...)");
     } else if (Collections.disjoint(reply.addresses().entrySet(), members.entrySet())
         && !hasGreeted.test(id, reply.start())) {
-      if (reply.leader().isEmpty()
+      if (willGreet
+          && reply.leader().isEmpty()
           && !Collections.disjoint(reply.addresses().keySet(), members.keySet())) {
         throw new UnavailableException(
             "replica "

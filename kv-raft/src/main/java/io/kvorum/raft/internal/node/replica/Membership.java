@@ -237,7 +237,14 @@ public final class Membership {
     if (server.progress(silent.id()).filter(seen -> seen.silentMillis() > limit).isPresent()) {
       CompletableFuture<Void> unused =
           silent
-              .check(links, members.group(), level.getAsInt(), members.all(), hasGreeted, scheduler)
+              .check(
+                  links,
+                  members.group(),
+                  level.getAsInt(),
+                  members.all(),
+                  hasGreeted,
+                  false,
+                  scheduler)
               .whenComplete(
                   (nothing, error) -> {
                     if (error != null && !pending.end().isDone()) {
@@ -267,10 +274,18 @@ public final class Membership {
           : CompletableFuture.failedFuture(new InvalidArgumentException(why));
     }
     Newcomer learner = new Newcomer(add.id(), add.address());
+    boolean willGreet = Set.of(Origin.NEWCOMER, Origin.PLACEMENT).contains(add.caller());
     return scheduler
         .orTimeout(
             learner
-                .check(links, members.group(), level.getAsInt(), others, hasGreeted, scheduler)
+                .check(
+                    links,
+                    members.group(),
+                    level.getAsInt(),
+                    others,
+                    hasGreeted,
+                    willGreet,
+                    scheduler)
                 .thenCompose(nothing -> takeIn(learner, from, asLearner, event)),
             add.timeoutMillis(),
             TimeUnit.MILLISECONDS)
