@@ -9,6 +9,8 @@ import io.kvorum.raft.internal.ratis.RatisFaults;
 import io.kvorum.raft.internal.ratis.RatisGroup;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -83,6 +85,27 @@ final class WithoutWriterHookTest {
 
       await().atMost(PATIENCE).until(() -> !node.live().isYes());
       assertThat(node.live().reason()).contains("SegmentedRaftLogWorker");
+    }
+  }
+
+  /** Neither newcomer runs, so neither ever catches up. */
+  @Test
+  void writesDoNotWaitForALearnerOrANewVoterToCatchUp() throws Exception {
+    try (AutoCloseable denied = RatisFaults.denyWriterHook();
+        ThreeNodes nodes = new ThreeNodes(dir)) {
+      KvNode n1 = nodes.found();
+      n1.kv().put(KEY, KEY);
+      var server = n1.groups().first().server();
+      var voters = new TreeMap<>(server.configuration().voters());
+      var learners = new TreeMap<>(Map.of("n2", nodes.address(2)));
+      assertThat(server.change(server.configuration(), voters, learners)).succeedsWithin(PATIENCE);
+      n1.kv().put(KEY, KEY);
+
+      voters.put("n3", nodes.address(3));
+      CompletableFuture<Void> change = server.change(server.configuration(), voters, learners);
+      await().atMost(PATIENCE).until(() -> server.progress("n3").isPresent());
+      n1.kv().put(KEY, KEY);
+      assertThat(change).isNotDone();
     }
   }
 }
