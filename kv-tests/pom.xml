@@ -70,6 +70,7 @@
                 <source>../kv-store/src/fixtures/java</source>
                 <source>../kv-fsm/src/fixtures/java</source>
                 <source>../kv-s3/src/fixtures/java</source>
+                <source>../kv-testkit/src/fixtures/java</source>
               </sources>
             </configuration>
           </execution>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.metrics;
 
+import io.kvorum.api.internal.StackReserve;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -39,6 +40,7 @@ final class BackgroundReading<T> {
 
   /** NaN if there is no result. */
   synchronized double value(ToDoubleFunction<T> part) {
+    StackReserve.checkStep();
     long now = System.nanoTime();
     if (read == null || (read.isDone() && now - begunAt > freshNanos)) {
       previous = read != null && bridgesSlowReads ? await(read, 0) : null;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.metrics;
 
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
@@ -123,6 +124,7 @@ public final class KvorumMetrics implements MeterBinder, AutoCloseable {
   @Override
   public void bindTo(MeterRegistry registry) {
     JarVersions.check();
+    StackReserve.check();
     Runnable removal = binding.apply(registry);
     synchronized (bound) {
       bound.push(removal);
@@ -155,9 +157,11 @@ public final class KvorumMetrics implements MeterBinder, AutoCloseable {
   /** Removes all meters from their registries. The replica stays as it is. */
   @Override
   public void close() {
+    StackReserve.checkStep();
     synchronized (bound) {
       while (!bound.isEmpty()) {
-        bound.pop().run();
+        bound.element().run();
+        bound.pop(); // only now, so that a close that has failed can be repeated
       }
     }
   }

@@ -205,6 +205,9 @@ final class Holds<C> {
     } catch (KvException e) {
       repeats = isNeeded.getAsBoolean() && !hasStopped();
       return e;
+    } catch (StackOverflowError e) { // callers do not repeat an unlock, so another stack must
+      repeats = true;
+      return null;
     } finally {
       if (repeats) {
         var unused =

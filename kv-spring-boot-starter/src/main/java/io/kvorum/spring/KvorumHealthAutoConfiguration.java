@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
-import org.springframework.beans.factory.annotation.Autowired;
-import java.util.function.UnaryOperator;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.observe.HealthAnswer;
+import java.util.function.UnaryOperator;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -57,10 +57,8 @@ public class KvorumHealthAutoConfiguration {
    */
   @Bean(ProbeMembers.READY)
   @ConditionalOnBean(KvNode.class)
-  public HealthIndicator kvorumReady(
-      ObjectProvider<KvNode> node) {
-    return () ->
-        health(withRecords.apply(node.getObject().ready()), Status.OUT_OF_SERVICE);
+  public HealthIndicator kvorumReady(ObjectProvider<KvNode> node) {
+    return () -> health(withRecords.apply(node.getObject().ready()), Status.OUT_OF_SERVICE);
   }
 
   @Bean(ProbeMembers.LIVE)

@@ -4,6 +4,7 @@ package io.kvorum.spring;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.spring.JobLocks.Run;
 import java.time.Duration;
@@ -59,6 +60,7 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
    */
   @Override
   public Optional<SimpleLock> lock(LockConfiguration times) {
+    StackReserve.check();
     String name = times.getName();
     holds.refuseIfClosed();
     // After a pause the lease may not have announced the process again yet. The log entry also
@@ -78,6 +80,7 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
    */
   @Override
   public void close() {
+    StackReserve.check();
     holds.close();
     List<Job> running = holds.claims();
     if (!running.isEmpty()) {
@@ -178,6 +181,7 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
 
       @Override
       protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
+        StackReserve.check();
         hold.alarm(Long.MAX_VALUE, hold::leave); // the write sets a new alarm
         if (hold.isCurrent() && write(longer, tx -> locks.isHeldBy(tx, name, run))) {
           return Optional.of(new Held(longer));
@@ -188,6 +192,7 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
 
       @Override
       protected void doUnlock() {
+        StackReserve.checkStep();
         isInDoubt = false;
         hold.release(Job.this::release);
       }

@@ -5,6 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LockBusyException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import java.time.Duration;
@@ -99,6 +100,7 @@ public final class KvorumLockRegistry
   }
 
   private void renew(String name, long nanos) {
+    StackReserve.checkStep();
     Ownership own = own(name);
     if (own != null && own.renew(nanos)) {
       return;
@@ -120,6 +122,7 @@ public final class KvorumLockRegistry
    */
   @Override
   public void close() {
+    StackReserve.check();
     holds.close();
     holds.claims().forEach(Ownership::endWhenLost);
   }
@@ -359,6 +362,7 @@ public final class KvorumLockRegistry
     }
 
     private Reentry reenter(long timeToLive) {
+      StackReserve.check();
       Ownership own = own(name);
       return own == null ? Reentry.NOT_HELD : own.reenter(timeToLive);
     }
@@ -400,6 +404,7 @@ public final class KvorumLockRegistry
 
     @Override
     public void unlock() {
+      StackReserve.checkStep();
       Ownership own = own(name);
       if (own != null && own.unlock()) {
         return;

@@ -15,6 +15,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.spring.SessionEvents.Kind;
 import java.time.Duration;
 import java.time.Instant;
@@ -105,6 +106,7 @@ public final class KvorumSessionRepository
    * need not have a leader yet.
    */
   public KvorumSessionRepository(ReplicatedKv kv) {
+    StackReserve.check();
     this.kv = given(kv, "kv");
     this.index = new SessionIndex(kv);
     this.events = new SessionEvents(kv);
@@ -163,6 +165,7 @@ public final class KvorumSessionRepository
    * thread of the repository and in the order of their commits.
    */
   public void setApplicationEventPublisher(ApplicationEventPublisher publisher) {
+    StackReserve.check();
     given(publisher, "publisher");
     events.listen(
         (kind, id, commitTs) -> {
@@ -304,6 +307,7 @@ public final class KvorumSessionRepository
   /** Ends the events and the clean-up. The sessions stay in the store. */
   @Override
   public void close() {
+    StackReserve.checkStep();
     cleaner.shutdownNow();
     events.close();
   }

@@ -4,6 +4,7 @@ package io.kvorum.testkit;
 import io.kvorum.api.AddressInUseException;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.KvNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,7 +106,7 @@ public final class LocalCluster implements AutoCloseable {
         if (attempt == START_ATTEMPTS) {
           throw e;
         }
-      } catch (RuntimeException e) {
+      } catch (Throwable e) {
         cluster.close();
         throw e;
       }
@@ -126,7 +127,7 @@ public final class LocalCluster implements AutoCloseable {
     try {
       cluster.startAll();
       return cluster;
-    } catch (RuntimeException e) {
+    } catch (Throwable e) {
       cluster.close();
       throw e;
     }
@@ -282,11 +283,19 @@ public final class LocalCluster implements AutoCloseable {
 
   /** Closes a node. */
   public void stop(String id) {
+    StackReserve.checkStep();
     KvNode node = node(id);
     synchronized (nodes) {
       nodes.remove(id);
     }
-    node.close();
+    try {
+      node.close();
+    } catch (StackOverflowError e) { // the node is still running
+      synchronized (nodes) {
+        nodes.put(id, node);
+      }
+      throw e;
+    }
   }
 
   /** Closes a node and starts it again. */

@@ -10,6 +10,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
@@ -89,6 +90,7 @@ public final class TestClock {
    * @throws UnavailableException if no majority responds within a minute
    */
   public synchronized void advance(Duration step) {
+    StackReserve.check();
     if (step == null || step.isNegative() || step.compareTo(left()) > 0) {
       throw new InvalidArgumentException(
           "step is " + step + "; it must be between 0 and " + left());

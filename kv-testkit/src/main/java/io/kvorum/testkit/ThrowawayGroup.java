@@ -3,6 +3,7 @@ package io.kvorum.testkit;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.api.internal.StackReserve;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.group.clock.MovableClock;
 import io.kvorum.raft.internal.node.resources.ManualRemovals;
@@ -50,6 +51,7 @@ public final class ThrowawayGroup implements AutoCloseable {
    */
   public static ThrowawayGroup start(int replicas, Consumer<KvNode.Builder> settings) {
     JarVersions.check();
+    StackReserve.check();
     Path folder = temporaryFolder();
     SkippedTime skipped = new SkippedTime();
     ManualRemovals removals = new ManualRemovals();
@@ -65,7 +67,7 @@ public final class ThrowawayGroup implements AutoCloseable {
                 settings.accept(builder.diskReserve(0));
               });
       return new ThrowawayGroup(folder, cluster, skipped);
-    } catch (RuntimeException | Error e) {
+    } catch (Throwable e) {
       try (LocalCluster unusedStarted = cluster) {
         throw e;
       } finally {
@@ -97,6 +99,7 @@ public final class ThrowawayGroup implements AutoCloseable {
   /** Closes the nodes and deletes their folder. A second close does nothing. */
   @Override
   public void close() {
+    StackReserve.check();
     try {
       cluster.close();
     } finally {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit;
 
+import io.kvorum.api.internal.StackReserve;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,7 @@ final class Together {
    *     earliest task wins. The other failures are added to it as suppressed exceptions
    */
   static void run(List<Runnable> tasks, Predicate<RuntimeException> first) {
+    StackReserve.checkStep();
     if (tasks.isEmpty()) {
       return;
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.errors;
 
+import static io.kvorum.testkit.errors.Attempts.inNewThread;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.RaftBatch;
@@ -13,19 +13,14 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.observe.TimeObserver;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
@@ -85,13 +80,13 @@ final class FullStackTest {
   void everyPublicTypeHasAnObjectOrNeedsNone() {
     Set<Class<?>> covered = new HashSet<>();
     objects.subjects.forEach(subject -> covered.add(subject.type()));
-    PublicApi.TYPES.stream()
+    LiveObjects.TYPES.stream()
         .flatMap(type -> PublicApi.callsOf(type).stream())
         .flatMap(call -> Stream.of(call.getParameterTypes()))
         .filter(PublicApi::isCallback)
         .forEach(covered::add);
     assertThat(
-            PublicApi.TYPES.stream()
+            LiveObjects.TYPES.stream()
                 .filter(
                     type ->
                         !type.isRecord()
@@ -188,54 +183,5 @@ final class FullStackTest {
     calls.set(0);
     kv.get(LiveObjects.KEY);
     assertThat(calls).hasPositiveValue();
-  }
-
-  private static void inNewThread(Runnable code) {
-    FutureTask<Boolean> task = new FutureTask<>(code, true);
-    Thread thread = new Thread(null, task, "request", 256 * 1024);
-    thread.setDaemon(true);
-    thread.start();
-    assertThatCode(() -> task.get(LiveObjects.PATIENCE.toSeconds(), TimeUnit.SECONDS))
-        .as(() -> Arrays.toString(thread.getStackTrace()))
-        .doesNotThrowAnyException();
-  }
-
-  private static final class Attempts {
-    private final Callable<? extends @Nullable Object> call;
-    boolean hadRoom;
-    @Nullable Object result;
-
-    Attempts(Callable<? extends @Nullable Object> call) {
-      this.call = call;
-    }
-
-    void onTheWayBack() {
-      descend(0);
-    }
-
-    /* Compiled frames of this method are far smaller than those of the product. */
-    @SuppressWarnings("InfiniteRecursion")
-    private void descend(int depth) {
-      try {
-        descend(depth + 1);
-      } catch (StackOverflowError e) { // the end of the stack
-      }
-      if (!hadRoom && depth % 3 == 0) {
-        make();
-      }
-    }
-
-    void make() {
-      try {
-        result = call.call();
-        hadRoom = true;
-      } catch (Throwable e) {
-        Throwable cause = e;
-        while (cause != null && !(cause instanceof StackOverflowError)) {
-          cause = cause.getCause();
-        }
-        hadRoom = cause == null; // a refusal of the arguments
-      }
-    }
   }
 }

@@ -84,6 +84,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class LiveObjects implements AutoCloseable {
 
+  /** The starter's AdapterErrorsTest covers the other modules. */
+  static final List<Class<?>> TYPES =
+      PublicApi.typesIn(
+          "(api|api/lock|records|raft|raft/backup|raft/observe|store/memory)/[^/]*"
+              + "|store/rocks/RocksMvccStore[.]class");
+
   static final Duration PATIENCE = Duration.ofSeconds(60);
   static final byte[] KEY = {'k'};
   static final Row ROW = new Row("k", "k");

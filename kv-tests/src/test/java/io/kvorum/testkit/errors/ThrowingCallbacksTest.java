@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.errors;
 
+import static io.kvorum.testkit.errors.Thrown.raise;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
@@ -81,26 +82,6 @@ final class ThrowingCallbacksTest {
           "CheckpointableStore.onFailure",
           "RocksMvccStore.onFailure");
 
-  enum Kind {
-    UNCHECKED,
-    CHECKED,
-    ASSERTION,
-    STACK_OVERFLOW,
-    OUT_OF_MEMORY,
-    UNPRINTABLE;
-
-    Throwable create() {
-      return switch (this) {
-        case UNCHECKED -> new IllegalStateException("planted");
-        case CHECKED -> new InterruptedException("planted");
-        case ASSERTION -> new AssertionError("planted");
-        case STACK_OVERFLOW -> new StackOverflowError("planted");
-        case OUT_OF_MEMORY -> new OutOfMemoryError("planted");
-        case UNPRINTABLE -> new Unprintable();
-      };
-    }
-  }
-
   private LiveObjects objects;
 
   @BeforeAll
@@ -117,7 +98,7 @@ final class ThrowingCallbacksTest {
   List<DynamicTest> theNodeAndItsThreadsSurvive() {
     List<DynamicTest> tests = new ArrayList<>();
     List<Executable> calls =
-        Stream.concat(PublicApi.TYPES.stream(), Stream.of(Flow.Publisher.class))
+        Stream.concat(LiveObjects.TYPES.stream(), Stream.of(Flow.Publisher.class))
             .flatMap(type -> PublicApi.callsOf(type).stream())
             .toList();
     for (Executable call : calls) {
@@ -146,7 +127,7 @@ final class ThrowingCallbacksTest {
                 .toList();
     assertThat(subjects).as("add this type to LiveObjects").isNotEmpty();
     for (LiveObjects.Subject subject : subjects) {
-      for (Kind kind : Kind.values()) {
+      for (Thrown kind : Thrown.values()) {
         Thrower thrower = new Thrower(kind);
         Object[] arguments = objects.argumentsOf(method);
         arguments[parameter] = thrower.as(method.getParameterTypes()[parameter]);
@@ -251,7 +232,7 @@ final class ThrowingCallbacksTest {
             })) {
       KvorumClient.Builder clients =
           KvorumClient.builder().seeds(cluster.address("n1")).requestTimeout(PATIENCE);
-      for (Kind kind : Kind.values()) {
+      for (Thrown kind : Thrown.values()) {
         listener.throwDuring(
             kind,
             () -> cluster.awaitLeader().transferLeadership(cluster.awaitFollower().id(), PATIENCE));
@@ -271,16 +252,16 @@ final class ThrowingCallbacksTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Kind.class)
-  void aStoreReportsItsOwnFailureAndNotItsListeners(Kind kind) {
+  @EnumSource(Thrown.class)
+  void aStoreReportsItsOwnFailureAndNotItsListeners(Thrown kind) {
     FailStop failStop = new FailStop(Path.of("store"));
     failStop.onFailure(failure -> raise(kind.create()));
     assertThat(failStop.damaged("a record").getSuppressed()).hasSize(1);
   }
 
   @ParameterizedTest
-  @EnumSource(Kind.class)
-  void aDependentOfAFutureMayThrow(Kind kind) {
+  @EnumSource(Thrown.class)
+  void aDependentOfAFutureMayThrow(Thrown kind) {
     Thrower thrower = new Thrower(kind);
     CompletableFuture<Boolean> attached = new CompletableFuture<>();
     var unused = objects.node.kv().transactAsync(tx -> attached.join()).thenRun(thrower);
@@ -290,8 +271,8 @@ final class ThrowingCallbacksTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Kind.class)
-  void workersOutliveAFailureOfTheirClock(Kind kind) {
+  @EnumSource(Thrown.class)
+  void workersOutliveAFailureOfTheirClock(Thrown kind) {
     Thrower thrower = new Thrower(null);
     WorkQueue<LiveObjects.Row> queue =
         WorkQueue.builder("clocked", LiveObjects.Row.class)
@@ -316,7 +297,7 @@ final class ThrowingCallbacksTest {
 
   @Test
   void theApplicationsOwnHandlerStillHearsOfAMirrorsListener() throws InterruptedException {
-    Throwable planted = Kind.STACK_OVERFLOW.create();
+    Throwable planted = Thrown.STACK_OVERFLOW.create();
     List<Throwable> heard = new CopyOnWriteArrayList<>();
     try (KvMirror<String, String> mirror = objects.map.mirror(10, PATIENCE)) {
       Thread thread =
@@ -328,11 +309,6 @@ final class ThrowingCallbacksTest {
     assertThat(heard).containsOnly(planted);
   }
 
-  @SuppressWarnings("unchecked")
-  private static <E extends Throwable> void raise(Throwable thrown) throws E {
-    throw (E) thrown;
-  }
-
   /** The application's code. */
   private static final class Thrower implements Runnable {
 
@@ -340,16 +316,16 @@ final class ThrowingCallbacksTest {
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Map<Thread, Long> lastThrows = new ConcurrentHashMap<>();
-    private volatile @Nullable Kind kind;
+    private volatile @Nullable Thrown kind;
     private volatile boolean hasThrown;
 
-    Thrower(@Nullable Kind kind) {
+    Thrower(@Nullable Thrown kind) {
       this.kind = kind;
     }
 
     @Override
     public void run() {
-      Kind now = kind;
+      Thrown now = kind;
       if (now != null) {
         // A node ends surplus threads at any time, but stops if an Error ends one.
         if (!(Thread.currentThread().getUncaughtExceptionHandler()
@@ -365,7 +341,7 @@ final class ThrowingCallbacksTest {
       return hasThrown;
     }
 
-    void throwDuring(Kind thrown, Runnable trigger) {
+    void throwDuring(Thrown thrown, Runnable trigger) {
       hasThrown = false;
       kind = thrown;
       trigger.run();
@@ -384,15 +360,6 @@ final class ThrowingCallbacksTest {
 
     Object as(Class<?> type) {
       return Implementation.of(type, this);
-    }
-  }
-
-  private static final class Unprintable extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
-    @Override
-    public String getMessage() {
-      throw new StackOverflowError("planted, as by a cyclic toString");
     }
   }
 }
