@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The nodes and groups of a cluster at one moment, from {@link KvCluster#status}. Immutable. */
+/** A snapshot of the nodes and groups of a cluster, from {@link KvCluster#status}. Immutable. */
 public final class ClusterStatus {
 
   private final List<Node> nodes;
@@ -33,30 +33,30 @@ public final class ClusterStatus {
     this.isPaused = view.catalog().content().getPaused();
   }
 
-  /** All nodes, in the order of their ids. */
+  /** Returns all nodes, sorted by id. */
   public List<Node> nodes() {
     return nodes;
   }
 
-  /** The first group, then the further ones in the order of their names. */
+  /** Returns the first group, followed by the additional groups sorted by name. */
   public List<Group> groups() {
     return groups;
   }
 
-  /** What the placement loop does, or what holds it up, as a text for people. */
+  /** Returns a human-readable description of what the placement loop is doing or waiting for. */
   public String activity() {
     return activity;
   }
 
-  /** Whether the placement loop is {@linkplain KvCluster#pause paused}. */
+  /** Returns whether the placement loop is {@linkplain KvCluster#pause paused}. */
   public boolean isPaused() {
     return isPaused;
   }
 
   /**
-   * Whether every group keeps a majority that has caught up, on fit disks, if this node stops now.
-   * False also if that is unknown, because the leader of a group has not answered. The answer holds
-   * for one node at a time: ask again before you stop the next one.
+   * Returns whether every group would still have a caught-up majority on healthy disks if the node
+   * stopped now. Also returns false if that is unknown because the leader of a group has not
+   * answered. The answer holds for one node at a time: ask again before you stop the next one.
    *
    * @throws InvalidArgumentException if the cluster has no such node
    */
@@ -101,7 +101,7 @@ public final class ClusterStatus {
         : names.stream().map(ClusterStatus::shown).collect(Collectors.joining(" "));
   }
 
-  /** One node. */
+  /** The status of one node. */
   public static final class Node {
     private final String id;
     private final String address;
@@ -144,22 +144,28 @@ public final class ClusterStatus {
       return groups.stream().filter(test).map(Layout.Group::name).toList();
     }
 
-    /** Its name. */
+    /** Returns the node's id. */
     public String id() {
       return id;
     }
 
-    /** Whether it has answered. */
+    /** Returns whether the node responded. */
     public boolean isUp() {
       return isUp;
     }
 
-    /** Whether it is marked as {@linkplain KvCluster#drain drained}; it may still vote. */
+    /**
+     * Returns whether the node is marked as {@linkplain KvCluster#drain drained}; it may still
+     * vote.
+     */
     public boolean isDrained() {
       return isDrained;
     }
 
-    /** The names of the groups of which it is a voter; that of the first group is empty. */
+    /**
+     * Returns the names of the groups in which the node is a voter. The first group's name is the
+     * empty string.
+     */
     public List<String> votesIn() {
       return votesIn;
     }
@@ -175,7 +181,7 @@ public final class ClusterStatus {
     }
   }
 
-  /** One group. */
+  /** The status of one group. */
   public static final class Group {
     private final Layout.Group seen;
     private final int wanted;
@@ -185,27 +191,27 @@ public final class ClusterStatus {
       this.wanted = wanted;
     }
 
-    /** Its name; empty for the first group. */
+    /** Returns the group's name, or the empty string for the first group. */
     public String name() {
       return seen.name();
     }
 
-    /** The ids of its voters, sorted. */
+    /** Returns the ids of the group's voters, sorted. */
     public List<String> voters() {
       return seen.voters().stream().sorted().toList();
     }
 
-    /** Its leader; empty if none has answered. */
+    /** Returns the id of the group's leader, or empty if no leader responded. */
     public Optional<String> leader() {
       return Optional.ofNullable(seen.leader());
     }
 
-    /** The node that is getting a copy; empty if none is. */
+    /** Returns the node that is receiving a copy of the group's data, if any. */
     public Optional<String> incoming() {
       return Optional.ofNullable(seen.incoming());
     }
 
-    /** How many voters that answer and have caught up it has fewer than it should. */
+    /** Returns how many more reachable, caught-up voters the group needs to be fully replicated. */
     public int lacking() {
       return Math.max(0, wanted - seen.healthy());
     }

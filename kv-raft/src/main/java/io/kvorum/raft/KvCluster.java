@@ -17,9 +17,9 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * The state of the whole cluster, and the controls of the loop that places its replicas. Any node
- * will do for each call. All calls but {@link #status}, {@link #diagnose}, {@link #lastStatus},
- * {@link #steps} and {@link #raiseFeatureLevel} need {@link KvNode.Builder#replicas}, and throw
+ * Reports the status of the cluster and controls automatic replica placement. Each call can be made
+ * on any node. All calls but {@link #status}, {@link #diagnose}, {@link #lastStatus}, {@link
+ * #steps} and {@link #raiseFeatureLevel} need {@link KvNode.Builder#replicas}, and throw
  * InvalidArgumentException without it. Their effect is stored in the first group; they throw
  * UnavailableException if that group does not answer, and OutcomeUnknownException if the timeout
  * passes while it stores the change. Each call may be repeated.
@@ -46,8 +46,8 @@ public final class KvCluster {
   }
 
   /**
-   * Asks all nodes how they and their groups do. It needs no leader, and waits two seconds for a
-   * silent node.
+   * Returns the status of all nodes and groups. Needs no leader, and waits up to two seconds for an
+   * unresponsive node.
    */
   public ClusterStatus status() {
     StackReserve.check();
@@ -55,9 +55,9 @@ public final class KvCluster {
   }
 
   /**
-   * Asks all nodes what is wrong, as {@code kv status} does. It needs no leader, and takes a few
-   * seconds at most. Each leader reads the keys of its last minute's commits for it, so call it
-   * when a person asks, and use the metrics for alerts.
+   * Checks all nodes for problems, as {@code kv status} does. It needs no leader, and takes a few
+   * seconds at most. Each leader reads the keys committed in the last minute, so call this on
+   * demand, and use the metrics for alerts.
    */
   public Diagnosis diagnose() {
     StackReserve.check();
@@ -65,8 +65,8 @@ public final class KvCluster {
   }
 
   /**
-   * What the placement loop has found in its last round, for metrics. Empty unless this node runs
-   * the loop, as the leader of the first group. Never blocks.
+   * Returns the status from the placement loop's latest round, for metrics. Empty unless this node
+   * runs the loop, as the leader of the first group. Never blocks.
    */
   public Optional<ClusterStatus> lastStatus() {
     StackReserve.check();
@@ -74,15 +74,15 @@ public final class KvCluster {
   }
 
   /**
-   * How many steps the placement loop has taken on this node since its start, by kind. Never
-   * blocks.
+   * Returns how many steps the placement loop has taken on this node since its start, by kind.
+   * Never blocks.
    *
    * <ul>
    *   <li>{@code add}, {@code remove}: a node was told to become a voter, or has lost its vote.
-   *   <li>{@code cancel}: a copy was given up.
+   *   <li>{@code cancel}: a copy was cancelled.
    *   <li>{@code lead}: leadership was moved.
-   *   <li>{@code forget}: a lost node was taken out of the cluster.
-   *   <li>{@code failed}: an attempt has failed, and is repeated. That is usual during elections.
+   *   <li>{@code forget}: a lost node was removed from the cluster.
+   *   <li>{@code failed}: an attempt failed and will be retried. That is normal during elections.
    * </ul>
    */
   public SortedMap<String, Long> steps() {
@@ -93,12 +93,12 @@ public final class KvCluster {
   /**
    * Creates an additional group on nodes that the cluster chooses, and waits until it has a leader.
    * Use it through {@link KvGroups#route} and {@link KvGroups#sharded}, because its replicas may
-   * move. The call may be repeated. A group that was made by {@link KvGroups#add} is placed from
-   * now on.
+   * move. The call may be repeated. An existing group created by {@link KvGroups#add} is placed
+   * automatically from now on.
    *
    * <p>A new group waits for enough nodes to give each write its usual number of copies: two nodes
-   * with {@code replicas(3)}. It begins on fewer only if the cluster has no more members or seeds
-   * that are not drained.
+   * with {@code replicas(3)}. It starts on fewer nodes only if the cluster has no other undrained
+   * members or seeds.
    *
    * @param name as in {@link KvGroups#add}
    * @throws GroupExistsException if several groups have this name
@@ -112,13 +112,13 @@ public final class KvCluster {
 
   /**
    * Moves all votes and all replicas of placed groups away from a node, and waits until that is
-   * done. The node goes on serving calls. It gets no replicas until {@link #undrain}, or until it
-   * has been silent for the repair delay. A node that is down can be drained too: its replicas are
+   * done. The node keeps serving calls. It gets no replicas until {@link #undrain}, or until it has
+   * been unreachable for the repair delay. A node that is down can be drained too: its replicas are
    * then replaced without that delay.
    *
    * @throws InvalidArgumentException if the cluster has no such node
    * @throws UnavailableException if the node still votes at the timeout, for example because too
-   *     few other nodes run. The drain goes on
+   *     few other nodes run. The drain continues
    */
   public void drain(String node, Duration timeout) {
     StackReserve.check();
@@ -126,7 +126,7 @@ public final class KvCluster {
     control.drain(List.of(node), false, timeout, Origin.here());
   }
 
-  /** Lets a drained node have replicas again. Does nothing for any other name. */
+  /** Lets a drained node have replicas again. Does nothing if the node is not drained. */
   public void undrain(String node) {
     StackReserve.check();
     ArgumentChecks.notNull(node, "node");
@@ -134,23 +134,24 @@ public final class KvCluster {
   }
 
   /**
-   * Has the loop begin no further step until {@link #resume}. Copies under way go on. A replica
-   * that is added or removed by hand meanwhile keeps its data.
+   * Pauses automatic placement until {@link #resume}. Copies in progress continue. A replica that
+   * is added or removed by hand meanwhile keeps its data.
    */
   public void pause() {
     StackReserve.check();
     control.setPaused(true);
   }
 
-  /** Ends a {@link #pause}. */
+  /** Resumes automatic placement after a {@link #pause}. */
   public void resume() {
     StackReserve.check();
     control.setPaused(false);
   }
 
   /**
-   * Sets how long a node may be silent, or a replica may have failed, before it is replaced: 1 s to
-   * 365 days, 5 minutes by default. A new leader of the first group counts from its election.
+   * Sets how long a node may be unreachable, or a replica may stay failed, before it is replaced: 1
+   * s to 365 days, 5 minutes by default. The delay restarts when the first group elects a new
+   * leader.
    */
   public void setRepairDelay(Duration delay) {
     StackReserve.check();
@@ -159,7 +160,7 @@ public final class KvCluster {
   }
 
   /**
-   * Names the zone of this node, such as its rack or data centre. The voters of each group are
+   * Sets the zone of this node, such as its rack or data centre. The voters of each group are
    * spread over the zones.
    *
    * @param zone 1 to 64 letters, digits, '-', '_' and '.'
@@ -171,9 +172,9 @@ public final class KvCluster {
   }
 
   /**
-   * Raises the {@link KvNode#featureLevel feature level} of the cluster, also above a {@link
-   * KvNode.Builder#holdFeatureLevel hold}. That cannot be undone. Returns when this node has the
-   * level, at once if it has it already. The additional groups follow by themselves.
+   * Raises the {@link KvNode#featureLevel feature level} of the cluster, even above a {@link
+   * KvNode.Builder#holdFeatureLevel hold}. That cannot be undone. Returns when this node has
+   * reached the level. The additional groups follow automatically.
    *
    * @throws InvalidArgumentException if this release does not know the level
    * @throws io.kvorum.api.UpgradeIncompleteException if a node runs a release that does not know

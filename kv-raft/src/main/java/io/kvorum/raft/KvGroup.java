@@ -31,8 +31,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * This node's replica of a group that is not its first one; see {@link KvGroups}. When it fails,
- * the node and its other groups go on. All methods may be called from any thread.
+ * This node's replica of an additional group; see {@link KvGroups}. When it fails, the node and its
+ * other groups continue. All methods may be called from any thread.
  */
 public final class KvGroup {
 
@@ -42,21 +42,21 @@ public final class KvGroup {
     this.hosted = hosted;
   }
 
-  /** The name of the group. */
+  /** Returns the name of the group. */
   public String name() {
     return hosted.name();
   }
 
   /**
-   * The replicated store of the group, with the request timeout of the node. The usual store is
-   * {@link KvNode#kv()}.
+   * Returns the replicated store of the group, with the request timeout of the node. The usual
+   * store is {@link KvNode#kv()}.
    */
   public ReplicatedKv kv() {
     StackReserve.check();
     return ReplicaAdmin.of(hosted).kv();
   }
 
-  /** The id of the leader that this replica knows; empty while it knows none. */
+  /** Returns the id of the current leader, or empty if this replica knows of none. */
   public Optional<String> leader() {
     StackReserve.check();
     return hosted.leader();
@@ -72,14 +72,14 @@ public final class KvGroup {
     return replica().awaitLeader(timeout);
   }
 
-  /** The members of the group, by name, and how each of them does. */
+  /** Returns the members of the group and their status, by id. */
   public SortedMap<String, GroupMember> members() {
     return servingReplica().membership().members().join();
   }
 
   /**
    * Removes a replica from the group, as {@link KvNode#removeMember} does for the first group. The
-   * node itself stays what it is. {@link KvGroups#join} takes a replica in.
+   * node itself is not affected. {@link KvGroups#join} adds a replica.
    */
   public void removeMember(String id, Duration timeout) {
     ArgumentChecks.notNull(id, "id");
@@ -103,8 +103,8 @@ public final class KvGroup {
   }
 
   /**
-   * Keeps every commit of the group in a folder of its own, as {@link KvNode#keepBackups} does for
-   * the first group.
+   * Archives every commit of the group in a folder of its own, as {@link KvNode#keepBackups} does
+   * for the first group.
    */
   public ContinuousBackup keepBackups(Path folder, Duration every) {
     return backups().keep(folder, every);
@@ -143,8 +143,8 @@ public final class KvGroup {
   }
 
   /**
-   * The numbers of this replica and its group; those of the disk, of certificates and of the
-   * node-local store are the node's.
+   * Returns the statistics of this replica and its group. The values for the disk, certificates and
+   * the node-local store apply to the whole node.
    *
    * @throws UnavailableException if the replica is closed
    */
@@ -156,19 +156,19 @@ public final class KvGroup {
     return replica.statistics().now();
   }
 
-  /** Passes the times of the group's calls to an observer from now on. */
+  /** Registers an observer for the durations of the group's calls. */
   public void addTimeObserver(TimeObserver observer) {
     ArgumentChecks.notNull(observer, "observer");
     replica().state().observation().times().add(observer);
   }
 
-  /** Removes an observer. Does nothing if it is not there. */
+  /** Removes an observer. Does nothing if it is not registered. */
   public void removeTimeObserver(TimeObserver observer) {
     ArgumentChecks.notNull(observer, "observer");
     replica().state().observation().times().remove(observer);
   }
 
-  /** The reason why this replica has stopped, or did not start; empty while it runs. */
+  /** Returns the reason why this replica has stopped, or did not start; empty while it runs. */
   public Optional<Throwable> failure() {
     return hosted.failure();
   }

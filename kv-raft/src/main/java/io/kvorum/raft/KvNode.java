@@ -47,18 +47,18 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Start three nodes, usually in three processes, with the same {@link Builder#seeds seeds} and
- * {@link Builder#replicas replicas(3)}. The nodes form the cluster by themselves, and later nodes
+ * {@link Builder#replicas replicas(3)}. The nodes form the cluster automatically, and later nodes
  * join it. Then read and write through {@link #kv()} on any node. Without a majority of the
  * replicas, calls end with UnavailableException. A process that holds no replica uses a {@link
  * KvorumClient}.
  *
  * <p><b>Durability.</b> An acknowledged write is fsynced in the Raft log of a majority, in every
- * sync mode. It survives killed processes and lost power as long as a majority of the directories
+ * sync mode. It survives killed processes and power loss as long as a majority of the directories
  * survives.
  *
- * <p><b>Failure.</b> When the disk or the data of a replica fails, the replica stops for good, and
- * the others go on without it. {@link #failure()} tells the reason, and reads and writes throw
- * StoreFailedException. Close the node, fix the cause, and start it again.
+ * <p><b>Failure.</b> When the disk or the data of a replica fails, the replica stops permanently,
+ * and the others continue without it. {@link #failure()} returns the reason, and reads and writes
+ * throw StoreFailedException. Close the node, fix the cause, and start it again.
  *
  * <p><b>Threads.</b> All methods may be called from any thread. Nodes of one process share only the
  * threads of Netty and RocksDB.
@@ -77,39 +77,39 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Starts a single node for a first try, in a directory that is created if it is missing. The node
-   * listens on a free port of the loopback interface. The usual way to start is {@link
+   * Starts a single node for trying Kvorum out, in a directory that is created if it is missing.
+   * The node listens on a free port of the loopback interface. The usual way to start is {@link
    * Builder#seeds seeds} with {@link Builder#replicas replicas(3)}; a later start of that kind on
-   * this directory, without an id, keeps the data. This method throws the same as {@link
+   * this directory, without an id, keeps the data. This method throws the same exceptions as {@link
    * Builder#start}.
    */
   public static KvNode open(Path dir) {
     return builder().dataDir(dir).start();
   }
 
-  /** Starts describing a replica. */
+  /** Returns a builder for a node. */
   public static Builder builder() {
     JarVersions.check();
     return new NodeBuilder();
   }
 
-  /** This replica's name within its group. */
+  /** Returns this replica's id within its group. */
   public String id() {
     return lifecycle.node().context().id();
   }
 
   /**
-   * The replicated store, with the builder's request timeout. This is the usual way to read and
-   * write. The store is the first group, until you {@link KvGroups#FIRST spread} it over additional
-   * groups.
+   * Returns the replicated store, with the builder's request timeout. This is the usual way to read
+   * and write. The store is the first group, until you {@link KvGroups#FIRST shard} it over
+   * additional groups.
    */
   public ReplicatedKv kv() {
     return lifecycle.node().kv();
   }
 
   /**
-   * The groups that this node hosts beside its first one. Each has a log and a store of its own, so
-   * each has an order and a leader of its own. Most services need only {@link #kv()}.
+   * Returns the additional groups of this node. Each has its own log, store, write order and
+   * leader. Most services need only {@link #kv()}.
    */
   public KvGroups groups() {
     StackReserve.check();
@@ -118,39 +118,40 @@ public final class KvNode implements AutoCloseable {
         known -> known != null && known.services() == services ? known : new KvGroups(services));
   }
 
-  /** The state of all nodes and groups, and the controls of their placement. */
+  /** Returns the API for cluster status and replica placement. */
   public KvCluster cluster() {
     return groups().cluster();
   }
 
   /**
-   * A store that belongs to this replica alone, for data that your service keeps on each host. It
-   * is never replicated, and nothing that the leader sends changes it. Write it with the direct
-   * family; every write is fsynced, or refused with DiskFullException while {@link #isDiskLow}. The
-   * raft family is refused. Closing the store does nothing; the node closes it. The usual,
-   * replicated store is {@link #kv()}.
+   * Returns a store that belongs to this replica alone, for data that your service keeps on each
+   * host. It is never replicated, and nothing that the leader sends changes it. Write to it with
+   * the direct methods, such as {@code applyMutations}; every write is fsynced, or refused with
+   * DiskFullException while {@link #isDiskLow}. The methods that apply Raft log entries are
+   * refused. Closing the store does nothing; the node closes it. The usual, replicated store is
+   * {@link #kv()}.
    */
   public MvccStore localStore() {
     return lifecycle.localStore();
   }
 
   /**
-   * A read-only view of this replica's copy of the replicated key space, as far as the replica has
-   * applied the log. It reads at any timestamp, and is not linearizable. Every write is refused.
-   * Closing the view does nothing. The usual way to read and write is {@link #kv()}.
+   * Returns a read-only view of this replica's copy of the replicated key space, as far as the
+   * replica has applied the log. It reads at any timestamp, and is not linearizable. Every write is
+   * refused. Closing the view does nothing. The usual way to read and write is {@link #kv()}.
    */
   public MvccStore store() {
     return first().store();
   }
 
-  /** The id of the leader that this replica knows; empty while it knows none. */
+  /** Returns the id of the current leader, or empty if this replica knows of none. */
   public Optional<String> leader() {
     return first().leader();
   }
 
   /**
-   * Waits until the group has a leader that a majority follows. From then on the group takes calls,
-   * until that leader is lost.
+   * Waits until the group has a leader that a majority follows. From then on the group accepts
+   * calls, until that leader is lost.
    *
    * @return the id of the leader
    * @throws UnavailableException if there is no leader before the timeout; the message says why
@@ -159,14 +160,14 @@ public final class KvNode implements AutoCloseable {
     return first().awaitLeader(timeout);
   }
 
-  /** Whether this replica was elected and is ready to take writes, as far as it knows. */
+  /** Returns whether this replica was elected and is ready to accept writes, as far as it knows. */
   public boolean isLeader() {
     return first().isLeader();
   }
 
   /**
-   * Moves leadership to a replica, whichever replica leads now. Returns when this replica knows
-   * that peer as the leader, at once if it leads already.
+   * Transfers leadership to a replica, from whichever replica is the leader. Returns when this
+   * replica knows that peer as the leader, at once if it leads already.
    *
    * @throws io.kvorum.api.InvalidArgumentException if the peer is not in the group
    * @throws UnavailableException if that peer does not lead before the timeout; the message says
@@ -177,23 +178,24 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * The members of the group, by name, and how each of them does, as the leader sees it. If no
-   * leader answers within an election timeout, these are the observations of this replica. Each
-   * voter is asked too, for up to 2 s: one that is not {@link #ready} has the reason as its
-   * trouble.
+   * Returns the members of the group by id, with their status as the leader sees it. If no leader
+   * answers within an election timeout, returns this replica's own view. Each voter is also
+   * queried, for up to 2 s; if it is not {@link #ready}, {@link GroupMember#trouble} gives the
+   * reason.
    */
   public SortedMap<String, GroupMember> members() {
     return first().members();
   }
 
   /**
-   * Takes a replica into the group. The replica must run already, with a {@link Builder#group} that
-   * names it and all members; a replica that was started with {@link Builder#join} does not need
-   * this call. Call it on any member. The new replica first gets the data, while the others go on
-   * without it. The call returns when it is a member and has caught up, as {@link #ready} means it.
+   * Adds a replica to the group. The replica must already be running, with a {@link Builder#group}
+   * that names it and all members; a replica that was started with {@link Builder#join} does not
+   * need this call. Call it on any member. The new replica first gets the data, while the others
+   * continue without it. The call returns when it is a member and has caught up, as defined by
+   * {@link #ready}.
    *
    * @throws io.kvorum.api.InvalidArgumentException if another member has that address, or the
-   *     replica there cannot join as it is
+   *     replica there cannot join in its current state
    * @throws UnavailableException if that takes longer than the timeout; the message says why. The
    *     replica may still become a member, and the call can be repeated
    */
@@ -202,10 +204,10 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Lets a new replica take the place of another one, for example of a host that is lost: {@link
-   * #addMember}, then {@link #removeMember}. The old one stays until the new one has caught up. A
-   * replica that comes back under its own name, on an empty directory or at another address, needs
-   * no replacement: start it.
+   * Replaces a replica with a new one, for example after a host is lost. Calls {@link #addMember},
+   * then {@link #removeMember}. The old one stays until the new one has caught up. A replica that
+   * comes back under its own name, on an empty directory or at another address, needs no
+   * replacement: start it.
    *
    * @param old the name of the replica that leaves
    * @throws io.kvorum.api.InvalidArgumentException as the two calls do, and if both names are equal
@@ -217,32 +219,32 @@ public final class KvNode implements AutoCloseable {
 
   /**
    * Removes a replica from the group, running or not. Call it on any member. It returns when the
-   * replica does not vote any more, at once if it is no member. A removed replica that runs stops,
-   * and cannot start again on its directory. A majority of the others must have caught up. A node
-   * that does not answer is removed from its {@link #groups additional groups} too.
+   * replica does not vote any more, at once if it is not a member. A removed replica that is
+   * running stops, and cannot start again on its directory. A majority of the others must have
+   * caught up. A node that does not answer is removed from its {@link #groups additional groups}
+   * too.
    *
    * @throws io.kvorum.api.InvalidArgumentException if it is the last member, if it runs and is a
    *     member of additional groups, or if an additional group may need it for a majority; the
    *     message names the groups
    * @throws UnavailableException if that takes longer than the timeout; the message says why, for
-   *     example that no majority would be left that can be reached
+   *     example that no reachable majority would remain
    */
   public void removeMember(String id, Duration timeout) {
     first().removeMember(id, timeout);
   }
 
   /**
-   * The level of the features that the cluster uses: 1 for those of version 0.1, 2 for 0.2, 3 for
-   * 0.3 and 0.4, and 4 from 0.5 on. It rises by itself once all nodes run a release that knows the
-   * next one, unless a node {@link Builder#holdFeatureLevel holds} it. From then on no node can go
-   * back to a release of a lower level. Additional groups follow the first one, and never rise
-   * above it.
+   * Returns the cluster's feature level: 1 for version 0.1, 2 for 0.2, 3 for 0.3 and 0.4, and 4
+   * from 0.5 on. It rises automatically once all nodes run a release that supports the next level,
+   * unless a node {@link Builder#holdFeatureLevel holds} it. From then on no node can go back to a
+   * release of a lower level. Additional groups follow the first one, and never rise above it.
    */
   public int featureLevel() {
     return first().featureLevel();
   }
 
-  /** The last log entry that can be read in {@link #store()}. */
+  /** Returns the last log entry that can be read in {@link #store()}. */
   public LogPosition appliedPosition() {
     return first().appliedPosition();
   }
@@ -259,8 +261,8 @@ public final class KvNode implements AutoCloseable {
 
   /**
    * Reads and hashes the whole replicated key space of this replica. Replicas at equal positions
-   * have equal hashes. Old versions below the watermark are collected before. The call takes as
-   * long as reading everything does; writes go on meanwhile.
+   * have equal hashes. Old versions below the watermark are garbage-collected first. The call takes
+   * as long as reading everything does; writes continue meanwhile.
    */
   public ReplicaHash hash() {
     return first().hash();
@@ -278,26 +280,26 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Writes a backup of the replicated key space into a folder, while reads and writes go on. It
+   * Writes a backup of the replicated key space into a folder, while reads and writes continue. It
    * holds everything that this replica has applied, up to one commit, and gets a directory of its
-   * own in the folder. Files that the last backup there holds too are shared with it, so another
-   * backup costs what has changed. Use a folder on another disk, one for each group. {@link
+   * own in the folder. Files that are unchanged since the previous backup are shared with it, so
+   * only changes take space. Use a folder on another disk, one for each group. {@link
    * Builder#restore} reads it.
    *
    * <p>A backup does not hold the node-local stores and the members of the group.
    *
-   * @throws io.kvorum.api.InvalidArgumentException if the folder is that of another group, or the
-   *     store is {@link KvGroups#FIRST spread}
+   * @throws io.kvorum.api.InvalidArgumentException if the folder belongs to another group, or the
+   *     store is {@link KvGroups#FIRST sharded}
    * @throws io.kvorum.api.StoreLockedException if another backup is being written to the folder
-   * @throws KvException if it cannot be written; no part of it stays
+   * @throws KvException if it cannot be written; no partial backup is left
    */
   public Backup backup(Path folder) {
     return first().backup(folder);
   }
 
   /**
-   * Writes a backup as a stream, which is not closed. It is complete when this returns; one that is
-   * cut or changed is refused when it is restored.
+   * Writes a backup to a stream, and leaves the stream open. The backup is complete when this
+   * returns; one that is truncated or modified is refused when it is restored.
    *
    * @throws java.io.UncheckedIOException if the stream fails
    */
@@ -306,13 +308,13 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Keeps every commit in a folder of backups until this replica or the result is closed, so that
-   * {@link Builder#restore(Path, Instant)} can go to any moment. A backup of everything is added at
-   * the start, unless the folder can go on where it ends, and then in this interval. This returns
-   * before the first backup is written; no earlier moment can be restored.
+   * Archives every commit in a folder of backups until this replica or the result is closed, so
+   * that {@link Builder#restore(Path, Instant)} can restore any point in time. A full backup is
+   * taken at the start, unless the existing archive can be continued, and then at the given
+   * interval. This returns before the first backup is written; no earlier time can be restored.
    *
-   * @param every time between two backups, 1 minute or more; a restore carries out the commits
-   *     since the last one
+   * @param every time between two backups, 1 minute or more; a restore replays the commits since
+   *     the last one
    * @deprecated use {@link #keepClusterBackups}, which fails over and also works after sharding
    */
   @Deprecated(since = "0.6")
@@ -321,12 +323,12 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Lets the cluster keep every commit of its store in a folder that all nodes reach, such as a
+   * Makes the cluster archive every commit of its store in a folder that all nodes reach, such as a
    * bucket. Call it on every node, at each start. One node then archives the commits, so that
-   * {@link Builder#restore(Path, Instant)} can go to any time since the first backup, or to one
-   * point a minute in a sharded store. Another node takes over when that one is lost. Every node
-   * reports the folder's {@link #backupAge}. This returns at once, and the node's part ends when
-   * the node or the result is closed. Pass the same folder to {@link
+   * {@link Builder#restore(Path, Instant)} can restore any time since the first backup, or one
+   * restore point per minute in a sharded store. Another node takes over when that one is lost.
+   * Every node reports the folder's {@link #backupAge}. This returns at once, and the node stops
+   * taking part when the node or the result is closed. Pass the same folder to {@link
    * Builder#checkBackupsBeforeFounding}.
    *
    * @param every time between two full backups, 1 minute or more
@@ -350,18 +352,18 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * The age of the newest state that the backups of this replica restore. It does not grow in a
-   * quiet group while this replica is ready and keeps every commit. Until the first backup is
-   * written, it counts from the first call of {@link #keepBackups}. A restart does not reset it.
-   * Empty if this replica has neither taken nor kept any since its start. Never blocks.
+   * Returns the age of the newest state that can be restored from this replica's backups. It does
+   * not grow in an idle group while this replica is ready and archives every commit. Until the
+   * first backup is written, it counts from the first call of {@link #keepBackups}. A restart does
+   * not reset it. Empty if this replica has run no backup since it started. Never blocks.
    */
   public Optional<Duration> backupAge() {
     return first().backupAge();
   }
 
   /**
-   * How this node's continuous backups do: those of {@link #keepClusterBackups}, {@link
-   * #keepBackups} and {@link KvGroups#keepBackups}. Empty while none runs. Never blocks.
+   * Returns the status of this node's continuous backups: those of {@link #keepClusterBackups},
+   * {@link #keepBackups} and {@link KvGroups#keepBackups}. Empty while none runs. Never blocks.
    */
   public Optional<BackupStatus> backupStatus() {
     StackReserve.check();
@@ -369,13 +371,13 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * How often leases have lost locks since this replica's start, by reason. Its log has a line for
-   * each. Leases of {@link KvGroups#sharded} count here, too.
+   * Returns how often leases have lost locks since this replica's start, by reason. Each loss is
+   * also logged. Leases of {@link KvGroups#sharded} count here, too.
    *
    * <ul>
-   *   <li>{@code not_renewed}: a lease of this node got no renewal confirmed in time.
-   *   <li>{@code expired}: the group has ended a lease for want of renewals. The leader counts
-   *       that, and so does the owner if it still took its locks for held.
+   *   <li>{@code not_renewed}: a lease of this node could not confirm a renewal in time.
+   *   <li>{@code expired}: the group has ended a lease because it was not renewed. The leader
+   *       counts that, and so does the owner if it still considered its locks held.
    *   <li>{@code revoked}: an operator has forced the release of a lock of this node.
    * </ul>
    */
@@ -384,18 +386,18 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * How many calls of this node wait for a lock or a permit now. Candidates of elections do not
-   * count.
+   * Returns how many calls on this node are waiting for a lock or a permit, excluding election
+   * candidates.
    */
   public int lockWaiters() {
     return first().lockWaiters();
   }
 
   /**
-   * Whether this replica's disk has less free space than the reserve. While that is so, writes that
-   * enter here, or that this replica would append as the leader, are refused with
-   * DiskFullException, except deletes of replicated keys. Entries that the leader sends are still
-   * appended.
+   * Returns whether this replica's disk has less free space than the reserve. While that is so,
+   * writes submitted to this node, or that this replica would append as the leader, are refused
+   * with DiskFullException, except deletes of replicated keys. Entries that the leader sends are
+   * still appended.
    */
   public boolean isDiskLow() {
     StackReserve.check();
@@ -403,40 +405,41 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * The last log entry whose effect would still be in this replica's store after a power loss. A
-   * restart replays the entries between it and {@link #appliedPosition} from the log.
+   * Returns the last log entry whose effect would still be in this replica's store after a power
+   * loss. A restart replays the entries between it and {@link #appliedPosition} from the log.
    */
   public LogPosition durablePosition() {
     return first().durablePosition();
   }
 
-  /** Tells which part of the log this replica keeps, and which part a restart would replay. */
+  /** Returns which part of the log this replica keeps, and which part a restart would replay. */
   public LogBacklog logBacklog() {
     return first().logBacklog();
   }
 
   /**
-   * Whether this replica may go on as it is. If not, it is closed or has failed for good, and only
-   * another start can help. For the liveness probe of your service.
+   * Returns whether this replica is alive. If not, it is closed or has failed permanently, and must
+   * be restarted. Use this for your service's liveness probe.
    */
   public HealthAnswer live() {
     return first().live();
   }
 
   /**
-   * Whether calls on this replica can be expected to succeed now: it reaches its leader, has caught
-   * up in every group of the node (the log, the bytes of large values, the right to vote), makes
-   * progress, and its disk is fit. A replica that is low on space stays ready for reads unless a
-   * majority of the group is fit; see {@link #isDiskLow}. For the readiness probe of your service,
-   * and to wait for between the exchanges of two disks or hosts. The answer comes from memory,
-   * without a request, and never waits for the disk or the log.
+   * Returns whether calls on this replica can be expected to succeed now: it reaches its leader,
+   * has caught up in every group of the node (the log, the bytes of large values, the right to
+   * vote), makes progress, and its disk is healthy. A replica that is low on space stays ready for
+   * reads unless a majority of the group has healthy disks; see {@link #isDiskLow}. Use this for
+   * your service's readiness probe, and wait for it before replacing the next disk or host. The
+   * answer comes from memory, without a request, and never waits for the disk or the log.
    */
   public HealthAnswer ready() {
     return first().ready();
   }
 
   /**
-   * The numbers of this replica and its group. They are cheap enough to be read every second.
+   * Returns the statistics of this replica and its group. They are cheap enough to be read every
+   * second.
    *
    * @throws UnavailableException if the replica is closed
    */
@@ -444,27 +447,27 @@ public final class KvNode implements AutoCloseable {
     return first().statistics();
   }
 
-  /** Passes the times of calls to an observer from now on. */
+  /** Registers an observer for the durations of calls. */
   public void addTimeObserver(TimeObserver observer) {
     first().addTimeObserver(observer);
   }
 
-  /** Removes an observer. Does nothing if it is not there. */
+  /** Removes an observer. Does nothing if it is not registered. */
   public void removeTimeObserver(TimeObserver observer) {
     first().removeTimeObserver(observer);
   }
 
-  /** The reason why this replica has stopped; empty while it runs. */
+  /** Returns the reason why this replica has stopped; empty while it runs. */
   public Optional<Throwable> failure() {
     return first().failure();
   }
 
   /**
    * Closes the replica. It refuses new calls, hands leadership over if it leads (for up to 3 s),
-   * fails the calls that still wait, and stops. Afterwards the directory can be opened again. The
-   * call is bounded and may be repeated; a second caller waits for the first. An interrupted thread
-   * closes the replica all the same, and stays interrupted. A callback or subscriber of this
-   * replica may call it: the call then returns at once, and the replica closes in the background.
+   * fails pending calls, and stops. Afterwards the directory can be opened again. The call is
+   * bounded and may be repeated; a second caller waits for the first. An interrupted thread still
+   * closes the replica, and stays interrupted. A callback or subscriber of this replica may call
+   * it: the call then returns at once, and the replica closes in the background.
    *
    * @throws KvException if the replica could not be stopped in time
    */
@@ -487,11 +490,11 @@ public final class KvNode implements AutoCloseable {
    */
   public interface Builder {
 
-    /** The directory in which the replica keeps everything. Required. */
+    /** Sets the directory in which the replica keeps everything. Required. */
     Builder dataDir(Path dir);
 
     /**
-     * The id of this node, and the address under which the other nodes reach it. With {@link
+     * Sets the id of this node, and the address at which the other nodes reach it. With {@link
      * #seeds}, both have defaults. A node with this setting alone founds a group of one. <b>That
      * use is deprecated</b>, because a lost disk can then split the cluster. Add {@link #seeds} and
      * {@link #replicas replicas(3)}, or use {@link KvNode#open} for a single node.
@@ -499,33 +502,36 @@ public final class KvNode implements AutoCloseable {
     Builder peer(String id, String address);
 
     /**
-     * The id of this node. Its address comes from {@link #address} or the default of {@link
+     * Sets the id of this node. Its address comes from {@link #address} or the default of {@link
      * #seeds}, or from {@link #group}.
      */
     Builder peer(String id);
 
     /**
-     * The address under which the other nodes reach a node with {@link #seeds}, {@code host:port}.
-     * The id comes from {@link #peer(String)}, or has the default that {@link #seeds} describes.
+     * Sets the address at which the other nodes reach a node with {@link #seeds}, {@code
+     * host:port}. The id comes from {@link #peer(String)}, or has the default that {@link #seeds}
+     * describes.
      */
     default Builder address(String address) {
-      throw new UnsupportedOperationException("this builder takes no address without an id");
+      throw new UnsupportedOperationException(
+          "this builder does not support an address without an id");
     }
 
     /**
-     * The address to listen on, such as {@code 0.0.0.0:7101}, if it is not the one that the others
-     * dial. Anything but loopback needs {@link #tls} or {@link #insecureTransport}.
+     * Sets the address to listen on, such as {@code 0.0.0.0:7101}, if it is not the one that other
+     * nodes connect to. Anything but loopback needs {@link #tls} or {@link #insecureTransport}.
      */
     default Builder bind(String address) {
-      throw new UnsupportedOperationException("this builder binds no other address");
+      throw new UnsupportedOperationException(
+          "this builder does not support a separate bind address");
     }
 
     /**
-     * How long {@link #start} waits with {@link #seeds} and {@link #replicas}: for DNS to know this
-     * host, and again for the cluster. From 1 ms to 1 hour; 5 minutes by default.
+     * Sets how long {@link #start} waits with {@link #seeds} and {@link #replicas}: for DNS to
+     * resolve this host, and again for the cluster. From 1 ms to 1 hour; 5 minutes by default.
      */
     default Builder startTimeout(Duration timeout) {
-      throw new UnsupportedOperationException("this builder waits for no cluster");
+      throw new UnsupportedOperationException("this builder does not support a start timeout");
     }
 
     /**
@@ -536,9 +542,9 @@ public final class KvNode implements AutoCloseable {
     Builder group(String peers);
 
     /**
-     * Addresses of some or all nodes, {@code host:port,host:port}. Together with {@link #replicas
-     * replicas(3)}, this is the usual way to start. Give every node the same seeds at every start.
-     * A DNS name with several addresses stands for all of them.
+     * Sets the addresses of some or all nodes, {@code host:port,host:port}. Together with {@link
+     * #replicas replicas(3)}, this is the usual way to start. Give every node the same seeds at
+     * every start. A DNS name with several addresses stands for all of them.
      *
      * <p>A node on an empty directory joins the cluster of the seeds. With {@link #replicas}, seeds
      * that are all empty form a new cluster. Without that setting they never do: a cluster then
@@ -546,41 +552,43 @@ public final class KvNode implements AutoCloseable {
      * UnavailableException if no seed answers within the request timeout.
      *
      * <p>The default {@link #address} of a node is its host name with the port of the seeds. The
-     * default {@link #peer(String) id} is the first label of the host name. A directory that has
-     * run alone, as after {@link KvNode#open}, keeps its id and its data instead, and the other
-     * nodes join it. Only one such directory can grow into a cluster. On that host the node keeps
-     * the id from then on, also after a lost disk.
+     * default {@link #peer(String) id} is the first label of the host name. A directory of a
+     * standalone node, as after {@link KvNode#open}, keeps its id and its data instead, and the
+     * other nodes join it. Only one such directory can grow into a cluster. On that host the node
+     * keeps the id from then on, even after a lost disk.
      */
     default Builder seeds(String addresses) {
-      throw new UnsupportedOperationException("this builder takes no seeds");
+      throw new UnsupportedOperationException("this builder does not support seeds");
     }
 
     /**
-     * The number of voting replicas that the cluster keeps of each group, 1 to 7; 3 is usual.
+     * Sets the number of voting replicas that the cluster keeps of each group, 1 to 7; 3 is usual.
      * Without this setting, members change only by calls such as {@link KvNode#addMember}.
      *
-     * <p>With {@link #seeds}, the cluster also forms by itself, once every seed runs on an empty
-     * directory and no member of an earlier cluster is heard. A DNS name must lead to at least this
-     * many nodes. {@link #start} waits until the cluster is founded, so start the nodes side by
-     * side. The cluster takes no writes until they get the usual number of copies, and the start of
-     * a seed waits up to 30 s for that.
+     * <p>With {@link #seeds}, the cluster also forms automatically, once every seed runs on an
+     * empty directory and no member of an earlier cluster responds. A DNS name must resolve to at
+     * least this many nodes. {@link #start} waits until the cluster is founded, so start the nodes
+     * concurrently. The cluster accepts no writes until it can store the usual number of copies,
+     * and the start of a seed waits up to 30 s for that.
      */
     default Builder replicas(int count) {
-      throw new UnsupportedOperationException("this builder places no replicas");
+      throw new UnsupportedOperationException(
+          "this builder does not support automatic replica placement");
     }
 
     /**
-     * Whether nodes on empty directories may form a new cluster; true by default. Set it to false
-     * in production once the cluster exists: empty nodes cannot tell a first start from the loss of
-     * all disks. One seed with this setting stops all seeds, but give it to every node.
+     * Sets whether nodes on empty directories may form a new cluster; true by default. Set it to
+     * false in production once the cluster exists: empty nodes cannot distinguish a first start
+     * from the loss of all disks. One seed with this setting prevents founding on all seeds, but
+     * give it to every node.
      *
-     * <p>A node that may not found still restarts and joins, and {@link #init}, {@link #restore}
-     * and {@link Recovery} still begin a cluster. Without a cluster, {@link #start} throws
-     * UnavailableException, with {@link #seeds} after the {@link #startTimeout}. Members of a
-     * {@link #group} start, and stay unready.
+     * <p>A node with founding disabled still restarts and joins, and {@link #init}, {@link
+     * #restore} and {@link Recovery} still create a cluster. Without a cluster, {@link #start}
+     * throws UnavailableException, with {@link #seeds} after the {@link #startTimeout}. Members of
+     * a {@link #group} start, and stay unready.
      */
     default Builder founding(boolean allowed) {
-      throw new UnsupportedOperationException("this builder cannot switch founding off");
+      throw new UnsupportedOperationException("this builder does not support disabling founding");
     }
 
     /**
@@ -590,132 +598,138 @@ public final class KvNode implements AutoCloseable {
      * runs alone, which logs a warning. A missing folder counts as empty.
      */
     default Builder checkBackupsBeforeFounding(Path folder) {
-      throw new UnsupportedOperationException("this builder checks no backups");
+      throw new UnsupportedOperationException(
+          "this builder does not support checking for existing backups");
     }
 
     /**
-     * Keeps the cluster from rising above this {@link KvNode#featureLevel feature level} by itself,
-     * so that an upgrade can be rolled back after the last node. One node with this setting holds
-     * the whole cluster; give it to all, so that the hold outlasts the removal of any. {@link
-     * KvCluster#raiseFeatureLevel} overrides it. A level that is higher already stays.
+     * Keeps the cluster from rising above this {@link KvNode#featureLevel feature level}
+     * automatically, so that an upgrade can be rolled back after the last node. One node with this
+     * setting holds the whole cluster; give it to all, so that the hold outlasts the removal of any
+     * node. {@link KvCluster#raiseFeatureLevel} overrides it. It never lowers the current level.
      *
      * @param level from 1 to the newest level of this release
      */
     default Builder holdFeatureLevel(int level) {
-      throw new UnsupportedOperationException("this builder holds no feature level");
+      throw new UnsupportedOperationException(
+          "this builder does not support holding the feature level");
     }
 
     /**
      * Founds a new group: prepares the data directory of its first replica, durably on return. Call
-     * it once, for one replica, and never as a part of the start: after a lost disk it could found
-     * a second group. The usual way, {@link #seeds} with {@link #replicas replicas(3)}, needs no
-     * such call.
+     * it once, for one replica, and never as part of every startup: after a lost disk it could
+     * found a second group. The usual way, {@link #seeds} with {@link #replicas replicas(3)}, needs
+     * no such call.
      *
      * @throws io.kvorum.api.InvalidArgumentException if the directory holds a replica's data, one
      *     of the {@link #seeds} is a member of this cluster, or {@link #group} or {@link #join}
      *     name other replicas; nothing was changed
      */
     default void init() {
-      throw new UnsupportedOperationException("this builder founds no group");
+      throw new UnsupportedOperationException("this builder does not support founding a group");
     }
 
     /**
      * Joins a running group, instead of {@link #group}. Give the addresses of one or more members,
-     * {@code host:port,host:port}, and {@link #peer(String, String)} with the address under which
-     * the others reach this replica. {@link #start} asks these members for all others. The replica
-     * then gets a copy of the data in the background, and votes once it has everything. Later
-     * starts may use the same settings.
+     * {@code host:port,host:port}, and {@link #peer(String, String)} with the address at which the
+     * others reach this replica. {@link #start} asks these members for the full member list. The
+     * replica then gets a copy of the data in the background, and votes once it has everything.
+     * Later starts may use the same settings.
      *
      * @deprecated use {@link #seeds}, which only joins unless {@link #replicas} is set
      */
     @Deprecated(since = "0.6")
     default Builder join(String addresses) {
-      throw new UnsupportedOperationException("this builder joins no group");
+      throw new UnsupportedOperationException("this builder does not support joining a group");
     }
 
     /**
-     * Tells where the other members are reached, for example from a service registry. It is asked
-     * for each member by name, once a second, in a thread of its own, and may block. It may return
-     * any address at which the member answers, and overrides the address that the member announces.
-     * With TLS, the member's certificate must cover that host. While it throws or returns nothing,
-     * the last known address counts, at first that of {@link #group}. Host names need no lookup:
-     * each new connection asks the JVM, which caches its answers. A replica that starts with
-     * another address tells it to the others by itself.
+     * Sets a function that looks up the other members' addresses, for example in a service
+     * registry. It is called with each member's id, once a second, in a thread of its own, and may
+     * block. It may return any address at which the member answers, and overrides the address that
+     * the member announces. With TLS, the member's certificate must cover that host. While it
+     * throws or returns nothing, the last known address is used, initially the one from {@link
+     * #group}. Host names need no lookup: each new connection asks the JVM, which caches its
+     * answers. A replica that starts with another address announces it to the others automatically.
      */
     default Builder addresses(Function<String, Optional<String>> lookup) {
-      throw new UnsupportedOperationException("this builder looks up no addresses");
+      throw new UnsupportedOperationException("this builder does not support address lookup");
     }
 
     /**
-     * The name of the cluster, "kvorum" by default; replicas of different clusters do not talk to
-     * each other.
+     * Sets the name of the cluster, "kvorum" by default; replicas of different clusters do not talk
+     * to each other.
      */
     Builder cluster(String name);
 
-    /** Settings of the replicated and of the node-local store. */
+    /** Sets the options of the replicated store and the node-local store. */
     Builder storeOptions(StoreOptions options);
 
     /**
-     * Whether the state machine fsyncs. Unless it is null, this setting wins over the store
+     * Sets whether the state machine fsyncs. Unless it is null, this setting overrides the store
      * options.
      */
     Builder fsmSyncMode(@Nullable SyncMode mode);
 
-    /** The timeout of every call that names none, from 1 ms to 1 hour; 10 s by default. */
+    /** Sets the default timeout of calls, from 1 ms to 1 hour; 10 s by default. */
     Builder requestTimeout(Duration timeout);
 
     /**
-     * How long a replica waits for a silent leader before it stands for election, at random between
-     * these bounds; 600 ms to 1.1 s by default. Replacing a dead leader takes up to two such waits.
-     * A leader that pauses for longer than the lower bound may be replaced.
+     * Sets how long a replica waits for an unresponsive leader before it starts an election, chosen
+     * at random between these bounds; 600 ms to 1.1 s by default. Replacing a dead leader takes up
+     * to two such waits. A leader that pauses for longer than the lower bound may be replaced.
      */
     Builder electionTimeout(Duration min, Duration max);
 
-    /** Entries of the log between two checkpoints at most, 1 or more; 100,000 by default. */
+    /**
+     * Sets the maximum number of log entries between two checkpoints, 1 or more; 100,000 by
+     * default.
+     */
     Builder checkpointEvery(long entries);
 
     /**
-     * Bytes of the log between two checkpoints at most, 1 MiB or more; 256 MiB by default. A
-     * checkpoint is due when this or {@link #checkpointEvery} is reached. Below a checkpoint the
-     * log keeps up to half of both bounds, and 10,000 entries at most. It is cut in whole segments
-     * of 4 MiB, or of one longer entry. So the log on disk seldom exceeds one and a half times this
-     * setting. While a replica that needs a copy comes back, the log written meanwhile stays too,
-     * as long as the disk has room.
+     * Sets the maximum number of log bytes between two checkpoints, 1 MiB or more; 256 MiB by
+     * default. A checkpoint is due when this or {@link #checkpointEvery} is reached. Below a
+     * checkpoint the log keeps up to half of both bounds, and 10,000 entries at most. It is purged
+     * in whole segments of 4 MiB, or of one longer entry. So the log on disk seldom exceeds one and
+     * a half times this setting. While a replica is receiving a copy of the data, the log written
+     * meanwhile is also retained, as long as the disk has room.
      *
-     * <p>The groups of a node share both bounds. When their logs together reach one, the longest
-     * log takes a checkpoint.
+     * <p>The groups of a node share both bounds. When their logs together reach either bound, the
+     * group with the longest log takes a checkpoint.
      */
     Builder checkpointBytes(long bytes);
 
     /**
-     * How many writes, and how many bytes of them, may be in flight on this node; 4,096 and 64 MiB
-     * by default. Further writes are refused with OverloadedException. The groups of a node share
-     * both limits, but each group may always have one write, and a 32nd of them.
+     * Sets how many writes, and how many bytes of them, may be in flight on this node; 4,096 and 64
+     * MiB by default. Further writes are refused with OverloadedException. The groups of a node
+     * share both limits, but each group may always have one write in flight, and may always use
+     * 1/32 of each limit.
      */
     Builder maxInFlight(int requests, long bytes);
 
     /**
-     * The free disk space below which writes are refused with DiskFullException, until space is
-     * free again. The default is 712 MiB: three times the bytes that may be in flight, 256 MiB for
-     * a flush and a checkpoint, two segments of the log, and 256 MiB for a compaction. With a
+     * Sets the free disk space below which writes are refused with DiskFullException, until space
+     * is free again. The default is 712 MiB: three times the bytes that may be in flight, 256 MiB
+     * for a flush and a checkpoint, two segments of the log, and 256 MiB for a compaction. With a
      * smaller reserve the writes that were accepted already may fill the disk, which stops the
      * replica.
      */
     Builder diskReserve(long bytes);
 
     /**
-     * How long overwritten and deleted values can still be read and watched: 10 minutes by default,
-     * 1 s to 36,500 days, which is for ever. A transaction, a paged scan or a slow watch that lasts
-     * longer fails. A longer retention takes more disk for old versions. The time is that of the
-     * log, and the setting of the leader counts, so give all replicas the same. Old versions are
-     * deleted in the background, from about 10 s after this time.
+     * Sets how long overwritten and deleted values can still be read and watched: 10 minutes by
+     * default, 1 s to 36,500 days (effectively forever). A transaction, a paged scan or a slow
+     * watch that lasts longer fails. A longer retention takes more disk for old versions. It is
+     * measured in log time, and the leader's setting applies, so give all replicas the same value.
+     * Old versions are deleted in the background, from about 10 s after this time.
      */
     Builder retention(Duration time);
 
     /**
-     * How long the outcomes of this node's writes are remembered after its last sign of life, from
-     * 1 s to 24 h; 1 h by default. For that long, {@link ReplicatedKv#outcomeOf} can still answer
-     * after the node was killed.
+     * Sets how long the outcomes of this node's writes are remembered after the node was last
+     * active, from 1 s to 24 h; 1 h by default. For that long, {@link ReplicatedKv#outcomeOf} can
+     * still answer after the node was killed.
      *
      * @since 0.6
      */
@@ -724,7 +738,7 @@ public final class KvNode implements AutoCloseable {
     }
 
     /**
-     * The former name of {@link #outcomeTimeToLive}.
+     * Sets the former name of {@link #outcomeTimeToLive}.
      *
      * @deprecated use {@link #outcomeTimeToLive}
      */
@@ -732,19 +746,19 @@ public final class KvNode implements AutoCloseable {
     Builder sessionTimeToLive(Duration timeToLive);
 
     /**
-     * How long the group keeps the parts of an interrupted {@link ReplicatedKv#putStream}, from 1 s
-     * to 24 h; 10 minutes by default. A stream that stalls for longer between two parts ends with
-     * UnavailableException.
+     * Sets how long the group keeps the uploaded data of an interrupted {@link
+     * ReplicatedKv#putStream}, from 1 s to 24 h; 10 minutes by default. A stream that stalls for
+     * longer between two chunks ends with UnavailableException.
      */
     Builder uploadTimeToLive(Duration timeToLive);
 
     /**
-     * Encrypts the messages between replicas, which prove by certificates who they are. All
+     * Encrypts the messages between replicas, which authenticate each other with certificates. All
      * replicas of the group need this setting. With it, addresses may be other than loopback. This
      * replica's certificate must be for its host, as the group names it.
      */
     default Builder tls(TlsOptions options) {
-      throw new UnsupportedOperationException("this builder has no TLS");
+      throw new UnsupportedOperationException("this builder does not support TLS");
     }
 
     /**
@@ -753,9 +767,12 @@ public final class KvNode implements AutoCloseable {
      */
     Builder insecureTransport();
 
-    /** Sets a listener, which hears of failures and leaders of all groups, and of a low disk. */
+    /**
+     * Sets a listener that is notified of failures and leader changes in all groups, and of low
+     * disk space.
+     */
     default Builder listener(NodeListener listener) {
-      throw new UnsupportedOperationException("this builder takes no listener");
+      throw new UnsupportedOperationException("this builder does not support listeners");
     }
 
     /**
@@ -767,19 +784,19 @@ public final class KvNode implements AutoCloseable {
      * @param source the folder of {@link KvNode#backup(Path)}, one backup in it, or a file that
      *     holds what {@link KvNode#backup(OutputStream)} has written
      * @return the last commit that was restored
-     * @throws io.kvorum.api.InvalidArgumentException if the directory holds something, or there is
-     *     no such backup; nothing was changed
-     * @throws io.kvorum.api.StoreCorruptException if a file of the backup was cut, changed or lost;
-     *     the message names it, and the directory stays empty
+     * @throws io.kvorum.api.InvalidArgumentException if the directory is not empty, or there is no
+     *     such backup; nothing was changed
+     * @throws io.kvorum.api.StoreCorruptException if a file of the backup was truncated, modified
+     *     or lost; the message names it, and the directory stays empty
      */
     default Commit restore(Path source) {
       return restore(source, MvccStore.LATEST);
     }
 
     /**
-     * As {@link #restore(Path)}, with the state at a moment, by the clock of the group. Between two
-     * backups it takes the commits that {@link KvNode#keepClusterBackups} has kept; without them it
-     * is refused. For a moment after the last commit that is known, this is the state of that
+     * As {@link #restore(Path)}, but restores the state at a point in time, by the group's clock. A
+     * time between two backups requires the commits archived by {@link KvNode#keepClusterBackups},
+     * and is refused without them. A time after the last known commit restores the state at that
      * commit.
      */
     default Commit restore(Path source, Instant time) {
@@ -789,19 +806,20 @@ public final class KvNode implements AutoCloseable {
 
     /** As {@link #restore(Path, Instant)}, with the state that a read at this timestamp saw. */
     default Commit restore(Path source, long commitTs) {
-      throw new UnsupportedOperationException("this builder restores nothing");
+      throw new UnsupportedOperationException("this builder does not support restoring a backup");
     }
 
     /**
      * Starts the replica. When this throws, nothing is left open. Its threads do not keep the
      * process alive: when {@code main} has ended, or thrown, and no thread of yours is left, the
-     * process ends, as if it was killed; so a server waits for something, or closes the node and
-     * ends. An interrupt does not break off a start that has begun; the thread stays interrupted.
+     * process ends, as if it was killed; so keep a thread running, or close the node before
+     * exiting. An interrupt does not abort a start that has begun; the thread stays interrupted.
      * Only while the JVM shuts down does an interrupt end the wait, with UnavailableException.
      *
-     * <p>A replica that is named alone, at a fixed address and on an empty directory, first listens
-     * for three election timeouts, 3 to 30 seconds. If a group calls the replica as its member, the
-     * replica joins that group. Otherwise the replica founds a group of one.
+     * <p>A replica that is configured without other members, at a fixed address and on an empty
+     * directory, first listens for three election timeouts, 3 to 30 seconds. If a group contacts
+     * the replica as its member, the replica joins that group. Otherwise the replica founds a group
+     * of one.
      *
      * @throws UnavailableException if the calling thread is interrupted already, or the cluster of
      *     the seeds is not found in time
@@ -809,8 +827,8 @@ public final class KvNode implements AutoCloseable {
      * @throws io.kvorum.api.AddressInUseException if it cannot listen on its address
      * @throws io.kvorum.api.StoreCorruptException if the files in the directory are damaged
      * @throws io.kvorum.api.StoreFailedException if the directory cannot be used
-     * @throws io.kvorum.api.InvalidArgumentException if the description is incomplete or
-     *     contradicts itself, or the directory is that of another replica or cluster
+     * @throws io.kvorum.api.InvalidArgumentException if the configuration is incomplete or
+     *     contradicts itself, or the directory belongs to another replica or cluster
      */
     KvNode start();
   }

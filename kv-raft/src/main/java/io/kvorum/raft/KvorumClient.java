@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 
 /**
  * The store of a cluster, for a process that holds no replica. A client needs no directory and no
- * native library. Any number of clients come and go without a change of members.
+ * native library. Any number of clients can connect without a membership change.
  *
  * <pre>{@code
  * try (KvorumClient client = KvorumClient.builder().seeds(seeds).start()) {
@@ -42,8 +42,8 @@ import java.util.stream.Stream;
  * or the members change. A client may start before the cluster: until a leader answers, calls wait,
  * and end with UnavailableException at their deadline.
  *
- * <p>A client stays with the first history that it has seen. After the cluster was restored,
- * recovered or founded anew, its calls end with StoreFailedException: start another client.
+ * <p>A client is bound to the first cluster history that it sees. After the cluster was restored,
+ * recovered or re-created, its calls end with StoreFailedException: start another client.
  *
  * <p>Thread-safe. One client serves a whole process.
  */
@@ -57,15 +57,15 @@ public final class KvorumClient implements AutoCloseable {
     this.remote = RemoteCluster.start(settings);
   }
 
-  /** Starts describing a client. */
+  /** Returns a builder for a client. */
   public static Builder builder() {
     JarVersions.check();
     return new Builder();
   }
 
   /**
-   * The replicated store, the same as {@link KvNode#kv} on a node. This is the usual way to read
-   * and write. The call does not wait.
+   * Returns the replicated store, the same as {@link KvNode#kv} on a node. This is the usual way to
+   * read and write. The call does not wait.
    */
   public ReplicatedKv kv() {
     StackReserve.check();
@@ -73,8 +73,8 @@ public final class KvorumClient implements AutoCloseable {
   }
 
   /**
-   * The store of a {@link KvGroups additional group}; most services need only {@link #kv()}. The
-   * call does not wait. While no node has the group, the calls of the store end with
+   * Returns the store of an {@link KvGroups additional group}; most services need only {@link
+   * #kv()}. The call does not wait. While no node has the group, the calls of the store end with
    * UnavailableException.
    *
    * @throws InvalidArgumentException if no group can have this name
@@ -86,8 +86,8 @@ public final class KvorumClient implements AutoCloseable {
   }
 
   /**
-   * The sharded store, the same as {@link KvGroups#sharded} on a node; most services need only
-   * {@link #kv()}. The first call reads the routes.
+   * Returns the sharded store, the same as {@link KvGroups#sharded} on a node; most services need
+   * only {@link #kv()}. The first call reads the routes.
    *
    * @throws io.kvorum.api.UnavailableException if none are defined, or the cluster does not answer
    *     within the request timeout
@@ -100,29 +100,30 @@ public final class KvorumClient implements AutoCloseable {
     return remote.sharded();
   }
 
-  /** The name of the cluster, as the builder was told it. */
+  /** Returns the name of the cluster, as set on the builder. */
   public String cluster() {
     return cluster;
   }
 
   /**
-   * Whether the leader of the first group answers. If not, the reason says what is wrong with each
-   * seed and member. The answer comes from memory; the client asks once a second while it makes
-   * calls, and else every five seconds.
+   * Returns whether the leader of the first group answers. If not, the reason says what is wrong
+   * with each seed and member. The answer comes from memory; the client asks once a second while it
+   * makes calls, and otherwise every five seconds.
    */
   public HealthAnswer ready() {
     StackReserve.check();
     return remote.ready();
   }
 
-  /** The conflicts and retries of this client's transactions, in all its stores. */
+  /** Returns the conflicts and retries of this client's transactions, in all its stores. */
   public NodeStatistics.Transactions transactions() {
     StackReserve.check();
     return remote.observation().counts().transactions();
   }
 
   /**
-   * How often leases of this client have lost locks, by the reasons of {@link KvNode#lostLeases}.
+   * Returns how often leases of this client have lost locks, by the reasons of {@link
+   * KvNode#lostLeases}.
    */
   public SortedMap<String, Long> lostLeases() {
     StackReserve.check();
@@ -146,14 +147,14 @@ public final class KvorumClient implements AutoCloseable {
     return remote.diagnose();
   }
 
-  /** Passes the times of the calls of all its stores to an observer from now on. */
+  /** Registers an observer for the durations of calls on all of this client's stores. */
   public void addTimeObserver(TimeObserver observer) {
     StackReserve.check();
     ArgumentChecks.notNull(observer, "observer");
     remote.observation().times().add(observer);
   }
 
-  /** Removes an observer. Does nothing if it is not there. */
+  /** Removes an observer. Does nothing if it is not registered. */
   public void removeTimeObserver(TimeObserver observer) {
     StackReserve.check();
     ArgumentChecks.notNull(observer, "observer");
@@ -161,9 +162,9 @@ public final class KvorumClient implements AutoCloseable {
   }
 
   /**
-   * Fails the calls that still wait, ends the watches, and closes the connections. Commits over
-   * several groups that have begun get a second to end, so that they leave no locks. Close leases
-   * first, or their locks stay until they expire. The call is bounded and may be repeated.
+   * Fails pending calls, ends the watches, and closes the connections. Cross-group commits in
+   * progress get one second to finish, so that they leave no locks. Close leases first, or their
+   * locks stay until they expire. The call is bounded and may be repeated.
    */
   @Override
   public void close() {
@@ -171,7 +172,7 @@ public final class KvorumClient implements AutoCloseable {
     remote.close();
   }
 
-  /** The settings of a client. A bad one is refused with InvalidArgumentException. */
+  /** The settings of a client. An invalid setting is refused with InvalidArgumentException. */
   public static final class Builder {
 
     private List<String> seeds = List.of();
@@ -188,9 +189,9 @@ public final class KvorumClient implements AutoCloseable {
     }
 
     /**
-     * Addresses of some or all nodes, {@code host:port,host:port}. Required. A host name may have
-     * many addresses, or none yet: each new connection looks it up, and tries them in turn. The
-     * client must also reach the members at the addresses that they have in their group.
+     * Sets the addresses of some or all nodes, {@code host:port,host:port}. Required. A host name
+     * may have many addresses, or none yet: each new connection looks it up, and tries them in
+     * turn. The client must also reach the members at the addresses that they have in their group.
      */
     public Builder seeds(String addresses) {
       ArgumentChecks.notNull(addresses, "addresses");
@@ -204,7 +205,7 @@ public final class KvorumClient implements AutoCloseable {
       return this;
     }
 
-    /** The name of the cluster, "kvorum" by default. Nodes of another cluster are not used. */
+    /** Sets the name of the cluster, "kvorum" by default. Nodes of another cluster are not used. */
     public Builder cluster(String name) {
       ArgumentChecks.notNull(name, "name");
       if (name.isBlank()) {
@@ -215,9 +216,9 @@ public final class KvorumClient implements AutoCloseable {
     }
 
     /**
-     * The certificate of this client, and the authorities that it trusts. The access rule of the
-     * nodes must name a host of the certificate, see {@link TlsOptions#allowWrite}. Otherwise its
-     * reads and writes end at once with UnavailableException.
+     * Sets the certificate of this client, and the authorities that it trusts. The access rule of
+     * the nodes must name a host of the certificate, see {@link TlsOptions#allowWrite}. Otherwise
+     * its reads and writes end at once with UnavailableException.
      */
     public Builder tls(TlsOptions options) {
       ArgumentChecks.notNull(options, "options");
@@ -225,7 +226,7 @@ public final class KvorumClient implements AutoCloseable {
       return this;
     }
 
-    /** The timeout of every call that names none, from 1 ms to 1 hour; 10 s by default. */
+    /** Sets the default timeout of calls, from 1 ms to 1 hour; 10 s by default. */
     public Builder requestTimeout(Duration time) {
       Deadline.checkTimeout(time, "requestTimeout");
       timeout = time;
@@ -233,8 +234,8 @@ public final class KvorumClient implements AutoCloseable {
     }
 
     /**
-     * How many writes, and how many bytes of them, may be in flight to each group; 4,096 and 64 MiB
-     * by default. Further writes are refused with OverloadedException.
+     * Sets how many writes, and how many bytes of them, may be in flight to each group; 4,096 and
+     * 64 MiB by default. Further writes are refused with OverloadedException.
      */
     public Builder maxInFlight(int maxRequests, long maxBytes) {
       if (maxRequests < 1 || maxBytes < 1) {
@@ -251,14 +252,17 @@ public final class KvorumClient implements AutoCloseable {
     }
 
     /**
-     * The longest value that {@code put} takes, up to 256 MiB; 16 MiB by default. Give it the
-     * {@link StoreOptions#maxValueBytes} of the nodes. Above the default, nodes that take less are
-     * not used.
+     * Sets the longest value that {@code put} accepts, up to 256 MiB; 16 MiB by default. Set it to
+     * the {@link StoreOptions#maxValueBytes} of the nodes. If it is above the default, nodes with a
+     * lower limit are not used.
      */
     public Builder maxValueBytes(int length) {
       if (length < 1 || length > NodeSettings.MAX_VALUE_BYTES) {
         throw new InvalidArgumentException(
-            "maxValueBytes is " + length + ", allowed are 1 to " + NodeSettings.MAX_VALUE_BYTES);
+            "maxValueBytes is "
+                + length
+                + ", but must be between 1 and "
+                + NodeSettings.MAX_VALUE_BYTES);
       }
       valueBytes = length;
       return this;
@@ -278,7 +282,8 @@ public final class KvorumClient implements AutoCloseable {
     public KvorumClient start() {
       StackReserve.check();
       if (seeds.isEmpty()) {
-        throw new InvalidArgumentException("seeds are missing: name one or more nodes, host:port");
+        throw new InvalidArgumentException(
+            "seeds are missing: specify one or more nodes as host:port");
       }
       return new KvorumClient(
           new ClientSettings(

@@ -3,10 +3,10 @@ package io.kvorum.raft;
 
 /**
  * The part of the log that a replica keeps, and the part that a restart would replay. The builder's
- * {@code checkpointEvery} and {@code checkpointBytes} bound the kept entries, with half of both for
- * the tail that a purge leaves. While a replica that needs a copy comes back, only the room on the
- * disk bounds them. The sync mode bounds the replayed entries; in nowal mode the flush schedule
- * does.
+ * {@code checkpointEvery} and {@code checkpointBytes} bound the kept entries, and a purge leaves a
+ * tail of up to half of each limit. While a replica is receiving a copy of the data, only the free
+ * disk space bounds them. The sync mode bounds the replayed entries; in nowal mode the flush
+ * schedule does.
  *
  * <pre>{@code
  * node.checkpoint(Duration.ofSeconds(30)); // the log up to it can be purged
@@ -21,12 +21,12 @@ package io.kvorum.raft;
  */
 public record LogBacklog(long firstIndex, long lastIndex, long durableIndex) {
 
-  /** How many entries the log holds. */
+  /** Returns how many entries the log holds. */
   public long keptEntries() {
     return lastIndex - firstIndex + 1;
   }
 
-  /** How many entries a restart after a power loss would apply again. */
+  /** Returns how many entries a restart after a power loss would apply again. */
   public long replayedEntries() {
     return Math.max(0, lastIndex - durableIndex);
   }

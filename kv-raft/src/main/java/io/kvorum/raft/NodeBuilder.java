@@ -184,7 +184,7 @@ final class NodeBuilder
   public KvNode.Builder replicas(int count) {
     if (count < 1 || count > MAX_REPLICAS) {
       throw new InvalidArgumentException(
-          "replicas is " + count + ", allowed are 1 to " + MAX_REPLICAS);
+          "replicas is " + count + ", but the values allowed are 1 to " + MAX_REPLICAS);
     }
     replicas = count;
     return this;
@@ -243,7 +243,7 @@ final class NodeBuilder
       throw new InvalidArgumentException(
           "maxValueBytes is "
               + options.maxValueBytes()
-              + ", a replicated store allows at most "
+              + ", but a replicated store allows at most "
               + NodeSettings.MAX_VALUE_BYTES);
     }
     storeOptions = options;
@@ -275,11 +275,11 @@ final class NodeBuilder
               + min
               + " to "
               + max
-              + ", allowed are "
+              + ", but must be between "
               + MIN_ELECTION
-              + " to "
+              + " and "
               + MAX_ELECTION
-              + " with min below max");
+              + ", with min below max");
     }
     electionMin = min;
     electionMax = max;
@@ -289,7 +289,8 @@ final class NodeBuilder
   @Override
   public KvNode.Builder checkpointEvery(long entries) {
     if (entries < 1) {
-      throw new InvalidArgumentException("checkpointEvery is " + entries + ", it must be positive");
+      throw new InvalidArgumentException(
+          "checkpointEvery is " + entries + ", but must be positive");
     }
     checkpointEvery = entries;
     return this;
@@ -299,7 +300,7 @@ final class NodeBuilder
   public KvNode.Builder checkpointBytes(long bytes) {
     if (bytes < MIN_CHECKPOINT_BYTES) {
       throw new InvalidArgumentException(
-          "checkpointBytes is " + bytes + ", it must be at least " + MIN_CHECKPOINT_BYTES);
+          "checkpointBytes is " + bytes + ", but must be at least " + MIN_CHECKPOINT_BYTES);
     }
     checkpointBytes = bytes;
     return this;
@@ -319,7 +320,7 @@ final class NodeBuilder
   @Override
   public KvNode.Builder diskReserve(long bytes) {
     if (bytes < 0) {
-      throw new InvalidArgumentException("diskReserve is " + bytes + ", it must not be negative");
+      throw new InvalidArgumentException("diskReserve is " + bytes + ", but must not be negative");
     }
     diskReserveBytes = bytes;
     return this;
@@ -358,7 +359,7 @@ final class NodeBuilder
     ArgumentChecks.notNull(given, what);
     if (given.compareTo(lowest) < 0 || given.compareTo(highest) > 0) {
       throw new InvalidArgumentException(
-          what + " is " + given + ", allowed are " + lowest + " to " + highest);
+          what + " is " + given + ", but must be between " + lowest + " and " + highest);
     }
   }
 
@@ -447,8 +448,8 @@ final class NodeBuilder
       throw new UnavailableException(
           "replica "
               + id
-              + " was not started, because the thread that starts it is interrupted; start it in"
-              + " another one, or clear the flag with Thread.interrupted()",
+              + " was not started because the calling thread is interrupted; start it from"
+              + " another thread, or clear the flag with Thread.interrupted()",
           null);
     }
     return scheduler.callUntilExit(
@@ -474,15 +475,17 @@ final class NodeBuilder
     String unused = NativePath.of(dir.toAbsolutePath().normalize());
     if (!join.isEmpty() && (peer == null || group != null)) {
       throw new InvalidArgumentException(
-          "a replica that joins a group needs peer(id, address), and no group: the members tell"
-              + " it");
+          "join(...) requires peer(id, address) and cannot be combined with group(...)");
     }
     if (!seeds.isEmpty() && (group != null || !join.isEmpty())) {
-      throw new InvalidArgumentException("a replica with seeds takes neither group nor join");
+      throw new InvalidArgumentException(
+          "seeds(...) cannot be combined with group(...) or join(...)");
     }
     if (announced != null && (seeds.isEmpty() || peer != null)) {
       throw new InvalidArgumentException(
-          "address is for a replica with seeds, in the place of peer(id, address). " + USUAL_WAY);
+          "address(...) requires seeds(...) and cannot be combined with peer(id,"
+              + " address). "
+              + USUAL_WAY);
     }
     Member self = peer;
     Map<String, Member> members = group;
@@ -500,7 +503,8 @@ final class NodeBuilder
     } else if (self == null && members == null) {
       self = new Member(DEFAULT_ID, "127.0.0.1", 0);
     } else if (self == null) {
-      throw new InvalidArgumentException("peer is missing: say which replica of the group this is");
+      throw new InvalidArgumentException(
+          "peer is missing: set peer(id) to this replica's id in the group");
     }
     if (members == null) {
       members = Map.of(self.id(), self);
@@ -510,13 +514,15 @@ final class NodeBuilder
       throw new InvalidArgumentException(
           "peer "
               + self.id()
-              + " is at "
+              + " has the address "
               + self.address()
-              + ", the group says "
+              + ", but group(...) lists it at "
               + listed.address());
     }
     if (bind != null && self.port() == 0) {
-      throw new InvalidArgumentException("bind needs the address that the other replicas dial");
+      throw new InvalidArgumentException(
+          "bind(...) also requires the address that other replicas connect to; set"
+              + " address(...) or peer(id, address)");
     }
     Member bound = bind == null ? self : Member.of(self.id(), bind.address());
     checkLoopback(bound);
@@ -609,7 +615,10 @@ final class NodeBuilder
   private static Member inGroup(String id, @Nullable Map<String, Member> members) {
     if (members == null) {
       throw new InvalidArgumentException(
-          "peer " + id + " has no address: give it one, or name the group. " + USUAL_WAY);
+          "peer "
+              + id
+              + " has no address: set peer(id, address), or list it in group(...). "
+              + USUAL_WAY);
     }
     Member listed = members.get(id);
     if (listed == null) {

@@ -4,7 +4,7 @@ package io.kvorum.raft;
 import io.kvorum.raft.internal.ratis.RatisEnvironment;
 
 /**
- * What the Raft logs of this process have synced, as Ratis counts it. For benchmarks.
+ * The fsync count of this process's Raft logs, as reported by Ratis. For benchmarks.
  *
  * <pre>{@code
  * long before = RaftLogIo.syncs();
@@ -18,7 +18,7 @@ public final class RaftLogIo {
 
   private RaftLogIo() {}
 
-  /** How often a log was synced, all open replicas of this process together. */
+  /** Returns the total number of log fsyncs of all open replicas in this process. */
   public static long syncs() {
     return RatisEnvironment.logSyncs();
   }

@@ -51,16 +51,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Continues a group that has lost a majority of its replicas for good. One replica that is left
+ * Recovers a group that has permanently lost a majority of its replicas. One surviving replica
  * becomes the only member of a new cluster, which others can join. This replica must not run
  * meanwhile.
  *
  * <p>The new cluster has another name, so old replicas that come back cannot reach it, and old and
  * new writes never mix. Acknowledged writes after {@link #last} are lost. So compare {@link #last}
- * of all replicas that are left, and take the one with the highest.
+ * of all surviving replicas, and choose the one with the highest position.
  *
- * <p>The additional groups of the node go on in the new cluster, each with this node as its only
- * member. To continue one additional group while its cluster goes on, see {@link #open(Path,
+ * <p>The additional groups of the node continue in the new cluster, each with this node as its only
+ * member. To recover one additional group within a running cluster, see {@link #open(Path,
  * String)}.
  *
  * <pre>{@code
@@ -82,7 +82,7 @@ public final class Recovery implements AutoCloseable {
   private final ReplicaIdentity node;
   private final @Nullable String group;
   private final StoppedReplica lost;
-  private final SortedMap<String, StoppedReplica> further = new TreeMap<>();
+  private final SortedMap<String, StoppedReplica> additional = new TreeMap<>();
 
   private Recovery(
       Path dir,
@@ -101,20 +101,21 @@ public final class Recovery implements AutoCloseable {
       this.lost = StoppedReplica.read(dir, environment);
       for (GroupFolder folder : GroupFolder.all(dir)) {
         try {
-          further.put(folder.name(), readFurther(folder));
+          additional.put(folder.name(), readAdditional(folder));
         } catch (InvalidArgumentException | StoreCorruptException e) {
-          LOG.warn("group {} cannot go on in a new cluster: {}", folder.name(), e.getMessage());
+          LOG.warn(
+              "group {} cannot be recovered into a new cluster: {}", folder.name(), e.getMessage());
         }
       }
     } else if (node.isRecovering()) {
       throw new InvalidArgumentException(
-          "the recovery of the node in " + dir + " was interrupted; do that one again");
+          "the recovery of the node in " + dir + " was interrupted; repeat that recovery first");
     } else {
-      this.lost = readFurther(GroupFolder.of(dir, group));
+      this.lost = readAdditional(GroupFolder.of(dir, group));
     }
   }
 
-  private StoppedReplica readFurther(GroupFolder folder) throws IOException {
+  private StoppedReplica readAdditional(GroupFolder folder) throws IOException {
     if (!ReplicaCheck.isReplica(folder.path())) {
       throw new InvalidArgumentException(dir + " holds no replica of group " + folder.name());
     }
@@ -152,7 +153,7 @@ public final class Recovery implements AutoCloseable {
 
   /**
    * Opens a node's replica of an additional group, for {@link #begin()}. All other methods then
-   * tell of that group. Changes nothing, and throws as {@link #open(Path)}.
+   * refer to that group. Changes nothing, and throws as {@link #open(Path)}.
    *
    * @param dataDir the data directory of the node
    */
@@ -165,7 +166,7 @@ public final class Recovery implements AutoCloseable {
       Path dataDir, @Nullable String group, Scheduler scheduler, Environment environment) {
     Path dir = dataDir.toAbsolutePath().normalize();
     if (!ReplicaCheck.isReplica(dir)) {
-      throw new InvalidArgumentException(dir + " is no replica's data directory");
+      throw new InvalidArgumentException(dir + " is not a replica's data directory");
     }
     environment.checkLibraries();
     try {
@@ -181,60 +182,61 @@ public final class Recovery implements AutoCloseable {
     }
   }
 
-  /** The id of the replica. */
+  /** Returns the id of the replica. */
   public String replica() {
     return node.replica();
   }
 
-  /** The name of its cluster. */
+  /** Returns the name of its cluster. */
   public String cluster() {
     return node.recovers();
   }
 
   /**
-   * The address of each voter and learner of the old group, by name, as this replica knows them.
+   * Returns the address of each voter and learner of the old group, by name, as this replica knows
+   * them.
    */
   public SortedMap<String, String> members() {
     return new TreeMap<>(lost.members());
   }
 
-  /** The position of the last log entry on this replica. All entries up to it are kept. */
+  /** Returns the position of the last log entry on this replica. All entries up to it are kept. */
   public LogPosition last() {
     return lost.last();
   }
 
-  /** The approximate time of the newest write that this replica has applied. */
+  /** Returns the approximate time of the newest write that this replica has applied. */
   public Instant written() {
     return lost.written();
   }
 
   /**
-   * The additional groups that go on in the new cluster, each with its {@link #last} entry. A
-   * replica that is damaged, was removed, or was still getting its copy is not among them; its
-   * files stay.
+   * Returns the additional groups that continue in the new cluster, each with its {@link #last}
+   * entry. A replica that is damaged, was removed, or was still getting its copy is not among them;
+   * its files are kept.
    */
   public SortedMap<String, LogPosition> groups() {
     SortedMap<String, LogPosition> ends = new TreeMap<>();
-    further.forEach((name, replica) -> ends.put(name, replica.last()));
+    additional.forEach((name, replica) -> ends.put(name, replica.last()));
     return ends;
   }
 
   /**
-   * The additional groups that hold keys of the store and are not among {@link #groups}. Their keys
-   * cannot be used in the new cluster until they are {@link KvGroups#restore restored}. To keep
-   * such a group, first copy its folder {@code groups/NAME} from another node's directory.
+   * Returns the additional groups that hold keys of the store and are not among {@link #groups}.
+   * Their keys cannot be used in the new cluster until they are {@link KvGroups#restore restored}.
+   * To keep such a group, first copy its folder {@code groups/NAME} from another node's directory.
    */
   public SortedSet<String> missingGroups() {
     try (CheckpointableStore store = StoppedReplica.openStore(lost.dir(), environment)) {
       SortedSet<String> missing = new TreeSet<>(Sharding.groupsWithKeys(store));
-      missing.removeAll(further.keySet());
+      missing.removeAll(additional.keySet());
       return missing;
     }
   }
 
   /**
-   * The keys of large values whose bytes this replica lacks, in order. Such a value cannot be read
-   * in the new group. Reads all large values, those of {@link #groups} too.
+   * Returns the keys of large values whose bytes this replica lacks, in order. Such a value cannot
+   * be read in the new group. Reads all large values, those of {@link #groups} too.
    */
   public List<byte[]> incompleteValues() {
     return completeValues(List.of());
@@ -246,7 +248,7 @@ public final class Recovery implements AutoCloseable {
    *
    * @param sources data directories of other replicas, backups, or folders of backups
    * @return the values that are still incomplete, as {@link #incompleteValues}
-   * @throws InvalidArgumentException if a source is no directory
+   * @throws InvalidArgumentException if a source is not a directory
    */
   public List<byte[]> completeValues(List<Path> sources) {
     ArgumentChecks.notNull(sources, "sources");
@@ -260,7 +262,7 @@ public final class Recovery implements AutoCloseable {
       }
       SortedSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
       keys.addAll(completeValues(lost, directories));
-      for (StoppedReplica replica : further.values()) {
+      for (StoppedReplica replica : additional.values()) {
         keys.addAll(completeValues(replica, directories));
       }
       return List.copyOf(keys);
@@ -303,8 +305,8 @@ public final class Recovery implements AutoCloseable {
 
   /**
    * Makes this node the only member of a new cluster and of its {@link #groups}, with new
-   * histories; durable on return. After a crash in the middle, the replica starts only when this
-   * call was repeated.
+   * histories; durable on return. After a crash in the middle, the replica starts only after this
+   * call is repeated.
    *
    * @param cluster the name of the new cluster
    * @param address {@code host:port} at which the others will reach the replica
@@ -314,7 +316,9 @@ public final class Recovery implements AutoCloseable {
   public void begin(String cluster, String address) {
     if (group != null) {
       throw new InvalidArgumentException(
-          "group " + group + " stays in its cluster: call begin() without arguments");
+          "additional group "
+              + group
+              + " is recovered within its existing cluster: call begin() without arguments");
     }
     Member unused = Member.of(replica(), address);
     if (cluster.isBlank() || cluster.equals(cluster())) {
@@ -324,14 +328,14 @@ public final class Recovery implements AutoCloseable {
     try {
       node.beginRecovery(cluster);
       for (GroupFolder folder : GroupFolder.all(dir)) {
-        if (!further.containsKey(folder.name())) {
+        if (!additional.containsKey(folder.name())) {
           folder.end(); // it belongs to the old cluster; its data stays
         }
       }
       commitDecided(cluster);
-      for (Map.Entry<String, StoppedReplica> each : further.entrySet()) {
+      for (Map.Entry<String, StoppedReplica> each : additional.entrySet()) {
         fork(each.getValue(), GroupSettings.clusterOf(cluster, each.getKey()), HistoryFork::begin);
-        endFurther(each.getKey(), each.getValue());
+        endAdditional(each.getKey(), each.getValue());
       }
       fork(lost, cluster, HistoryFork::begin);
       audit(cluster);
@@ -343,8 +347,8 @@ public final class Recovery implements AutoCloseable {
 
   /**
    * Makes this node the only member of the additional group, with a new history; durable on return.
-   * The group keeps its name and its routes. After a crash in the middle, it starts only when this
-   * call was repeated.
+   * The group keeps its name and its routes. After a crash in the middle, it starts only after this
+   * call is repeated.
    *
    * <p>If the group has routes and the cluster has feature level 3, the other nodes set their old
    * replicas aside once this node runs again. Otherwise delete them before these nodes {@link
@@ -356,14 +360,14 @@ public final class Recovery implements AutoCloseable {
   public void begin() {
     if (group == null) {
       throw new InvalidArgumentException(
-          "the first group goes on as a new cluster: call begin(cluster, address)");
+          "recovering the first group creates a new cluster: call begin(cluster, address)");
     }
     String cluster = GroupSettings.clusterOf(cluster(), group);
     try {
       lost.identity().beginRecovery(cluster, replica());
       fork(lost, cluster, HistoryFork::beginInCluster);
       audit(cluster);
-      endFurther(group, lost);
+      endAdditional(group, lost);
     } catch (IOException e) {
       throw DataDirectory.unusable(dir, e);
     }
@@ -379,12 +383,12 @@ public final class Recovery implements AutoCloseable {
    * that a coordinator here has committed are committed everywhere, before any fork aborts the rest.
    */
   private void commitDecided(String cluster) throws IOException {
-    for (Map.Entry<String, StoppedReplica> each : further.entrySet()) {
+    for (Map.Entry<String, StoppedReplica> each : additional.entrySet()) {
       each.getValue()
           .identity()
           .beginRecovery(GroupSettings.clusterOf(cluster, each.getKey()), replica());
     }
-    List<StoppedReplica> all = new ArrayList<>(further.values());
+    List<StoppedReplica> all = new ArrayList<>(additional.values());
     all.add(lost); // it may have routes, too
     Set<TransactionId> prepared = new HashSet<>();
     for (StoppedReplica replica : all) {
@@ -422,7 +426,7 @@ public final class Recovery implements AutoCloseable {
     HistoryFork.replaceLog(replica.dir(), replica.log(), cluster, step, scheduler, environment);
   }
 
-  private void endFurther(String name, StoppedReplica replica) throws IOException {
+  private void endAdditional(String name, StoppedReplica replica) throws IOException {
     GroupFolder.of(dir, name).beginRecovered();
     replica.identity().endRecovery();
   }

@@ -23,9 +23,9 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Verifies the data directory of a replica that is not running. It compares the stores, finished
- * checkpoints and Raft logs of all its groups, and the parts of large values, with the
- * specification of their bytes. It changes nothing.
+ * Verifies the data directory of a replica that is not running. It checks the stores, finished
+ * checkpoints and Raft logs of all its groups, and the blobs of large values, against their file
+ * formats. It changes nothing.
  *
  * <pre>{@code
  * for (ReplicaCheck.Part part : ReplicaCheck.check(dir)) { // the replica is closed
@@ -40,14 +40,14 @@ public final class ReplicaCheck {
   private ReplicaCheck() {}
 
   /**
-   * The result for one part of the data directory. That for {@code parts/}, which holds bytes of
-   * large values, counts them as keys, and as versions those that no value uses. A Raft log, and
-   * the file {@code IDENTITY}, have a result only if they are damaged; the file {@code DIVERGED}
-   * has one if it exists.
+   * The result for one part of the data directory. In the result for {@code parts/}, which holds
+   * the blobs of large values, the key count is the number of blobs, and the version count is the
+   * number of unused blobs. A Raft log, and the file {@code IDENTITY}, have a result only if they
+   * are damaged; the file {@code DIVERGED} has one if it exists.
    */
   public record Part(Path path, StoreCheck.Report report) {}
 
-  /** Whether the directory is laid out as a replica's. */
+  /** Returns whether the directory has the layout of a replica's data directory. */
   public static boolean isReplica(Path dir) {
     return Files.isDirectory(dir.resolve("raft")) && Files.isDirectory(dir.resolve("store"));
   }
@@ -61,7 +61,7 @@ public final class ReplicaCheck {
    */
   public static List<Part> check(Path dir) {
     if (!isReplica(dir)) {
-      throw new InvalidArgumentException(dir + " is no replica's data directory");
+      throw new InvalidArgumentException(dir + " is not a replica's data directory");
     }
     try (DirectoryLock lock = DirectoryLock.takeExisting(dir)) {
       List<Part> parts = new ArrayList<>();

@@ -17,7 +17,7 @@ import javax.net.ssl.X509TrustManager;
 
 /**
  * Mutual TLS between replicas: the certificate of this process, and the authorities that it trusts.
- * Hand it to {@link KvNode.Builder#tls}.
+ * Pass it to {@link KvNode.Builder#tls}.
  *
  * <pre>{@code
  * TlsOptions tls = TlsOptions.pem(certificate, key, authorities).allowJoin("*.kv.example.com");
@@ -25,7 +25,7 @@ import javax.net.ssl.X509TrustManager;
  * }</pre>
  *
  * <p>A certificate must have the host of its replica, as the group names it, as a subject
- * alternative name. A certificate for a member's host can speak as that member, and has all rights
+ * alternative name. A certificate for a member's host can act as that member, and has all rights
  * until the member is removed.
  *
  * <p>The {@code allow} methods form the access rule for all other certificates. Each adds hosts: a
@@ -49,10 +49,10 @@ public final class TlsOptions {
 
   /**
    * Reads three PEM files, and reads them again when they change. New connections then use the new
-   * certificates, and existing ones stay. If the new files cannot be used, the former certificates
-   * stay in force, and the log says why.
+   * certificates, and existing connections stay open. If the new files cannot be used, the former
+   * certificates stay in force, and the log says why.
    *
-   * @param certificate of this process, followed by those between it and its authority, if any
+   * @param certificate of this process, followed by any intermediate certificates
    * @param key of the certificate, without a password
    * @param authorities certificates of all authorities that are trusted, one or more
    * @throws InvalidArgumentException if other replicas with the same authorities would refuse the
@@ -66,9 +66,9 @@ public final class TlsOptions {
   }
 
   /**
-   * Takes key and trust managers of the application, as {@link javax.net.ssl.SSLContext#init} does:
-   * the first one for X.509 in each array counts. They are asked at each handshake, so their
-   * answers may change.
+   * Uses the key and trust managers of the application, as {@link javax.net.ssl.SSLContext#init}
+   * does: the first X.509 manager in each array is used. They are consulted at each handshake, so
+   * their answers may change.
    *
    * @throws InvalidArgumentException if an array has none for X.509
    */
@@ -92,8 +92,8 @@ public final class TlsOptions {
   }
 
   /**
-   * The number of whole days for which the certificate in force is still valid; negative once it
-   * has expired. A warning is logged when a fifth of its lifetime is left, 14 days at most.
+   * Returns the number of whole days for which the current certificate is still valid; negative
+   * once it has expired. A warning is logged when a fifth of its lifetime is left, 14 days at most.
    */
   public long daysUntilExpiry() {
     return Duration.between(Scheduler.SYSTEM.now(), tls.expires()).toDays();
@@ -102,18 +102,19 @@ public final class TlsOptions {
   /**
    * Returns these options for a running group that changes from plain text to TLS. A replica with
    * them uses TLS with the replicas that can, and plain text with the others. Restart all replicas
-   * one by one with them, then one by one without {@code optional()}. Until then the group is as
-   * open as before.
+   * one by one with them, then one by one without {@code optional()}. Until then the group is no
+   * more secure than without TLS.
    */
   public TlsOptions optional() {
     return new TlsOptions(tls, true, rule);
   }
 
   /**
-   * Returns these options with hosts at which a replica may join, or to which a member may move. It
-   * then has all rights. A call without hosts sets a rule that adds none.
+   * Returns these options with hosts at which a replica may join, or to which a member may move.
+   * Such a replica has all rights. A call without hosts sets a rule that allows no additional
+   * hosts.
    *
-   * @throws InvalidArgumentException if a host is not written as the class describes
+   * @throws InvalidArgumentException if a host is malformed; see the class comment
    */
   public TlsOptions allowJoin(String... hosts) {
     return allow(Right.JOIN, hosts);
@@ -122,7 +123,7 @@ public final class TlsOptions {
   /**
    * Returns these options with hosts whose certificates may read all data and take backups.
    *
-   * @throws InvalidArgumentException if a host is not written as the class describes
+   * @throws InvalidArgumentException if a host is malformed; see the class comment
    */
   public TlsOptions allowRead(String... hosts) {
     return allow(Right.READ, hosts);
@@ -131,7 +132,7 @@ public final class TlsOptions {
   /**
    * Returns these options with hosts whose certificates may read and write all data.
    *
-   * @throws InvalidArgumentException if a host is not written as the class describes
+   * @throws InvalidArgumentException if a host is malformed; see the class comment
    */
   public TlsOptions allowWrite(String... hosts) {
     return allow(Right.WRITE, hosts);
@@ -141,7 +142,7 @@ public final class TlsOptions {
    * Returns these options with hosts whose certificates may read, write, and change members,
    * leaders and routes.
    *
-   * @throws InvalidArgumentException if a host is not written as the class describes
+   * @throws InvalidArgumentException if a host is malformed; see the class comment
    */
   public TlsOptions allowAdmin(String... hosts) {
     return allow(Right.ADMIN, hosts);
@@ -152,7 +153,7 @@ public final class TlsOptions {
   }
 
   /**
-   * How connections are made; for Kvorum's own modules.
+   * Returns how connections are made; for Kvorum's own modules.
    *
    * @hidden
    */

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes {@link TlsOptions} from the options of a command or the properties of an application. Name
- * all three files, or none.
+ * Creates {@link TlsOptions} from the options of a command or the properties of an application.
+ * Specify all three files, or none.
  *
  * <pre>{@code
  * TlsProperties.read("kvorum.tls.", properties).ifPresent(replica::tls);
@@ -35,13 +35,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TlsProperties {
 
-  /** The ends of the names of the three files, in the order of {@link TlsOptions#pem}. */
+  /** The property name suffixes of the three files, in the order of {@link TlsOptions#pem}. */
   public static final List<String> NAMES = List.of("cert", "key", "ca");
 
   private TlsProperties() {}
 
   /**
-   * Makes the options; empty when none of the files is named.
+   * Creates the options; empty when none of the files is named.
    *
    * @param prefix of the names, for example {@code --tls-} or {@code kvorum.tls.}
    * @param values gives the value of a full name; null or blank when there is none

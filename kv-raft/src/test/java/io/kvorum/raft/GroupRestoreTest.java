@@ -65,7 +65,7 @@ class GroupRestoreTest {
 
     assertThatThrownBy(() -> loseAndRestore(backup))
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("not one of group b of this store");
+        .hasMessageContaining("does not belong to group b of this store");
     assertThat(dir.resolve("node/outdated")).doesNotExist();
   }
 

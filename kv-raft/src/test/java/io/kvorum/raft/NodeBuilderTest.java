@@ -77,19 +77,21 @@ class NodeBuilderTest {
         "n2 is not in the group");
     refused(
         b -> b.dataDir(Path.of("x")).peer("n1", "127.0.0.1:2").group("n1=127.0.0.1:1"),
-        "the group says 127.0.0.1:1");
-    refused(b -> b.dataDir(Path.of("x")).peer("n1", "host.invalid:2"), "is not known");
+        "group(...) lists it at 127.0.0.1:1");
+    refused(b -> b.dataDir(Path.of("x")).peer("n1", "host.invalid:2"), "cannot be resolved");
     refused(b -> b.dataDir(Path.of("x")).peer("n1", "0.0.0.0:2"), "insecureTransport()");
     refused(
         b -> b.electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(1)), "electionTimeout");
     refused(b -> b.requestTimeout(Duration.ofHours(2)), "requestTimeout");
     refused(b -> b.checkpointEvery(0), "checkpointEvery");
-    refused(b -> b.checkpointBytes(1_000), "checkpointBytes is 1000, it must be at least 1048576");
-    refused(b -> b.retention(Duration.ofMillis(999)), "retention is PT0.999S, allowed are PT1S");
+    refused(b -> b.checkpointBytes(1_000), "checkpointBytes is 1000, but must be at least 1048576");
+    refused(
+        b -> b.retention(Duration.ofMillis(999)),
+        "retention is PT0.999S, but must be between PT1S");
     refused(b -> b.retention(Duration.ofDays(40_000)), "retention");
     refused(
         b -> b.uploadTimeToLive(Duration.ofMillis(999)),
-        "uploadTimeToLive is PT0.999S, allowed are PT1S to PT24H");
+        "uploadTimeToLive is PT0.999S, but must be between PT1S and PT24H");
     refused(b -> b.maxInFlight(0, 1), "maxInFlight");
     refused(b -> b.cluster(" "), "cluster");
     refused(

@@ -54,7 +54,7 @@ class NodeMemoryTest {
     GroupSettings settings = settings(200 * MIB);
     assertThatThrownBy(() -> new KvNode(settings))
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("memoryBudget is 209715200, at least ")
+        .hasMessageContaining("memoryBudget is 209715200, but at least ")
         .hasMessageContaining("maxInFlight 67108864 bytes")
         .hasMessageContaining("maxValueBytes 16777216 and 5 members");
     assertThat(dir).isEmptyDirectory();

@@ -102,7 +102,7 @@ class RecoveryTest {
     ReplicaIdentity.read(dir.resolve("groups/further")).beginRecovery("second/further");
     assertThatThrownBy(() -> described(1).cluster("second").start())
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("was interrupted; do it again");
+        .hasMessageContaining("was interrupted; repeat the recovery");
     try (Recovery recovery = Recovery.open(dir)) {
       assertThat(recovery.cluster()).isEqualTo("kvorum");
       recovery.begin("third", addresses.get(0));

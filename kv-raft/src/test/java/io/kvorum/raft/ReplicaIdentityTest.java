@@ -60,10 +60,12 @@ class ReplicaIdentityTest {
   void anotherClusterAndAnotherReplicaAreRefusedAndChangeNothing() {
     assertThatThrownBy(() -> start("b", "n1"))
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("of replica n1 of cluster a: \n#b; this is replica n1 of cluster b");
+        .hasMessageContaining(
+            "of replica n1 of cluster a: \n#b, but this node is configured as"
+                + " replica n1 of cluster b");
     assertThatThrownBy(() -> start("a: \n#b", "n2"))
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("this is replica n2 of cluster a: \n#b");
+        .hasMessageContaining("this node is configured as replica n2 of cluster a: \n#b");
     itsOwnerFindsItsDataAgain();
   }
 
@@ -82,7 +84,7 @@ class ReplicaIdentityTest {
     Path file = Files.writeString(dir.resolve(ReplicaIdentity.FILE), text);
     assertThatThrownBy(() -> start("a: \n#b", "n1"))
         .isInstanceOf(StoreCorruptException.class)
-        .hasMessageContaining("does not say whose data this is");
+        .hasMessageContaining("does not identify the replica");
     assertThat(file).hasContent(text);
   }
 
@@ -155,7 +157,7 @@ class ReplicaIdentityTest {
     Files.write(dir.resolve(ReplicaIdentity.FILE), new byte[] {(byte) 0xFF, (byte) 0xFE});
     assertThatThrownBy(() -> start("a: \n#b", "n1"))
         .isInstanceOf(StoreCorruptException.class)
-        .hasMessageContaining("does not say whose data this is");
+        .hasMessageContaining("does not identify the replica");
   }
 
   @ParameterizedTest
@@ -165,7 +167,7 @@ class ReplicaIdentityTest {
     assertThatThrownBy(() -> start("a: \n#b", "n1"))
         .isInstanceOf(StoreCorruptException.class)
         .hasMessageContaining(part)
-        .hasMessageContaining("is missing, and the directory has been in use");
+        .hasMessageContaining("is missing, although the directory has been used before");
     assertThat(dir.resolve(part)).doesNotExist();
     Files.move(folder.resolve("away"), dir.resolve(part));
     itsOwnerFindsItsDataAgain();

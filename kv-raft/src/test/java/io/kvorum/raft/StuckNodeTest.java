@@ -155,7 +155,7 @@ final class StuckNodeTest {
     try (KvNode node = KvNode.builder().dataDir(dir).replicas(1).listener(listener).start()) {
       node.cluster().createGroup("g", BOUND);
       RatisFaults.close(node.groups().get("g").replica().server());
-      assertThat(told.join()).hasMessageContaining("Raft has closed the replica");
+      assertThat(told.join()).hasMessageContaining("Raft closed the replica");
       assertThat(node.ready().reason()).contains("group g: the replica has stopped");
     }
   }

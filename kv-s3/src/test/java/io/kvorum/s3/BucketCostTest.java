@@ -175,7 +175,7 @@ class BucketCostTest {
       assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("last");
       try (KvNode copy = open(dir.resolve("copy"))) {
         String refusal = catchThrowable(() -> copy.backup(folder)).getMessage();
-        assertThat(refusal).contains("has gone on");
+        assertThat(refusal).contains("was still writing");
         assign(refusal);
         keep(copy, folder).close();
       }

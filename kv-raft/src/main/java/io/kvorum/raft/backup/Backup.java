@@ -16,14 +16,14 @@ import java.util.List;
  */
 public record Backup(Path path, Commit last) {
 
-  /** The time of the last commit in the backup, by the clock of the group. */
+  /** Returns the time of the last commit in the backup, by the clock of the group. */
   public Instant time() {
     return CommitTimes.time(last.timestamp());
   }
 
   /**
-   * The keys with a large value whose bytes were on no replica when the backup was taken; usually
-   * none. After a restore these values cannot be read either. Reads the backup's directory.
+   * Returns the keys with a large value whose bytes were on no replica when the backup was taken;
+   * usually none. After a restore these values cannot be read either. Reads the backup's directory.
    *
    * @throws io.kvorum.api.StoreCorruptException if the backup is damaged or gone
    */

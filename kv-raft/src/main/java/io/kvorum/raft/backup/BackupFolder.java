@@ -20,15 +20,15 @@ public final class BackupFolder {
 
   private BackupFolder() {}
 
-  /** Whether the directory is a backup or a folder of backups, sound or not. */
+  /** Returns whether the directory is a backup or a folder of backups, intact or not. */
   public static boolean holdsBackups(Path dir) {
     return Folders.holdsBackups(dir);
   }
 
   /**
-   * The finished backups of a folder, group by group, the oldest first. Reads only their {@code
-   * BACKUP} files, and leaves out a backup if that file is damaged or denied; {@link #verify}
-   * reports such a backup.
+   * Returns the finished backups of a folder, group by group, the oldest first. Reads only their
+   * manifests (the {@code BACKUP} files), and leaves out a backup if its manifest is damaged or
+   * unreadable; {@link #verify} reports such a backup.
    */
   public static List<Backup> list(Path folder) {
     return Folders.list(folder);
@@ -47,7 +47,8 @@ public final class BackupFolder {
    * Reads every file of one backup, including the blobs of large values, and every record of the
    * store in it.
    *
-   * @throws io.kvorum.api.StoreCorruptException naming the first file that was cut, changed or lost
+   * @throws io.kvorum.api.StoreCorruptException naming the first file that was truncated, modified
+   *     or lost
    */
   public static StoreCheck.Report check(Path backup) {
     return Folders.check(backup);
@@ -62,7 +63,7 @@ public final class BackupFolder {
    * @param olderThan every point in time of this age or less can still be restored; zero to go by
    *     the count alone
    * @return the directories of the deleted backups
-   * @throws InvalidArgumentException if a limit is out of range, or this is no folder of backups
+   * @throws InvalidArgumentException if a limit is out of range, or this is not a backup folder
    * @throws StoreLockedException if a full backup is still being written after ten seconds
    */
   public static List<Path> prune(Path folder, int keep, Duration olderThan) {
@@ -70,12 +71,13 @@ public final class BackupFolder {
   }
 
   /**
-   * Gives a folder to a restored copy of its cluster, or back to the original. Nothing is deleted,
-   * and the kept commits of both clusters still restore. A cluster that has backups in the folder
-   * owns it at once, any other from its first backup on; so a wrong id takes nothing away.
+   * Assigns a folder to a restored copy of its cluster, or back to the original. Nothing is
+   * deleted, and the archived commits of both clusters can still be restored. A cluster that has
+   * backups in the folder becomes the owner immediately. Any other cluster becomes the owner with
+   * its first backup, so a wrong id does no harm.
    *
-   * @param history the id in the message with which the folder has refused that cluster
-   * @throws InvalidArgumentException if this is no folder of backups
+   * @param history the history id from the error with which that cluster's backup was refused
+   * @throws InvalidArgumentException if this is not a backup folder
    * @throws StoreLockedException if a node is still writing into the folder after ten seconds
    */
   public static void assign(Path folder, UUID history) {

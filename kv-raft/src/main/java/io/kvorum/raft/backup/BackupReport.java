@@ -29,30 +29,35 @@ public final class BackupReport {
     this.warnings = List.copyOf(warnings);
   }
 
-  /** Whether no damage was found. The newest state and all {@link #spans} can then be restored. */
+  /**
+   * Returns whether no damage was found. The newest state and all {@link #spans} can then be
+   * restored.
+   */
   public boolean isSound() {
     return problems().isEmpty();
   }
 
-  /** Each problem, with the name of the damaged file. */
+  /** Returns the problems found, each with the name of the damaged file. */
   public List<String> problems() {
     return results.values().stream().flatMap(result -> result.problems().stream()).toList();
   }
 
-  /** The result for each backup, and for each folder or file with a problem. */
+  /** Returns the result for each backup, and for each folder or file with a problem. */
   public Map<Path, StoreCheck.Report> results() {
     return results;
   }
 
   /**
-   * The spans of time that can be restored in spite of any damage, the oldest first. In a folder of
-   * all groups a span consists of restore points that lie at most two minutes apart.
+   * Returns the spans of time that can be restored in spite of any damage, the oldest first. In a
+   * folder of all groups a span consists of restore points that lie at most two minutes apart.
    */
   public List<Span> spans() {
     return spans;
   }
 
-  /** The data that was left out when the backups were taken, or that the newest state lacks. */
+  /**
+   * Returns the data that was left out when the backups were taken, or that the newest state lacks.
+   */
   public List<String> warnings() {
     return warnings;
   }
@@ -60,12 +65,12 @@ public final class BackupReport {
   /** A span of commit timestamps, both ends included. */
   public record Span(long first, long last) {
 
-    /** The time of the first commit, by the clock of the group. */
+    /** Returns the time of the first commit, by the clock of the group. */
     public Instant from() {
       return CommitTimes.time(first);
     }
 
-    /** The time of the last commit. */
+    /** Returns the time of the last commit. */
     public Instant to() {
       return CommitTimes.time(last);
     }

@@ -6,12 +6,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How the continuous backups of one node do, from {@link io.kvorum.raft.KvNode#backupStatus}.
+ * The status of a node's continuous backups, from {@link io.kvorum.raft.KvNode#backupStatus}.
  *
  * @param isKeeper whether this node writes them now; false while it stands by
  * @param problem as {@link ClusterBackup#problem}
- * @param fullBackupAge the time since the newest full backup was written; of several groups the
- *     longest. Empty unless this node is the keeper and has found or written a full backup
+ * @param fullBackupAge the time since the newest full backup was written; with several groups, the
+ *     longest such time. Empty unless this node is the keeper and has found or written a full
+ *     backup
  * @param fullBackupInterval the time between two full backups, as it was set
  */
 public record BackupStatus(

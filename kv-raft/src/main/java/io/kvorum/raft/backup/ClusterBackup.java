@@ -5,9 +5,9 @@ import io.kvorum.api.KvException;
 import java.util.Optional;
 
 /**
- * This node's part in the backups of its cluster. One ready node, the keeper, copies every commit
+ * This node's role in the backups of its cluster. One ready node, the keeper, copies every commit
  * into the folder and prunes it. The others stand by, and one of them takes over when the keeper
- * stops, dies, or loses its cluster or the folder.
+ * stops, dies, or loses access to its cluster or the folder.
  *
  * <p>Thread-safe.
  */
@@ -22,13 +22,18 @@ public abstract class ClusterBackup implements AutoCloseable {
    */
   protected ClusterBackup() {}
 
-  /** Whether this node is the keeper, as far as it knows. */
+  /** Returns whether this node is the keeper, as far as it knows. */
   public abstract boolean isKeeper();
 
-  /** The reason why this node cannot write, prune or read the folder; empty while all is well. */
+  /**
+   * Returns the reason why this node cannot write, prune or read the folder; empty if there is no
+   * problem.
+   */
   public abstract Optional<KvException> problem();
 
-  /** Leaves the backups to the other nodes. A keeper first copies its last commits. Idempotent. */
+  /**
+   * Hands the backups over to the other nodes. A keeper first copies its last commits. Idempotent.
+   */
   @Override
   public abstract void close();
 }

@@ -26,19 +26,20 @@ public abstract class ContinuousBackup implements AutoCloseable {
   protected ContinuousBackup() {}
 
   /**
-   * The last entry of the log that is durable in the folder; {@code NONE} if its files were lost.
+   * Returns the last entry of the log that is durable in the folder; {@code NONE} if its files were
+   * lost.
    */
   public abstract LogPosition reached();
 
   /**
-   * The reason why no commits are copied at the moment, or else why the last full backup has
-   * failed. A disk that hangs for 15 seconds counts as a failure. Empty while all is well.
+   * Returns the reason why no commits are copied at the moment, or else why the last full backup
+   * has failed. A disk that hangs for 15 seconds counts as a failure. Empty if there is no problem.
    */
   public abstract Optional<KvException> problem();
 
   /**
-   * Copies the commits that this replica has applied by now, and ends. A full backup in progress is
-   * cancelled; if it is the first backup, nothing can be restored yet. Idempotent.
+   * Copies the commits that this replica has applied by now, and stops. A full backup in progress
+   * is cancelled; if it is the first backup, nothing can be restored yet. Idempotent.
    */
   @Override
   public abstract void close();

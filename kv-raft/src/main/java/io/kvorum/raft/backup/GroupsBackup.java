@@ -7,8 +7,9 @@ import java.util.Optional;
 
 /**
  * Copies every commit of all groups of a store into one folder, and records a restore point, to
- * which all groups can be restored together: once a minute, and on close. For that, writes wait for
- * a few messages. After an error, such as a full disk, copying is retried every few seconds.
+ * which all groups can be restored together: once a minute, and on close. Recording one pauses
+ * writes for a few round trips. After an error, such as a full disk, copying is retried every few
+ * seconds.
  *
  * <p>Thread-safe.
  */
@@ -21,14 +22,17 @@ public abstract class GroupsBackup implements AutoCloseable {
    */
   protected GroupsBackup() {}
 
-  /** The newest restore point; empty as long as there is none. */
+  /** Returns the newest restore point; empty as long as there is none. */
   public abstract Optional<Instant> reached();
 
-  /** The reason why the backup makes no progress at the moment; empty while all is well. */
+  /**
+   * Returns the reason why the backup makes no progress at the moment; empty if there is no
+   * problem.
+   */
   public abstract Optional<KvException> problem();
 
   /**
-   * Records a last restore point, and ends. If the groups do not provide one within ten seconds,
+   * Records a last restore point, and stops. If the groups do not provide one within ten seconds,
    * {@link #problem} says so. Idempotent.
    */
   @Override

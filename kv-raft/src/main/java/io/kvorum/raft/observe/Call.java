@@ -28,7 +28,7 @@ public enum Call {
     this.write = write;
   }
 
-  /** Whether the call goes through the log. */
+  /** Returns whether the call goes through the log. */
   public boolean isWrite() {
     return write;
   }

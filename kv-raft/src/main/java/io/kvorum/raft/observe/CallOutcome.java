@@ -10,13 +10,13 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import org.jspecify.annotations.Nullable;
 
-/** The end of a call, named after the exceptions. */
+/** The outcome of a call, named after the corresponding exception. */
 public enum CallOutcome {
   /** The call returned. */
   SUCCESS,
-  /** Other writes or transactions were faster. */
+  /** The call conflicted with another write or transaction. */
   CONFLICT,
-  /** Too much was in flight. */
+  /** The call was refused because too many requests were in flight. */
   OVERLOADED,
   /** A disk had less than its reserve left. */
   DISK_FULL,
@@ -29,7 +29,7 @@ public enum CallOutcome {
   /** The call was refused for another reason, or the body of a transaction threw. */
   REFUSED;
 
-  /** The outcome for an exception; null if none was thrown. */
+  /** Returns the outcome that corresponds to an exception. Pass null if the call threw none. */
   public static CallOutcome of(@Nullable Throwable error) {
     if (error == null) {
       return SUCCESS;

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What is wrong with a cluster, for people. The wording may change with each release.
+ * A human-readable report of a cluster's problems. The wording may change with each release.
  *
  * @param problems the most urgent first; none if all is well. Each is a few sentences that end with
  *     the next step. They may name keys and locks, with control characters escaped

@@ -3,7 +3,7 @@ package io.kvorum.raft.observe;
 
 /**
  * The time that a log entry spent in each stage on the leader, in nanoseconds. An entry carries all
- * writes that came together.
+ * writes that were batched together.
  *
  * @param waiting from the oldest of its calls until the entry was proposed
  * @param log then until the leader had fsynced the entry in its own log

@@ -2,18 +2,18 @@
 package io.kvorum.raft.observe;
 
 /**
- * A yes or no, with the reason in words.
+ * The result of a health check: yes or no, with a reason.
  *
- * @param reason a sentence for a person; it may change from version to version
+ * @param reason a human-readable sentence; it may change from version to version
  */
 public record HealthAnswer(boolean isYes, String reason) {
 
-  /** Yes. */
+  /** Returns a positive answer with the given reason. */
   public static HealthAnswer yes(String reason) {
     return new HealthAnswer(true, reason);
   }
 
-  /** No. */
+  /** Returns a negative answer with the given reason. */
   public static HealthAnswer no(String reason) {
     return new HealthAnswer(false, reason);
   }

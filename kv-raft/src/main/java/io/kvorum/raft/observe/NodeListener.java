@@ -4,16 +4,16 @@ package io.kvorum.raft.observe;
 import java.util.Optional;
 
 /**
- * Is notified of events on a replica that its owner may have to act on.
+ * Receives events on a replica that its owner may have to act on.
  *
- * <p>These calls come one after the other, on Kvorum's threads. A listener that is slow, or throws,
- * delays only itself. The listener is told the present state, and misses a state that has passed
- * before its turn came. The listener may call the replica, and may close it.
+ * <p>These calls come one at a time, on Kvorum's threads. A listener that is slow, or throws,
+ * delays only itself. The listener receives the current state, and may miss short-lived
+ * intermediate states. The listener may call the replica, and may close it.
  */
 public interface NodeListener {
 
   /**
-   * The replica has stopped for good; see {@code KvNode.failure}. Called once, as the last call.
+   * The replica has stopped permanently; see {@code KvNode.failure}. Called once, as the last call.
    */
   default void failed(Throwable reason) {}
 
@@ -36,7 +36,7 @@ public interface NodeListener {
 
   /**
    * An additional group of the node has stopped here, or did not start; see {@code
-   * KvGroup.failure}. The node and its other groups go on.
+   * KvGroup.failure}. The node and its other groups continue.
    *
    * @param group the group's name
    */

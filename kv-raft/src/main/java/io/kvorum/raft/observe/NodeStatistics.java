@@ -29,14 +29,14 @@ public record NodeStatistics(
    * The group as this replica sees it.
    *
    * @param leader the id of the leader; empty while none is known
-   * @param isLeader whether this replica leads and takes writes
+   * @param isLeader whether this replica leads and accepts writes
    * @param elections the elections of the group since it was founded, failed elections included:
    *     Raft's term
    * @param leaderChanges how often this replica has found a leader
    * @param lastIndex of the last entry in this replica's log
    * @param appliedIndex of the last entry in this replica's store
    * @param behind the number of committed entries that each member lacks, as far as this replica
-   *     has heard; for itself, the entries that it has not applied
+   *     knows; for itself, the entries that it has not applied
    */
   public record Raft(
       Optional<String> leader,
@@ -47,14 +47,14 @@ public record NodeStatistics(
       long appliedIndex,
       SortedMap<String, Long> behind) {}
 
-  /** The writes that entered at this replica and have not ended, and their limits. */
+  /** The unfinished writes that were submitted to this replica, and their limits. */
   public record InFlight(int writes, int maxWrites, long bytes, long maxBytes) {}
 
   /**
    * The transactions that ran on this replica.
    *
-   * @param conflicts runs that were not committed because another write was faster
-   * @param retries runs that followed such a conflict
+   * @param conflicts attempts that were not committed because of a conflicting write
+   * @param retries attempts that followed such a conflict
    */
   public record Transactions(long conflicts, long retries) {}
 

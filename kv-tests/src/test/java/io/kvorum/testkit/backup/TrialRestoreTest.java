@@ -99,7 +99,7 @@ final class TrialRestoreTest {
         write(trial, "more of the trial");
         BackupFolder.assign(backups(), history("production"));
         assertThat(restored(backups(), LATEST)).isEqualTo("gone on");
-        assertRefused(trial, backups(), "has gone on");
+        assertRefused(trial, backups(), "was still writing");
       }
       write(production, "back");
       write(production, "resumed");
@@ -191,7 +191,8 @@ final class TrialRestoreTest {
       in("trial").restore(backups());
       moments.put("gone on", writeAll(production, "gone on"));
       try (KvNode trial = start(in("trial"))) {
-        assertThatThrownBy(() -> writeAll(trial, "refused")).hasMessageContaining("has gone on");
+        assertThatThrownBy(() -> writeAll(trial, "refused"))
+            .hasMessageContaining("was still writing");
         BackupFolder.assign(backups(), history("trial"));
         moments.put("trial", writeAll(trial, "trial"));
       }

@@ -285,7 +285,7 @@ abstract class RaftGroupContract {
         .isGreaterThan(four.index())
         .isLessThanOrEqualTo(leader.commitIndex());
     assertThat(failure(leader.change(four, three, four.learners())))
-        .hasMessageContaining("changed meanwhile");
+        .hasMessageContaining("changed concurrently");
 
     SortedMap<String, String> withSilent = new TreeMap<>(three);
     withSilent.put("n5", address("n5"));

@@ -71,7 +71,7 @@ class AccessTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final byte[] KEY = "k".getBytes(UTF_8);
-  private static final String REFUSED = "is no member";
+  private static final String REFUSED = "is not a member";
 
   @TempDir Path folder;
   private final TestAuthority authority = new TestAuthority("ours");
@@ -116,12 +116,12 @@ class AccessTest {
     assertThat(ask(3, remove).toString()).contains(REFUSED);
     await().atMost(PATIENCE).until(() -> ask(4, remove) instanceof PeerAnswer.Done);
     assertThat(ask(2, new PeerRequest.ReadIndex("n1", 1_000, false)).toString())
-        .contains("is not replica n1");
+        .contains("cannot be authenticated as replica n1");
     assertThat(ask(3, new PeerRequest.AddMember("web", at(3), 1_000)).toString()).contains(REFUSED);
 
     try (Warnings warnings = new Warnings(Identities.class)) {
       start(replica("web", 5).join(at(1)));
-      await().atMost(PATIENCE).until(() -> warnings.count("may not be replica web") > 0);
+      await().atMost(PATIENCE).until(() -> warnings.count("may not act as replica web") > 0);
     }
     assertThat(n1.members()).containsOnlyKeys("n1");
     assertThat(folder.resolve("n1/PEERS")).doesNotExist();
@@ -340,7 +340,7 @@ class AccessTest {
 
     try (Warnings warnings = new Warnings(Identities.class);
         KvNode elsewhere = replica("n2", 3).group(first + at(3)).start()) {
-      await().atMost(PATIENCE).until(() -> warnings.count("may not be replica n2") > 0);
+      await().atMost(PATIENCE).until(() -> warnings.count("may not act as replica n2") > 0);
       assertThat(elsewhere.ready().isYes()).isFalse();
     }
     assertThat(start(replica("n2", 4).group(first + at(4))).kv().get(KEY)).isEqualTo(KEY);

@@ -68,8 +68,8 @@ class CertificateWarningsTest {
         .satisfies(
             line ->
                 assertThat(line.getFormattedMessage())
-                    .startsWith("the new TLS files are not in use: the key file " + files.key())
-                    .contains("the former certificate stays in force"));
+                    .startsWith("could not load the new TLS files: the key file " + files.key())
+                    .contains("still using the previous certificate"));
 
     TlsFiles.write(files.key(), host.getPrivateKeyPEM());
     look(options, 4);

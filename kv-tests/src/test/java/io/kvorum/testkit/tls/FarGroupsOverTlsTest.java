@@ -62,7 +62,7 @@ final class FarGroupsOverTlsTest {
       assertThat(routes(authority, "127.0.0.2", address).ranges()).hasSize(2);
       assertThatThrownBy(() -> routes(authority, "127.0.0.9", address))
           .isInstanceOf(KvException.class)
-          .hasMessageContaining("is no member");
+          .hasMessageContaining("is not a member");
     }
   }
 

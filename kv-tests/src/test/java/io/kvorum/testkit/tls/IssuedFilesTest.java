@@ -104,7 +104,7 @@ class IssuedFilesTest {
     "root.pem, rsa.key, trust.jks, is a key store",
     "root.der, rsa.key, root.pem, binary certificate",
     "root.pem, rsa.key, root.p7b, openssl pkcs7 -print_certs",
-    "leaf.csr, secp384r1.key, root.pem, is a request for a certificate",
+    "leaf.csr, secp384r1.key, root.pem, is a certificate signing request",
     "leaf.pem, secp384r1.key, root.pem, was issued by \"CN=middle\""
   })
   void otherFilesOfTheToolsAreRefusedWithTheCause(

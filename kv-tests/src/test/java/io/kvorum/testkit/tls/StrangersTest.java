@@ -131,7 +131,8 @@ class StrangersTest {
               refused ->
                   assertThat(refused.why())
                       .isEqualTo(
-                          "who has a certificate for 127.0.0.3 is not replica n2 at "
+                          "a peer with a certificate for 127.0.0.3 cannot be authenticated"
+                              + " as replica n2 at "
                               + ADDRESSES.get("n2")));
     }
   }
@@ -153,7 +154,7 @@ class StrangersTest {
       assertThat(ask(links, new PeerRequest.RemoveMember("n2", 1_000)))
           .isInstanceOfSatisfying(
               PeerAnswer.Refused.class,
-              refused -> assertThat(refused.why()).contains("127.0.0.9 is no member"));
+              refused -> assertThat(refused.why()).contains("127.0.0.9 is not a member"));
     }
     assertThat(NODES.get("n1").members()).hasSize(3);
   }

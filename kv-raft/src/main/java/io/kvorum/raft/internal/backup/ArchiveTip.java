@@ -77,7 +77,7 @@ record ArchiveTip(
             base.get(),
             (file, entry) -> {
               if (cancel.isCancelled()) {
-                throw new CancelledException("a backup was broken off");
+                throw new CancelledException("the backup was aborted");
               }
               needed.add(file.path());
               List<Path> blobFiles = BackupBlobs.files(file, BackupBlobs.wanted(entry));

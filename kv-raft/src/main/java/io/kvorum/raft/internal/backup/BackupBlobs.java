@@ -99,7 +99,7 @@ public final class BackupBlobs {
     try (Stage stage = Stage.ofBlobs("copying", wanted)) {
       for (Blob blob : wanted) {
         if (cancel.isCancelled()) {
-          throw new CancelledException("a backup was broken off");
+          throw new CancelledException("the backup was aborted");
         }
         Path file = directory.resolve(blob.sha256());
         List<Path> earlier = folder.directories(blob);
@@ -132,7 +132,7 @@ public final class BackupBlobs {
       if (content.length == 0) {
         return Optional.empty();
       } else if (!Blob.of(ByteBuffer.wrap(content)).equals(blob)) {
-        throw new IOException("the part " + blob.sha256() + " of a large value arrived damaged");
+        throw new IOException("blob " + blob.sha256() + " of a large value was damaged in transit");
       }
       return Optional.of(content);
     }
@@ -156,7 +156,8 @@ public final class BackupBlobs {
   /** The directories with blobs of a backup, or of a folder of backups of one group or of all. */
   public static List<Path> in(Path folder) throws IOException {
     List<Path> found = new ArrayList<>(List.of(directory(folder)));
-    for (Path group : RestorePoint.areIn(folder) ? Moments.folders(folder) : List.<Path>of()) {
+    for (Path group :
+        RestorePoint.areIn(folder) ? RestorePoints.folders(folder) : List.<Path>of()) {
       found.addAll(in(group));
     }
     for (Path backup : BackupListing.backups(folder)) {
@@ -220,8 +221,8 @@ public final class BackupBlobs {
             .map(directory -> directory.resolve(blob.sha256()))
             .filter(Files::exists)
             .findFirst()
-            .map(file -> file + " is damaged: its bytes are not those that its name says")
-            .orElse("the part " + blob.sha256() + " of a large value is missing in " + directories),
+            .map(file -> file + " is damaged: its SHA-256 does not match its file name")
+            .orElse("blob " + blob.sha256() + " of a large value is missing from " + directories),
         null);
   }
 }

@@ -162,24 +162,25 @@ public final class BackupKeeper extends ClusterBackup {
         round();
       } catch (IOException | RuntimeException e) {
         if (problem == null && !worker.isStopping()) {
-          LOG.warn("{}: no backups are kept in {}: {}", node, folder, DiskError.reason(e));
+          LOG.warn("{}: continuous backup to {} is failing: {}", node, folder, DiskError.reason(e));
         }
         problem = known(e);
       }
       boolean savesRequests = isStandingBy && BackupStorage.isBucket(folder);
       worker.rest(savesRequests ? 2 * ROUND_SECONDS : ROUND_SECONDS, TimeUnit.SECONDS);
     }
-    resign("it stops");
+    resign("this node is stopping");
   }
 
   private KvException known(Exception e) {
     return e instanceof KvException known
         ? known
-        : new KvException("no backups are kept in " + folder + ": " + DiskError.reason(e), e);
+        : new KvException(
+            "continuous backup to " + folder + " is failing: " + DiskError.reason(e), e);
   }
 
   private void round() throws IOException {
-    boolean isOfAll = groups.get().hasFurtherGroups() || first.source().isSpread();
+    boolean isOfAll = groups.get().hasAdditionalGroups() || first.source().isSharded();
     boolean isReady = first.source().isReady();
     long now = scheduler.nanos();
     readyNanos = isReady ? now : readyNanos;
@@ -190,10 +191,10 @@ public final class BackupKeeper extends ClusterBackup {
     if (held == null) {
       observe(isOfAll, isReady);
     } else if (now - readyNanos > UNREADY_NANOS) {
-      resign("it is not ready");
+      resign("this node is not ready");
     } else if (now - committingNanos > FAILING_NANOS || now - soundNanos > FAILING_FULL_NANOS) {
       lastingProblem = problem().orElse(null);
-      resign("its backups keep failing");
+      resign("backups keep failing on this node");
     } else if (isStillHeld(held)) {
       keep(isOfAll);
     }
@@ -232,7 +233,8 @@ public final class BackupKeeper extends ClusterBackup {
       try {
         archive(isOfAll);
       } catch (IOException | RuntimeException e) {
-        resign("it cannot begin"); // a node of another cluster must not keep the owner out
+        resign("this node cannot start the backup"); // a node of another cluster must not keep the
+        // owner out
         throw e;
       }
     } else if (running.commitsProblem().get().isEmpty()) {
@@ -255,7 +257,8 @@ public final class BackupKeeper extends ClusterBackup {
   /* A store that gets routes goes on in its folder, beside the backups of its first group. */
   private void archive(boolean isOfAll) throws IOException {
     closeArchiver();
-    boolean holdsAll = RestorePoint.areIn(folder) && (isOfAll || !Moments.areSetAside(folder));
+    boolean holdsAll =
+        RestorePoint.areIn(folder) && (isOfAll || !RestorePoints.areSetAside(folder));
     FolderOwner.checkKind(folder, isOfAll && holdsAll);
     BackupSource source = first.source();
     FolderOwner.checkHistory(
@@ -275,7 +278,7 @@ public final class BackupKeeper extends ClusterBackup {
               all::status,
               all::close);
     } else {
-      LogArchiver one = first.keepUntilSpread(folder, every);
+      LogArchiver one = first.keepUntilSharded(folder, every);
       archiver =
           new Archiver(
               false,
@@ -287,7 +290,10 @@ public final class BackupKeeper extends ClusterBackup {
               one::close);
     }
     LOG.info(
-        "{}: keeps the backups of {} in {}", node, isOfAll ? "all groups" : "the store", folder);
+        "{}: is now the keeper for the backups of {} in {}",
+        node,
+        isOfAll ? "all groups" : "the store",
+        folder);
   }
 
   /* The age of a node that stands by is that of the folder, so it rises without a keeper too. */
@@ -306,9 +312,10 @@ public final class BackupKeeper extends ClusterBackup {
         return; // a node that joins has no history yet
       }
       throw new IOException(
-          "its newest commits are those of another cluster, or from before a restore or recovery");
+          "the newest commits in the folder belong to another cluster, or predate a"
+              + " restore or recovery");
     }
-    long kept = isOfAll ? Moments.newestTimestamp(folder) : newest.end().timestamp();
+    long kept = isOfAll ? RestorePoints.newestTimestamp(folder) : newest.end().timestamp();
     if (!isOfAll) {
       first.restores(isReady && kept >= applied.timestamp() ? now : CommitTimes.time(kept));
     } else if (kept > seenMoment) {
@@ -357,15 +364,15 @@ public final class BackupKeeper extends ClusterBackup {
       long since = Folders.since(limits.olderThan(), scheduler);
       if (pruningProblem != null || Pruning.isDue(folder, limits.keep(), since)) {
         Folders.prune(folder, limits.keep(), limits.olderThan(), scheduler)
-            .forEach(backup -> LOG.info("{}: has deleted the old backup {}", node, backup));
+            .forEach(backup -> LOG.info("{}: deleted the old backup {}", node, backup));
       }
       listNanos = scheduler.nanos();
       pruningProblem = null;
     } catch (StoreLockedException e) {
-      LOG.debug("{}: {} is pruned after the backup that is being written", node, folder);
+      LOG.debug("{}: pruning of {} is postponed until the running backup finishes", node, folder);
     } catch (IOException | RuntimeException e) {
       if (isKeeper()) {
-        LOG.warn("{}: {} was not pruned: {}", node, folder, DiskError.reason(e));
+        LOG.warn("{}: could not prune {}: {}", node, folder, DiskError.reason(e));
         pruningProblem = known(e);
       }
     }
@@ -381,7 +388,7 @@ public final class BackupKeeper extends ClusterBackup {
 
   private void resign(String why) {
     if (isKeeper()) {
-      LOG.info("{}: leaves the backups in {} to another node, because {}", node, folder, why);
+      LOG.info("{}: handing the backups in {} over to another node because {}", node, folder, why);
     }
     try (BackupStorage.Lock held = lock) {
       closeArchiver();
@@ -401,7 +408,10 @@ public final class BackupKeeper extends ClusterBackup {
     worker.stop();
     boolean unused = worker.awaitEnd(isKeeper() ? CLOSE_SECONDS : 1, TimeUnit.SECONDS);
     if (!hasPruningEnded(CLOSE_SECONDS)) {
-      LOG.warn("{}: closes while {} is still being pruned, which harms no backup", node, folder);
+      LOG.warn(
+          "{}: closing while {} is still being pruned; the remaining backups are not affected",
+          node,
+          folder);
     }
   }
 }

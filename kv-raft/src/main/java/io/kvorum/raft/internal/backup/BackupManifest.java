@@ -64,9 +64,9 @@ public record BackupManifest(
   }
 
   /**
-   * Reads the note of a backup.
+   * Reads the manifest of a backup.
    *
-   * @throws StoreCorruptException if the note or the manifest was cut, changed or lost
+   * @throws StoreCorruptException if a manifest was truncated, changed or lost
    */
   public static BackupManifest read(Path backup) {
     try {
@@ -178,7 +178,7 @@ public record BackupManifest(
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available in this JDK", e);
     }
   }
 
@@ -358,14 +358,14 @@ public record BackupManifest(
             .toList();
     if (files.size() < blobs.orElseThrow()) {
       throw new IOException(
-          directory + " has only " + files.size() + " of " + blobs.getAsInt() + " parts");
+          directory + " has only " + files.size() + " of " + blobs.getAsInt() + " blobs");
     }
     return files;
   }
 
   private static StoreFailedException notCopied(Object backup, IOException why) {
     return new StoreFailedException(
-        "the backup was not copied from " + backup + ": " + DiskError.reason(why), why);
+        "could not copy the backup from " + backup + ": " + DiskError.reason(why), why);
   }
 
   private static StoreCorruptException damaged(Path backup, Exception why) {

@@ -63,7 +63,7 @@ public final class BackupSource implements LogSource {
   private final Ticker ticker;
 
   private volatile boolean hasAwaitedHistory;
-  private final BooleanSupplier isSpread;
+  private final BooleanSupplier isSharded;
 
   /**
    * @param applied the last entry that can be read in the store; committed, therefore
@@ -71,7 +71,7 @@ public final class BackupSource implements LogSource {
    * @param closing cancels running copies when the replica closes
    * @param blobs where the bytes of large values are
    * @param readers of this node, whose blobs are not deleted
-   * @param isSpread whether a backup of this group alone would lack keys of its store
+   * @param isSharded whether a backup of this group alone would lack keys of its store
    */
   public BackupSource(
       KvStateMachine stateMachine,
@@ -82,9 +82,9 @@ public final class BackupSource implements LogSource {
       Cancellation closing,
       BlobSource blobs,
       BlobReaders readers,
-      BooleanSupplier isSpread,
+      BooleanSupplier isSharded,
       Ticker ticker) {
-    this.isSpread = isSpread;
+    this.isSharded = isSharded;
     this.stateMachine = stateMachine;
     this.log = log;
     this.store = store;
@@ -100,8 +100,8 @@ public final class BackupSource implements LogSource {
     return FeatureLevel.of(store);
   }
 
-  boolean isSpread() {
-    return isSpread.getAsBoolean();
+  boolean isSharded() {
+    return isSharded.getAsBoolean();
   }
 
   /**
@@ -110,10 +110,11 @@ public final class BackupSource implements LogSource {
    * @throws InvalidArgumentException if it would lack keys of {@code node.kv()}
    */
   public void checkAlone() {
-    if (isSpread()) {
+    if (isSharded()) {
       throw new InvalidArgumentException(
-          "the first group has routes, so a backup of it alone would lack keys; back up all groups"
-              + " into a new folder, with groups().backup, groups().keepBackups or kv backup --sharded");
+          "the store is sharded (the first group has routes), so a backup of that group"
+              + " alone would be incomplete; back up all groups into a new folder, with"
+              + " groups().backup, groups().keepBackups or kv backup --sharded");
     }
   }
 
@@ -155,11 +156,11 @@ public final class BackupSource implements LogSource {
       Throwable cause = CompletionCause.of(e);
       throw cause instanceof KvException known
           ? known
-          : new KvException("no checkpoint was taken for a backup", cause);
+          : new KvException("could not take a checkpoint for the backup", cause);
     }
     HeldCheckpoint held = stateMachine.holdCheckpoint(HOLDER);
     if (held == null) {
-      throw new IllegalStateException("the checkpoint that was taken is gone");
+      throw new IllegalStateException("the checkpoint taken for the backup no longer exists");
     }
     return held;
   }

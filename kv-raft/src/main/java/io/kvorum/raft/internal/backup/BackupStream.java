@@ -97,7 +97,8 @@ public final class BackupStream {
       try {
         readBlobs(new DataInputStream(in), blobs);
       } catch (EOFException e) {
-        throw new StoreCorruptException("the backup is cut within a large value", e);
+        throw new StoreCorruptException(
+            "the backup is truncated in the middle of a large value", e);
       }
     } else {
       in.reset();
@@ -111,7 +112,8 @@ public final class BackupStream {
       in.readFully(head);
       Blob blob = next == BLOB ? blob(head) : null;
       if (blob == null || blob.length() > BlobStore.BLOB_BYTES) {
-        throw new StoreCorruptException("the backup is damaged where a large value begins", null);
+        throw new StoreCorruptException(
+            "the backup is damaged at the start of a large value", null);
       }
       byte[] content = new byte[blob.length()];
       in.readFully(content);

@@ -134,7 +134,7 @@ final class BackupWriter implements CheckpointExport.Note {
     return HistoryName.of(lineage);
   }
 
-  /* Returns the note of the backup. */
+  /* Returns the manifest of the backup. */
   private byte[] addBlobs(StoredRecords records, HistoryName history, Path backup)
       throws IOException {
     Set<Blob> wanted = BackupBlobs.wanted(records);
@@ -160,8 +160,8 @@ final class BackupWriter implements CheckpointExport.Note {
       copy.verifyTables(cancel);
     } catch (StoreCorruptException e) {
       throw new StoreCorruptException(
-          "no backup was written, because a table file of the replica is damaged; take one from"
-              + " another replica. Its copy "
+          "no backup was written, because a table file of the replica is damaged; take"
+              + " one from another replica. The copied file "
               + e.getMessage(),
           e);
     }
@@ -176,12 +176,16 @@ final class BackupWriter implements CheckpointExport.Note {
     try {
       BackupManifest note = BackupManifest.read(existing);
       if (note.timestamp() != timestamp) {
-        throw new IOException(existing + " is a backup of another group, and is not overwritten");
+        throw new IOException(
+            existing
+                + " is a backup of another group, so it is not overwritten; choose another"
+                + " folder");
       }
       note.verify();
       return Optional.of(note);
     } catch (StoreCorruptException e) {
-      LOG.warn("a new backup replaces a damaged one of the same state: {}", e.getMessage());
+      LOG.warn(
+          "replacing a damaged backup with a new backup of the same state: {}", e.getMessage());
       return Optional.empty();
     }
   }

@@ -102,11 +102,12 @@ public final class Backups implements Archivable, AutoCloseable {
   }
 
   /** As {@link #keep(Path, Duration)}, for a keeper, which goes on with all groups by itself. */
-  LogArchiver keepUntilSpread(Path folder, Duration every) {
+  LogArchiver keepUntilSharded(Path folder, Duration every) {
     Runnable check =
         () -> {
-          if (source.isSpread()) {
-            throw new CancelledException("the store has got routes");
+          if (source.isSharded()) {
+            throw new CancelledException(
+                "the single-group backup has stopped because the store is now sharded");
           }
         };
     return keep(folder, every, check, this::restores);
@@ -209,7 +210,8 @@ public final class Backups implements Archivable, AutoCloseable {
   public static void checkInterval(Duration every) {
     ArgumentChecks.notNull(every, "every");
     if (every.compareTo(SHORTEST) < 0) {
-      throw new InvalidArgumentException("every is " + every + ", it must be at least a minute");
+      throw new InvalidArgumentException(
+          "the backup interval (every) is " + every + ", but must be at least a minute");
     }
   }
 

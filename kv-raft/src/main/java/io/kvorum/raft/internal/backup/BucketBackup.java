@@ -148,7 +148,7 @@ final class BucketBackup {
 
   private void checkCancelled() {
     if (cancel.isCancelled()) {
-      throw new CancelledException("a backup was broken off");
+      throw new CancelledException("the backup was aborted");
     }
   }
 }

@@ -33,7 +33,7 @@ final class FolderCheck {
   BackupReport run(Path dir) throws IOException {
     List<Span> spans;
     if (RestorePoint.areIn(dir)) {
-      spans = new ArrayList<>(Moments.hasEarlierBackups(dir) ? group(dir) : List.of());
+      spans = new ArrayList<>(RestorePoints.hasEarlierBackups(dir) ? group(dir) : List.of());
       spans.addAll(allGroups(dir));
     } else if (BackupManifest.isBackup(dir)) {
       spans = single(dir);
@@ -161,10 +161,10 @@ final class FolderCheck {
   }
 
   private List<Span> allGroups(Path folder) throws IOException {
-    Moments moments = new Moments(folder);
+    RestorePoints moments = new RestorePoints(folder);
     moments.damage().forEach(damage -> problem(folder, damage));
     if (moments.all().isEmpty()) {
-      problem(folder, Moments.file(folder) + " names no moment of all groups");
+      problem(folder, RestorePoints.file(folder) + " names no moment of all groups");
     }
     if (!moments.omitted().isEmpty()) {
       warnings.add(folder + " does not hold the groups without routes: " + moments.omitted());
@@ -191,7 +191,8 @@ final class FolderCheck {
     return spans;
   }
 
-  /* A moment from before the oldest backup was given up with the backups that were deleted. */
+  /* A restore point from before the oldest backup was given up with the backups that were
+   * deleted. */
   private boolean covers(Path group, List<Span> spans, long ts, boolean isNewest) {
     if (spans.stream().anyMatch(span -> span.first() <= ts && ts <= span.last())) {
       return true;

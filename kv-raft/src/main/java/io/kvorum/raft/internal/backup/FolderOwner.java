@@ -43,7 +43,7 @@ final class FolderOwner {
   }
 
   private static void checkGivenBack(Path folder) throws IOException {
-    if (!Moments.areSetAside(folder)) {
+    if (!RestorePoints.areSetAside(folder)) {
       String found = "holds backups of all groups of a store";
       throw neverSharded(folder).stream()
           .reduce((earlier, later) -> later)
@@ -98,7 +98,7 @@ final class FolderOwner {
               + CommitTimes.time(newest.commit().timestamp())
               + ". If this group has lost its data, restore it from there");
     } else if (isGivenBack(plan) && !plan.histories().isAssignedTo(writer)) {
-      throw unassigned(plan.folder(), writer, "was given back to a store of one group");
+      throw unassigned(plan.folder(), writer, "was given back to an unsharded store");
     } else if (owner.equals(writer)) {
       if (!owner.isNone() && !areOfOneLog(newest.commit(), state)) {
         throw refusal(plan.folder(), "holds commits that this group has lost or never had");
@@ -110,7 +110,7 @@ final class FolderOwner {
 
   private static boolean isGivenBack(RestorePlan plan) throws IOException {
     Path store = storeOf(plan.folder());
-    return plan.folder().equals(RestorePoint.ofFirst(store)) && Moments.areSetAside(store);
+    return plan.folder().equals(RestorePoint.ofFirst(store)) && RestorePoints.areSetAside(store);
   }
 
   private static void checkSuccessor(RestorePlan plan, HistoryName owner, Point writer)
@@ -118,7 +118,7 @@ final class FolderOwner {
     Path folder = plan.folder();
     HistoryName history = writer.history();
     String continued =
-        "is continued by a group that was restored or recovered at "
+        "is now used by a group that was restored or recovered at "
             + CommitTimes.time(owner.beginTs());
     if (history.isNone()
         || !plan.histories().points().stream().allMatch(point -> areOrdered(point, writer))) {
@@ -133,9 +133,9 @@ final class FolderOwner {
       throw unassigned(
           folder,
           history,
-          "belongs to a cluster that has gone on until "
+          "belongs to a cluster that was still writing to it at "
               + CommitTimes.time(kept)
-              + ", after this one was restored or recovered from it");
+              + ", after this cluster was restored or recovered from it");
     }
   }
 
@@ -161,7 +161,8 @@ final class FolderOwner {
     if (folder.equals(store)) {
       return own;
     } else if (folder.equals(RestorePoint.ofFirst(store))) {
-      return new Moments(store).all().stream().mapToLong(RestorePoint::ts).reduce(own, Math::max);
+      return new RestorePoints(store)
+          .all().stream().mapToLong(RestorePoint::ts).reduce(own, Math::max);
     }
     return points.get(points.size() - 1).history().beginTs();
   }
@@ -187,9 +188,9 @@ final class FolderOwner {
         BackupStorage.Lock backups = Folders.awaitLock(group, ticker)) {
       RestorePlan plan = new RestorePlan(group);
       if (isOfAll) {
-        assignFurther(store, plan, history, ticker);
+        assignAdditional(store, plan, history, ticker);
       }
-      if (isOfAll && Moments.hasEarlierBackups(store)) {
+      if (isOfAll && RestorePoints.hasEarlierBackups(store)) {
         assignKind(store, plan, history, ticker);
       }
       Assignment.write(group, plan.histories().assignedTo(history));
@@ -203,19 +204,20 @@ final class FolderOwner {
     try (BackupStorage.Lock log = Folders.awaitLock(LogFile.directory(store), ticker);
         BackupStorage.Lock backups = Folders.awaitLock(store, ticker)) {
       if (first.histories().last(history).isPresent()) {
-        Moments.setAside(store, false);
-      } else if (Moments.areSetAside(store)
+        RestorePoints.setAside(store, false);
+      } else if (RestorePoints.areSetAside(store)
           || neverSharded(store).stream().anyMatch(each -> each.id().equals(history))) {
         Assignment.write(store, new RestorePlan(store).histories().assignedTo(history));
-        Moments.setAside(store, true);
+        RestorePoints.setAside(store, true);
       }
     }
   }
 
-  /* Each further group goes back to the history that it had at the cluster's last moment. */
-  private static void assignFurther(Path store, RestorePlan first, UUID history, Ticker ticker)
+  /* Each additional group goes back to the history that it had at the cluster's last restore
+   * point. */
+  private static void assignAdditional(Path store, RestorePlan first, UUID history, Ticker ticker)
       throws IOException {
-    List<RestorePoint> moments = new Moments(store).all();
+    List<RestorePoint> moments = new RestorePoints(store).all();
     Set<Long> asked = new HashSet<>();
     RestorePoint last = null;
     for (int i = moments.size() - 1; i >= 0 && last == null; i--) {

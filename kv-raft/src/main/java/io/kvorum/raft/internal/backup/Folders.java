@@ -58,7 +58,7 @@ public final class Folders {
       for (Path group : groups(folder)) {
         RestorePlan plan = new RestorePlan(group);
         plan.backups().forEach(note -> backups.add(note.backup()));
-        plan.damaged().values().forEach(why -> LOG.warn("not listed: {}", why));
+        plan.damaged().values().forEach(why -> LOG.warn("skipped while listing backups: {}", why));
       }
       return backups;
     } catch (IOException e) {
@@ -68,7 +68,7 @@ public final class Folders {
 
   private static List<Path> groups(Path folder) throws IOException {
     List<Path> groups = new ArrayList<>(List.of(folder));
-    groups.addAll(RestorePoint.areIn(folder) ? Moments.folders(folder) : List.of());
+    groups.addAll(RestorePoint.areIn(folder) ? RestorePoints.folders(folder) : List.of());
     return groups;
   }
 
@@ -127,7 +127,7 @@ public final class Folders {
     try {
       return Pruning.run(folder, keep, since(olderThan, ticker), ticker);
     } catch (IOException e) {
-      throw new KvException(folder + " was not pruned to the end: " + DiskError.reason(e), e);
+      throw new KvException("pruning of " + folder + " did not finish: " + DiskError.reason(e), e);
     }
   }
 
@@ -142,28 +142,30 @@ public final class Folders {
     ArgumentChecks.notNull(folder, "folder");
     ArgumentChecks.notNull(history, "history");
     if (history.equals(HistoryName.NONE.id())) {
-      throw new InvalidArgumentException(history + " is not the id of a history");
+      throw new InvalidArgumentException(history + " is not a valid history id");
     }
     checkFolder(folder);
     try {
       FolderOwner.assign(folder, history, ticker);
     } catch (IOException e) {
-      throw new KvException(folder + " was not assigned: " + DiskError.reason(e), e);
+      throw new KvException(
+          "could not assign the backup folder " + folder + ": " + DiskError.reason(e), e);
     }
   }
 
   private static void checkFolder(Path folder) {
     if (!holdsBackups(folder) || BackupManifest.isBackup(folder)) {
-      throw new InvalidArgumentException(folder + " is no folder of backups");
+      throw new InvalidArgumentException(folder + " is not a backup folder");
     }
   }
 
   static void checkLimits(int keep, Duration olderThan) {
     ArgumentChecks.notNull(olderThan, "olderThan");
     if (keep < 1) {
-      throw new InvalidArgumentException("keep is " + keep + ", it must be 1 or more");
+      throw new InvalidArgumentException("keep is " + keep + ", but must be 1 or more");
     } else if (olderThan.isNegative()) {
-      throw new InvalidArgumentException("olderThan is " + olderThan + ", it must not be negative");
+      throw new InvalidArgumentException(
+          "olderThan is " + olderThan + ", but must not be negative");
     }
   }
 
@@ -177,7 +179,7 @@ public final class Folders {
         if (deadline.hasPassed()) {
           throw e;
         }
-        ticker.pause(POLL_NANOS, "while another writer held " + folder);
+        ticker.pause(POLL_NANOS, "while waiting for another writer to release " + folder);
       }
     }
   }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Copies the logs of all groups into one folder, and notes common moments. Thread-safe. */
+/** Copies the logs of all groups into one folder, and records restore points. Thread-safe. */
 public final class GroupsArchiver extends GroupsBackup {
 
   /** The groups of a store, as the process that archives them sees them. */
@@ -45,24 +45,24 @@ public final class GroupsArchiver extends GroupsBackup {
     Archivable first();
 
     /**
-     * The source of each further group with routes, by name. A source stays the same while it
+     * The source of each additional group with routes, by name. A source stays the same while it
      * works.
      */
     Map<String, Archivable> sources();
 
-    /** Whether this process knows of routes to further groups. Never blocks. */
-    default boolean hasFurtherGroups() {
+    /** Whether this process knows of routes to additional groups. Never blocks. */
+    default boolean hasAdditionalGroups() {
       return true;
     }
 
-    /** The names of all further groups that have a replica here, with routes or without. */
+    /** The names of all additional groups that have a replica here, with routes or without. */
     Set<String> hosted();
 
     /** The timeout of calls. */
     Duration timeout();
 
     /**
-     * Finds a moment of all groups.
+     * Finds a restore point of all groups.
      *
      * @throws KvException if there is none now
      */
@@ -140,8 +140,8 @@ public final class GroupsArchiver extends GroupsBackup {
   }
 
   /**
-   * Brings the folder to a moment that is later than this call, durably on return. Takes a full
-   * backup once a day.
+   * Brings the folder to a restore point that is later than this call, durably on return. Takes a
+   * full backup once a day.
    */
   public static Instant once(String node, Groups groups, Path folder, Scheduler scheduler) {
     FolderOwner.checkKind(folder, true);
@@ -205,24 +205,28 @@ public final class GroupsArchiver extends GroupsBackup {
         if (!isClosing()) {
           tell(e);
         }
-        // The other groups continue: only the moment waits for a failing group.
+        // The other groups continue: only the restore point waits for a failing group.
         kept.values().removeIf(LogArchiver::isClosed);
         pause = AGAIN_MILLIS;
       }
     }
-    noteLastMoment();
+    recordLastPoint();
     letGo();
   }
 
-  /* Without a last moment, the commits since the previous moment would be archived but not
-   * restorable. */
-  private void noteLastMoment() {
+  /* Without a last restore point, the commits since the previous restore point would be archived
+   * but not restorable. */
+  private void recordLastPoint() {
     if (reached != null) {
       Deadline deadline = scheduler.deadline(LAST_MOMENT);
       try {
         reached =
-            noteMoment(() -> deadline, deadline::hasPassed)
-                .orElseThrow(() -> new UnavailableException("a new group was not kept yet", null));
+            recordPoint(() -> deadline, deadline::hasPassed)
+                .orElseThrow(
+                    () ->
+                        new UnavailableException(
+                            "cannot record a restore point: a new group has not been backed up yet",
+                            null));
         problem = null;
       } catch (IOException | RuntimeException e) {
         tell(e);
@@ -236,7 +240,11 @@ public final class GroupsArchiver extends GroupsBackup {
 
   private void tell(Exception e) {
     if (problem == null) {
-      LOG.warn("{}: the groups are not kept in {}: {}", node, folder, DiskError.reason(e));
+      LOG.warn(
+          "{}: the backup of the sharded store to {} is failing: {}",
+          node,
+          folder,
+          DiskError.reason(e));
     }
     problem = failed(e);
   }
@@ -244,10 +252,13 @@ public final class GroupsArchiver extends GroupsBackup {
   private KvException failed(Exception e) {
     return e instanceof KvException known
         ? known
-        : new KvException("the groups are not kept in " + folder + ": " + DiskError.reason(e), e);
+        : new KvException(
+            "the backup of the sharded store to " + folder + " is failing: " + DiskError.reason(e),
+            e);
   }
 
-  /* A group that has received keys since the last pass must be archived before the moment. */
+  /* A group that has received keys since the last pass must be archived before the restore
+   * point. */
   private Instant follow() throws IOException {
     if (!isKindChecked) {
       FolderOwner.checkKind(folder, true);
@@ -268,7 +279,7 @@ public final class GroupsArchiver extends GroupsBackup {
       next.keySet().forEach(name -> keepGroup(name, RestorePoint.of(folder, name)));
       next.keySet().forEach(name -> await(name, LogPosition.NONE, this::isClosing));
       Optional<Instant> noted =
-          noteMoment(() -> scheduler.deadline(groups.timeout()), this::isClosing);
+          recordPoint(() -> scheduler.deadline(groups.timeout()), this::isClosing);
       if (noted.isPresent()) {
         return noted.get();
       }
@@ -288,14 +299,14 @@ public final class GroupsArchiver extends GroupsBackup {
       if (applied.timestamp() >= ts) {
         return applied.position();
       } else if (deadline.hasPassed()) {
-        throw new UnavailableException("a replica has not come to the moment of all groups", null);
+        throw new UnavailableException("a replica did not reach the restore point in time", null);
       }
-      scheduler.pause(POLL_NANOS, "while the groups were kept");
+      scheduler.pause(POLL_NANOS, "while backing up the groups");
     }
   }
 
-  /* Empty if the moment has a group that is not archived yet. */
-  private Optional<Instant> noteMoment(Supplier<Deadline> deadline, Cancellation cancel)
+  /* Empty if the restore point has a group that is not archived yet. */
+  private Optional<Instant> recordPoint(Supplier<Deadline> deadline, Cancellation cancel)
       throws IOException {
     for (int tries = 0; tries < MOMENT_TRIES; tries++) {
       Instant now = scheduler.now();
@@ -310,7 +321,10 @@ public final class GroupsArchiver extends GroupsBackup {
         return Optional.of(CommitTimes.time(moment.ts()));
       }
     }
-    throw new UnavailableException("each moment of all groups fell into a gap of a kept log", null);
+    throw new UnavailableException(
+        "cannot record a restore point: on every attempt, a group's archived log had a"
+            + " gap at that time",
+        null);
   }
 
   /* False if the group was copied anew after the timestamp, which may then lie in a gap. */
@@ -325,8 +339,8 @@ public final class GroupsArchiver extends GroupsBackup {
     try {
       boolean mayPage =
           groups.first() instanceof Backups own
-              && own.source().featureLevel() >= Moments.PAGES_LEVEL;
-      Moments.add(folder, moment, omitted, mayPage, scheduler);
+              && own.source().featureLevel() >= RestorePoints.PAGES_LEVEL;
+      RestorePoints.add(folder, moment, omitted, mayPage, scheduler);
     } finally {
       progress.pause();
     }
@@ -337,8 +351,8 @@ public final class GroupsArchiver extends GroupsBackup {
     found.removeAll(moment.groups());
     if (!omitted.containsAll(found)) {
       LOG.warn(
-          "{}: the groups {} have no routes, and are not kept in {}; back up each into a folder"
-              + " of its own",
+          "{}: the groups {} have no routes, so they are not included in the backups in"
+              + " {}; back up each into a folder of its own",
           node,
           found,
           folder);
@@ -366,9 +380,9 @@ public final class GroupsArchiver extends GroupsBackup {
     if (failure.isPresent()) {
       throw failure.get();
     } else if (hasEnded) {
-      throw new UnavailableException("the backup ended before a group was kept", null);
+      throw new UnavailableException("the backup stopped before all groups were backed up", null);
     }
-    ticker.pause(POLL_NANOS, "while the groups were kept");
+    ticker.pause(POLL_NANOS, "while backing up the groups");
   }
 
   private void letGo() {
@@ -383,7 +397,7 @@ public final class GroupsArchiver extends GroupsBackup {
       return closing.await(millis, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new UnavailableException("interrupted while the groups were kept", e);
+      throw new UnavailableException("interrupted while backing up the groups", e);
     }
   }
 

@@ -183,7 +183,7 @@ public final class LogArchiver extends ContinuousBackup {
       try {
         follow();
         if (problem != null) {
-          LOG.info("{}: commits are kept in {} again", replica, folder);
+          LOG.info("{}: log archiving to {} has resumed", replica, folder);
           problem = null;
         }
       } catch (IOException | RuntimeException e) {
@@ -246,8 +246,8 @@ public final class LogArchiver extends ContinuousBackup {
       LogReplay.Entry entry = source.entry(current.last().index() + 1);
       if (entry == null || !isKept(entry, current)) {
         LOG.warn(
-            "{}: the entry after {}, or its large value, is gone before it was kept in {}: a new"
-                + " backup of everything begins",
+            "{}: the log entry after {} (or its large value) was deleted before it could"
+                + " be archived in {}; starting a new full backup",
             replica,
             current.last(),
             folder);
@@ -287,7 +287,7 @@ public final class LogArchiver extends ContinuousBackup {
   private void checkInPlace(ArchiveWriter current) throws IOException {
     if (!current.isInPlace()) {
       reached = LogPosition.NONE;
-      throw new IOException("its files were deleted, cut or replaced");
+      throw new IOException("its files were deleted, truncated or replaced");
     }
   }
 
@@ -309,7 +309,10 @@ public final class LogArchiver extends ContinuousBackup {
         if (lost.isEmpty()) {
           return current;
         }
-        LOG.warn("{}: {} was deleted, and the kept commits need it", replica, lost.get());
+        LOG.warn(
+            "{}: {} was deleted, but is needed to restore the archived commits",
+            replica,
+            lost.get());
         reached = LogPosition.NONE;
         hasLostFile = true;
       }
@@ -358,7 +361,8 @@ public final class LogArchiver extends ContinuousBackup {
             plan.runs().stream().filter(isOwn).map(run -> run.end().position()))
         .anyMatch(end -> Positions.isBehind(applied, end))) {
       throw new UnavailableException(
-          "replica " + replica + " has not caught up with the commits in " + folder + " yet", null);
+          "replica " + replica + " has not yet caught up with the commits archived in " + folder,
+          null);
     }
     return beginAnew();
   }
@@ -419,12 +423,13 @@ public final class LogArchiver extends ContinuousBackup {
 
   private void tell(Exception e) {
     if (problem == null && !(e instanceof CancelledException)) {
-      LOG.warn("{}: commits are not kept in {}: {}", replica, folder, DiskError.reason(e));
+      LOG.warn("{}: cannot archive commits in {}: {}", replica, folder, DiskError.reason(e));
     }
     problem =
         e instanceof KvException known
             ? known
-            : new KvException("commits are not kept in " + folder + ": " + DiskError.reason(e), e);
+            : new KvException(
+                "cannot archive commits in " + folder + ": " + DiskError.reason(e), e);
   }
 
   private void letGo() {

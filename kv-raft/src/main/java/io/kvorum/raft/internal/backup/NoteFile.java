@@ -33,7 +33,7 @@ record NoteFile(Path path, String head) {
     }
     String body = text.substring(0, text.lastIndexOf('\n', text.length() - 2) + 1);
     if (body.isEmpty() || !text.equals(body + checksum(body) + "\n")) {
-      throw new StoreCorruptException(path + " was cut or changed", null);
+      throw new StoreCorruptException(path + " was truncated or modified", null);
     } else if (!body.startsWith(head + "\n")) {
       throw laterFormat(path);
     }
@@ -65,7 +65,7 @@ record NoteFile(Path path, String head) {
   static String[] words(String line, int count) {
     String[] words = line.split(" ", count);
     if (words.length != count) {
-      throw new IllegalArgumentException("a line has fewer than " + count + " words");
+      throw new IllegalArgumentException("a line has fewer than " + count + " fields");
     }
     return words;
   }
@@ -80,7 +80,7 @@ record NoteFile(Path path, String head) {
     return new StoreFailedException(
         file
             + " has a format that this release of Kvorum does not know; use the release that"
-            + " has written it, or a later one",
+            + " wrote it, or a later one",
         null);
   }
 }

@@ -51,8 +51,8 @@ final class Progress {
                     + " has made no progress for "
                     + limit.toSeconds()
                     + (BackupStorage.isBucket(folder)
-                        ? " s; its server may hang"
-                        : " s; its disk may hang"),
+                        ? " s; its server may be unresponsive"
+                        : " s; its disk may be unresponsive"),
                 null))
         : Optional.empty();
   }

@@ -30,23 +30,23 @@ final class Pruning {
 
   private Pruning() {}
 
-  /** Whether there may be a backup to delete. Reads neither the log nor the moments. */
+  /** Whether there may be a backup to delete. Reads neither the log nor the restore points. */
   static boolean isDue(Path folder, int keep, long since) throws IOException {
     RestorePlan plan = new RestorePlan(folder);
     if (!holdsAll(folder)) {
       int first = firstKept(plan, keep, since);
       return first > 0 || (first == 0 && !plan.damaged().isEmpty());
     }
-    for (Path group : Moments.folders(folder)) {
+    for (Path group : RestorePoints.folders(folder)) {
       if (isDue(group, keep, since)) {
         return true;
       }
     }
-    return Moments.hasEarlierBackups(folder) && endsBy(plan, since);
+    return RestorePoints.hasEarlierBackups(folder) && endsBy(plan, since);
   }
 
   private static boolean holdsAll(Path folder) throws IOException {
-    return RestorePoint.areIn(folder) && !Moments.areSetAside(folder);
+    return RestorePoint.areIn(folder) && !RestorePoints.areSetAside(folder);
   }
 
   private static boolean endsBy(RestorePlan plan, long ts) {
@@ -54,46 +54,48 @@ final class Pruning {
   }
 
   /**
-   * Keeps the given number of backups, and each moment since a timestamp. Returns the deleted
-   * backups.
+   * Keeps the given number of backups, and each point in time since a timestamp. Returns the
+   * deleted backups.
    */
   static List<Path> run(Path folder, int keep, long since, Ticker ticker) throws IOException {
     if (holdsAll(folder)) {
       return ofAllGroups(folder, keep, since, ticker);
     }
     List<Path> deleted = new ArrayList<>(ofGroup(folder, keep, since, ticker));
-    if (Moments.areSetAside(folder)) {
+    if (RestorePoints.areSetAside(folder)) {
       deleted.addAll(deleteSetAside(folder, since, ticker));
     }
     return deleted;
   }
 
-  /* The groups of a copy go once its last moment is older than the oldest backup that stays. */
+  /* The groups of a copy go once its last restore point is older than the oldest backup that
+   * stays. */
   private static List<Path> deleteSetAside(Path folder, long since, Ticker ticker)
       throws IOException {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
-      long last = Moments.newestTimestamp(folder);
+      long last = RestorePoints.newestTimestamp(folder);
       List<BackupManifest> kept = new RestorePlan(folder).current();
       List<Path> backups = new ArrayList<>();
-      if (Moments.areSetAside(folder)
+      if (RestorePoints.areSetAside(folder)
           && last <= since
           && !kept.isEmpty()
           && last < kept.get(0).timestamp()) {
-        for (Path group : Moments.folders(folder)) {
+        for (Path group : RestorePoints.folders(folder)) {
           backups.addAll(BackupListing.backups(group));
         }
-        Moments.deleteSetAside(folder);
+        RestorePoints.deleteSetAside(folder);
       }
       return backups;
     }
   }
 
   /**
-   * Prunes each group as far as the moments since a timestamp allow. Returns the deleted backups.
+   * Prunes each group as far as the restore points since a timestamp allow. Returns the deleted
+   * backups.
    */
   private static List<Path> ofAllGroups(Path folder, int keep, long since, Ticker ticker)
       throws IOException {
-    Moments moments = new Moments(folder);
+    RestorePoints moments = new RestorePoints(folder);
     RestorePoint unused = moments.newest(MvccStore.LATEST); // refuses a folder whose end is lost
     Map<Path, Long> needed = new HashMap<>();
     for (RestorePoint moment : moments.all()) {
@@ -104,7 +106,7 @@ final class Pruning {
     }
     List<Path> deleted = new ArrayList<>();
     Map<Path, Long> oldest = new HashMap<>();
-    for (Path group : Moments.folders(folder)) {
+    for (Path group : RestorePoints.folders(folder)) {
       deleted.addAll(ofGroup(group, keep, needed.getOrDefault(group, since), ticker));
       new RestorePlan(group)
           .backups().stream()
@@ -113,14 +115,14 @@ final class Pruning {
               .ifPresent(ts -> oldest.put(group, Math.min(ts, needed.getOrDefault(group, ts))));
     }
     RestorePlan first = new RestorePlan(RestorePoint.ofFirst(folder));
-    if (Moments.hasEarlierBackups(folder)
+    if (RestorePoints.hasEarlierBackups(folder)
         && moments.all().get(0).ts() <= since
         && endsBy(new RestorePlan(folder), since)
         && first.backups().size() >= keep
         && areSound(folder, moments.newest(since))) {
       deleted.addAll(deleteEarlier(folder, ticker));
     }
-    Moments.retain(
+    RestorePoints.retain(
         folder,
         moment ->
             moment.timestamps(folder).entrySet().stream()

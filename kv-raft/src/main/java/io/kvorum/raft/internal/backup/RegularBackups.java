@@ -142,7 +142,7 @@ final class RegularBackups {
   }
 
   private void tell(RuntimeException e) {
-    String what = "no backup of everything was added to " + folder + ": " + DiskError.reason(e);
+    String what = "could not write a full backup to " + folder + ": " + DiskError.reason(e);
     if (problem == null || isCostly(e)) {
       LOG.warn("{}: {}", replica, what);
     }
@@ -160,7 +160,7 @@ final class RegularBackups {
       try {
         last.join();
       } catch (InterruptedException e) {
-        throw new IllegalStateException("nobody interrupts this thread", e);
+        throw new IllegalStateException("the backup thread was interrupted unexpectedly", e);
       }
       isBrokenOff = false;
     }

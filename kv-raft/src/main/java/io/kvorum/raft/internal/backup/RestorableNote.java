@@ -56,7 +56,7 @@ final class RestorableNote {
     try {
       Files.writeString(file, time + "\n");
     } catch (IOException e) {
-      LOG.debug("{} was not written", file, e);
+      LOG.debug("could not write {}", file, e);
     }
   }
 }

@@ -31,13 +31,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which backup and which log files of a folder restore a moment. Restore, check, prune and
- * the writers all follow this plan. One thread.
+ * Decides which backup and which log files of a folder restore a point in time. Restore, check,
+ * prune and the writers all follow this plan. One thread.
  *
- * <p>Invariants: (1) a moment is restored from the last sound backup, in the order of histories and
- * timestamps, that is not after it, and not of a later history than the one that has kept the
- * moment. (2) Commits that end before the moment restore it only if the folder knows of no later
- * commits.
+ * <p>Invariants: (1) a point in time is restored from the last sound backup, in the order of
+ * histories and timestamps, that is not after it, and not of a later history than the one that has
+ * kept the point in time. (2) Commits that end before the point in time restore it only if the
+ * folder knows of no later commits.
  */
 public final class RestorePlan {
 
@@ -241,7 +241,7 @@ public final class RestorePlan {
     return false;
   }
 
-  /** The backup from which a moment is restored, among those that pass a check. */
+  /** The backup from which a point in time is restored, among those that pass a check. */
   public Optional<BackupManifest> base(long ts, Consumer<BackupManifest> check) throws IOException {
     Optional<HistoryName> keeper = ts == MvccStore.LATEST ? Optional.empty() : keptBy(ts);
     List<BackupManifest> candidates = keeper.map(this::upTo).orElseGet(this::current);
@@ -259,11 +259,11 @@ public final class RestorePlan {
   }
 
   /**
-   * The history that has kept a moment; empty for a moment after all that is kept. One history
-   * keeps commits at a time. Runs overlap only because a new owner's first backup has the timestamp
-   * of its last commit, which may be old; so the run that ends first has the commits of that time.
-   * A backup has its own timestamp unless a kept commit of another history has it too: the backup
-   * can still be restored by its path, and the commit in no other way.
+   * The history that has kept a point in time; empty for a point in time after all that is kept.
+   * One history keeps commits at a time. Runs overlap only because a new owner's first backup has
+   * the timestamp of its last commit, which may be old; so the run that ends first has the commits
+   * of that time. A backup has its own timestamp unless a kept commit of another history has it
+   * too: the backup can still be restored by its path, and the commit in no other way.
    */
   Optional<HistoryName> keptBy(long ts) throws IOException {
     Optional<HistoryName> ofBackup =

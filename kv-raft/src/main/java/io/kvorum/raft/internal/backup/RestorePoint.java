@@ -19,7 +19,7 @@ import java.util.TreeSet;
  *
  * @param ts the timestamp up to which each group is restored
  * @param firstTs the timestamp for the first group of the nodes, which holds the routes
- * @param groups names of the further groups that had routes
+ * @param groups names of the additional groups that had routes
  */
 public record RestorePoint(long ts, long firstTs, SortedSet<String> groups) {
 
@@ -29,7 +29,8 @@ public record RestorePoint(long ts, long firstTs, SortedSet<String> groups) {
 
   /** Whether a folder holds backups of all groups of a store. */
   public static boolean areIn(Path folder) {
-    return Files.exists(Moments.file(folder)) || Files.exists(Moments.note(folder).path());
+    return Files.exists(RestorePoints.file(folder))
+        || Files.exists(RestorePoints.note(folder).path());
   }
 
   /** Where the backups of the first group are. */
@@ -43,29 +44,29 @@ public record RestorePoint(long ts, long firstTs, SortedSet<String> groups) {
   }
 
   /**
-   * The newest moment of a folder at or before a timestamp.
+   * The newest restore point of a folder at or before a timestamp.
    *
    * @throws InvalidArgumentException if there is none
-   * @throws StoreCorruptException if the file that lists the moments was changed
+   * @throws StoreCorruptException if the file that lists the restore points was changed
    */
   public static RestorePoint newest(Path folder, long upTo) throws IOException {
-    return new Moments(folder).newest(upTo);
+    return new RestorePoints(folder).newest(upTo);
   }
 
   /** Whether a restore to a timestamp takes all groups, and not backups from before the routes. */
   public static boolean restoresAll(Path folder, long upTo) throws IOException {
     if (!areIn(folder)) {
       return false;
-    } else if (!Moments.hasEarlierBackups(folder)) {
+    } else if (!RestorePoints.hasEarlierBackups(folder)) {
       return true;
     } else if (upTo == MvccStore.LATEST) {
-      return !Moments.areSetAside(folder);
+      return !RestorePoints.areSetAside(folder);
     }
-    List<RestorePoint> moments = new Moments(folder).all();
+    List<RestorePoint> moments = new RestorePoints(folder).all();
     if (moments.stream().anyMatch(moment -> CommitTimes.names(upTo, moment.ts()))) {
       return true;
     } else if (moments.stream().allMatch(moment -> moment.ts() < upTo)
-        && Moments.areSetAside(folder)) {
+        && RestorePoints.areSetAside(folder)) {
       return false;
     }
     RestorePlan ofOne = new RestorePlan(folder);

@@ -64,7 +64,7 @@
  * and positions.
  *
  * <p>A folder of a store over several groups holds a folder as above for each group, and the
- * moments to which all can be restored together:
+ * restore points to which all can be restored together:
  *
  * <pre>
  *   first/          of the first group of the nodes, which holds the routes
@@ -81,16 +81,16 @@
  * </pre>
  *
  * {@code crc} is the CRC32C of the line up to itself, in hexadecimal. The last line may end early:
- * there its writer was stopped. Each moment is a cut, see {@code
+ * there its writer was stopped. Each restore point is a cut, see {@code
  * io.kvorum.raft.internal.cluster.shard}: every transaction that was decided before the cut is
  * committed in all groups, and no group commits at or below it later. So a transaction that is
  * still prepared there was never decided, and a restore aborts it. A keeper whose store gets routes
  * goes on in the same folder; the earlier backups stay at its top, and restore the times up to
- * their {@code END}. Until a moment after the timestamp in {@code UNSHARDED} is noted, the backups
- * at the top are the current ones again.
+ * their {@code END}. Until a restore point after the timestamp in {@code UNSHARDED} is noted, the
+ * backups at the top are the current ones again.
  *
  * <p>Pages are written in a bucket, from feature level 4 on. Each page, and {@code MOMENTS}, begins
- * with a moment of the page before it. A repeated moment counts once.
+ * with a restore point of the page before it. A repeated restore point counts once.
  *
  * <p>A backup as a stream is a snapshot stream, see {@code io.kvorum.store.snapshot}. If the store
  * refers to bytes of large values, they come first:
@@ -104,7 +104,7 @@
  * The last backup that is not above the timestamp is installed, leaving out histories after the one
  * that has kept this timestamp. The commands of the log files after that backup are then applied as
  * on a replica, up to the timestamp. The same entries on the same content give the same bytes
- * (invariant T3 of {@link io.kvorum.fsm.interpret}), so the result is the state of that moment.
+ * (invariant T3 of {@link io.kvorum.fsm.interpret}), so the result is the state at that time.
  *
  * <p><b>What is not in a backup</b>: the members of the group, the promises between replicas, and
  * the node-local stores. The restored directory is that of a group of one, which other replicas

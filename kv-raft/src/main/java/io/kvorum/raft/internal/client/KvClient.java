@@ -399,7 +399,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
       return deletes.isEmpty() ? highest : later(highest, commit(deletes.take(), deadline));
     } catch (KvException e) {
       throw new OutcomeUnknownException(
-          "some keys with the prefix were deleted, and others were not; delete it again: "
+          "only some of the keys with the prefix were deleted; repeat the delete: "
               + e.getMessage(),
           e);
     }
@@ -472,7 +472,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
         throw e;
       } else if (whole == null || unchangedSince != null) {
         throw new UnavailableException(
-            "the key has moved to another group while the value was sent; send it again", e);
+            "the key moved to another group while its value was being uploaded; write it again", e);
       }
       return router.call(
           deadline(),
@@ -835,7 +835,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
   private static int oneMore(int limit) {
     if (limit < 1 || limit == Integer.MAX_VALUE) {
       throw new InvalidArgumentException(
-          "a page's limit is " + limit + ", allowed are 1 to " + (Integer.MAX_VALUE - 1));
+          "a page's limit is " + limit + ", but must be between 1 and " + (Integer.MAX_VALUE - 1));
     }
     return limit + 1;
   }
@@ -867,9 +867,9 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
       throw new InvalidArgumentException(
           "progressEvery is "
               + progressEvery
-              + ", allowed are "
+              + ", but must be between "
               + SHORTEST_PROGRESS
-              + " to "
+              + " and "
               + LONGEST_PROGRESS);
     }
     return router.routes().watch(range, afterTs, progressEvery);

@@ -25,10 +25,10 @@ import java.util.concurrent.Flow;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The routes of a store that is not spread: one group holds the one range of all keys. */
+/** The routes of a store that is not sharded: one group holds the one range of all keys. */
 public final class OneRange implements Routing, Routing.Target, RouteSource {
 
-  /** The name of that group. It keeps the name when the store is spread. */
+  /** The name of that group. It keeps the name when the store is sharded. */
   public static final String FIRST = "(first)";
 
   private final GroupClient group;
@@ -119,7 +119,7 @@ public final class OneRange implements Routing, Routing.Target, RouteSource {
         : way.apply(deadline);
   }
 
-  /* A client asks for the level anyway, and the answer tells whether the store is spread. */
+  /* A client asks for the level anyway, and the answer tells whether the store is sharded. */
   @Override
   public void checkOwns(byte[] key, Deadline deadline) {
     if (!group.isLocal()) {

@@ -22,7 +22,7 @@ public interface RouteSource {
 
   /**
    * Whether this process has heard that a version is over, although its groups would still answer
-   * reads by it. The first group does so after it has been spread.
+   * reads by it. The first group does so after it has been sharded.
    */
   default boolean isOutdated(Routing used) {
     return false;

@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * process knows, and is made again if that version was too old. A group's log refuses a write of
  * keys that it does not hold, and a group that has routes refuses such a read.
  *
- * A store that is not spread has one range, and its reads ask the group for no such check. The group gets
- * its routes in its own log, before any key leaves it. So these reads count if the store is still not spread afterwards.
+ * A store that is not sharded has one range, and its reads ask the group for no such check. The
+ * group gets its routes in its own log, before any key leaves it. So these reads count if the store
+ * is still not sharded afterwards.
  */
 /** Sends the calls of one store to the groups that hold their keys. Thread-safe. */
 public final class Router implements TimestampSource {
@@ -95,8 +96,8 @@ public final class Router implements TimestampSource {
   /**
    * A router that follows the catalog in this group.
    *
-   * @param isSameStore false if only further groups hold the keys, so that this group stays a store
-   *     of its own
+   * @param isSameStore false if only additional groups hold the keys, so that this group stays a
+   *     store of its own
    */
   public Router following(RouteSource catalog, boolean isSameStore) {
     return new Router(this, catalog, isSameStore ? storeId : storeId.sharded());

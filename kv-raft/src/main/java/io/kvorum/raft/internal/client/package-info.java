@@ -2,7 +2,7 @@
 /**
  * The one client. {@link io.kvorum.raft.internal.client.KvClient} checks, times, routes and retries
  * each call. Its {@link io.kvorum.raft.internal.client.Router} goes by one range until the store is
- * spread, and by the catalog from then on. A {@link
+ * sharded, and by the catalog from then on. A {@link
  * io.kvorum.raft.internal.client.group.GroupClient} reaches a group through a replica of this node,
  * or over the network.
  */

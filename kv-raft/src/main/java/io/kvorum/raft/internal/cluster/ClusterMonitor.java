@@ -5,7 +5,7 @@ import io.kvorum.raft.internal.cluster.placement.Layout;
 import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
 import io.kvorum.raft.internal.cluster.placement.PlacementPlan;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
-import io.kvorum.raft.internal.group.health.FurtherGroups;
+import io.kvorum.raft.internal.group.health.AdditionalGroups;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
  * Reports the status of this node, and polls the status of all nodes. Thread-safe; the reconciler's
  * thread makes all changes.
  */
-public final class ClusterMonitor implements FurtherGroups {
+public final class ClusterMonitor implements AdditionalGroups {
 
   /** The timeout of a poll that is repeated. */
   private static final long POLL_MILLIS = 2_000;
@@ -87,11 +87,12 @@ public final class ClusterMonitor implements FurtherGroups {
   @Override
   public Optional<String> behind() {
     if (!hasHeardEnough && !heard.containsAll(members().keySet())) {
-      return Optional.of("the node is asking the others for its further groups");
+      return Optional.of("the node is discovering its additional groups from the other nodes");
     } else if (isNew) {
-      return Optional.of("the node is new, and waits until no silent voter is left to replace");
+      return Optional.of(
+          "the node is new, and is waiting until all unreachable voters have been replaced");
     }
-    return replicas.further().values().stream()
+    return replicas.additional().values().stream()
         .filter(hosted -> !hosted.isRemoved() && !isMoving(hosted))
         .flatMap(
             hosted -> hosted.behind().map(why -> "group " + hosted.name() + ": " + why).stream())
@@ -119,7 +120,7 @@ public final class ClusterMonitor implements FurtherGroups {
     startFailures.forEach(
         (name, why) ->
             status.putGroups(name, ReplicaStatusProto.newBuilder().setFailure(why).build()));
-    replicas.further().forEach((name, hosted) -> status.putGroups(name, describe(hosted)));
+    replicas.additional().forEach((name, hosted) -> status.putGroups(name, describe(hosted)));
   }
 
   private ReplicaStatusProto describe(HostedReplica hosted) {

@@ -34,7 +34,7 @@ public final class ClusterView {
   private static final ReplicaStatusProto NO_REPLICA = ReplicaStatusProto.getDefaultInstance();
 
   /**
-   * The voters of a further group, as one of its replicas knows them.
+   * The voters of an additional group, as one of its replicas knows them.
    *
    * @param index of the log entry that names them
    * @param members the address of each voter, by name
@@ -223,7 +223,7 @@ public final class ClusterView {
     return newest;
   }
 
-  /** The further groups that count a node as a member, in the order of their names. */
+  /** The additional groups that count a node as a member, in the order of their names. */
   List<Configuration> groupsOf(String node) {
     return configurations.keySet().stream()
         .flatMap(group -> named(group).stream())
@@ -268,9 +268,9 @@ public final class ClusterView {
   }
 
   /**
-   * The configuration of a further group: that of its leader, or else the newest. A node that was
-   * away may bring a group of its own with the name of a placed group. That group does not count
-   * while the placed group may exist.
+   * The configuration of an additional group: that of its leader, or else the newest. A node that
+   * was away may bring a group of its own with the name of a placed group. That group does not
+   * count while the placed group may exist.
    */
   Optional<Configuration> configuration(String name) {
     Set<String> placed = placed(name).getVotersMap().keySet();
@@ -294,7 +294,7 @@ public final class ClusterView {
                     .orElse(newest));
   }
 
-  /** The voters of a further group, as its replicas report them or else as the catalog does. */
+  /** The voters of an additional group, as its replicas report them or else as the catalog does. */
   Map<String, String> voters(String name) {
     return configuration(name)
         .<Map<String, String>>map(Configuration::members)
@@ -338,7 +338,7 @@ public final class ClusterView {
 
   // ---- groups ----------------------------------------------------------------------------------
 
-  /** The first group, then the further groups in the order of their names. */
+  /** The first group, then the additional groups in the order of their names. */
   public List<Layout.Group> groups() {
     return Stream.concat(Stream.of(Layout.FIRST), names().stream()).map(this::group).toList();
   }
@@ -354,7 +354,7 @@ public final class ClusterView {
     return List.copyOf(unseen);
   }
 
-  /** A further group, or {@link Layout#FIRST}. */
+  /** An additional group, or {@link Layout#FIRST}. */
   Layout.Group group(String name) {
     return group(name, Layout.Faults.NONE);
   }
@@ -391,17 +391,17 @@ public final class ClusterView {
     return nodes.stream().filter(test).collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** The layout of these further groups, in which each silent node counts as lost. */
-  Layout layout(Collection<String> further) {
+  /** The layout of these additional groups, in which each silent node counts as lost. */
+  Layout layout(Collection<String> additional) {
     return layout(
-        further,
+        additional,
         node -> hasAnswered(node) ? Layout.Presence.UP : Layout.Presence.LOST,
         group -> Layout.Faults.NONE);
   }
 
   /** The input of the plan, with what earlier views have shown. */
   Layout layout(
-      Collection<String> further,
+      Collection<String> additional,
       Function<String, Layout.Presence> presence,
       Function<String, Layout.Faults> faults) {
     Map<String, Layout.Node> nodes = new TreeMap<>();
@@ -419,7 +419,7 @@ public final class ClusterView {
         own.getReplicas(),
         nodes,
         group(Layout.FIRST, faults.apply(Layout.FIRST)),
-        further.stream().map(name -> group(name, faults.apply(name))).toList());
+        additional.stream().map(name -> group(name, faults.apply(name))).toList());
   }
 
   /**

@@ -61,7 +61,8 @@ public final class PlacementControl {
           deadline,
           "group "
               + name
-              + " was not created, because a node is silent or too few nodes can take a replica");
+              + " was not created, because a node is unreachable or too few nodes can take a"
+              + " replica");
     }
     while (!monitor.poll().group(name).hasQuorum()) {
       pause(deadline, "group " + name + " has no leader yet");
@@ -155,7 +156,12 @@ public final class PlacementControl {
   public void setRepairDelay(Duration delay) {
     if (delay.compareTo(MIN_DELAY) < 0 || delay.compareTo(MAX_DELAY) > 0) {
       throw new InvalidArgumentException(
-          "the repair delay is " + delay + ", allowed are " + MIN_DELAY + " to " + MAX_DELAY);
+          "the repair delay is "
+              + delay
+              + ", but the values allowed are "
+              + MIN_DELAY
+              + " to "
+              + MAX_DELAY);
     }
     change(next -> next.setRepairMillis(delay.toMillis()));
   }
@@ -189,7 +195,7 @@ public final class PlacementControl {
     }
   }
 
-  /* A further group may still count a node that the first group does not. */
+  /* An additional group may still count a node that the first group does not. */
   private void checkNode(String node) {
     if (!node.equals(context.id())
         && !first.handle().members().known().containsKey(node)
@@ -202,7 +208,10 @@ public final class PlacementControl {
     first.state().lifecycle().check();
     if (context.settings().replicas() == 0) {
       throw new InvalidArgumentException(
-          "node " + context.id() + " places no replicas: start all nodes with replicas(count)");
+          "node "
+              + context.id()
+              + " places no replicas because automatic placement is off: start all nodes with"
+              + " replicas(count)");
     }
   }
 
@@ -225,7 +234,10 @@ public final class PlacementControl {
         }
         return next;
       } catch (WriteConflictException e) {
-        pause(deadline, "the catalog of placement is changed by others all the time");
+        pause(
+            deadline,
+            "could not update the placement catalog because of repeated concurrent"
+                + " changes; try again");
       }
     }
   }
@@ -233,7 +245,8 @@ public final class PlacementControl {
   private void pause(Deadline deadline, String why) {
     context
         .scheduler()
-        .pause(Math.min(POLL_NANOS, deadline.remainingNanos()), "while replicas were placed");
+        .pause(
+            Math.min(POLL_NANOS, deadline.remainingNanos()), "while waiting for replica placement");
     if (deadline.hasPassed()) {
       throw new UnavailableException(why, null);
     }

@@ -53,7 +53,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which replicas of further groups this node starts and deletes, and has the leaders of
+ * Decides which replicas of additional groups this node starts and deletes, and has the leaders of
  * groups take steps. Calls by hand run in the caller's thread. All other work runs in rounds, one
  * at a time. A round begins with a new view, so any step may fail or be cut short. Thread-safe.
  */
@@ -142,7 +142,7 @@ public final class Reconciler {
       return;
     }
     try {
-      attempt("following the routes", this::followRoutes);
+      attempt("applying route changes", this::followRoutes);
       attempt("planning", this::reconcile);
     } finally {
       long pause = isPlaced() ? context.settings().electionMin().toNanos() / 2 : SLOWEST_NANOS;
@@ -185,7 +185,7 @@ public final class Reconciler {
       }
     }
     // The catalog says nothing about replicas that start after it was read.
-    Map<String, HostedReplica> before = Map.copyOf(replicas.further());
+    Map<String, HostedReplica> before = Map.copyOf(replicas.additional());
     ClusterView view =
         monitor.poll(plans || follows ? sharding.placement(scheduler.deadline(STEP)) : known);
     polledAt = scheduler.nanos();
@@ -212,8 +212,8 @@ public final class Reconciler {
       return;
     }
     routesFollowedAt = scheduler.nanos();
-    for (HostedReplica hosted : replicas.further().values()) {
-      attempt("following the routes of group " + hosted.name(), () -> followRoutes(hosted));
+    for (HostedReplica hosted : replicas.additional().values()) {
+      attempt("applying route changes to group " + hosted.name(), () -> followRoutes(hosted));
     }
   }
 
@@ -245,9 +245,9 @@ public final class Reconciler {
   private void setAsideAbandoned(HostedReplica hosted) {
     replicas.runExclusively(
         () -> {
-          if (!replicas.isClosed() && replicas.further().containsValue(hosted)) {
+          if (!replicas.isClosed() && replicas.additional().containsValue(hosted)) {
             LOG.warn(
-                "{}: group {} has ended on its other members; its replica is set aside",
+                "{}: group {} was removed on its other members; moving the local replica aside",
                 context.id(),
                 hosted.name());
             replicas.setAside(hosted.name());
@@ -260,21 +260,23 @@ public final class Reconciler {
     String name = hosted.name();
     replicas.runExclusively(
         () -> {
-          if (replicas.isClosed() || !replicas.further().containsValue(hosted)) {
+          if (replicas.isClosed() || !replicas.additional().containsValue(hosted)) {
             return;
           } else if (!sharding.isRetired(name) && isOutdated) {
             LOG.warn(
-                "{}: group {} was recovered or restored; its old replica is set aside",
+                "{}: group {} was recovered or restored; moving the outdated local replica aside",
                 context.id(),
                 name);
             replicas.setAside(name);
           } else if (new DivergenceNote(GroupFolder.of(context.directory(), name).path())
               .exists()) {
-            LOG.warn("{}: its diverged replica of group {} is set aside", context.id(), name);
+            LOG.warn("{}: moving the diverged local replica of group {} aside", context.id(), name);
             replicas.setAside(name);
           } else {
             LOG.info(
-                "{}: its replica of group {} is not needed, and is deleted", context.id(), name);
+                "{}: deleting the local replica of group {}, which is no longer needed",
+                context.id(),
+                name);
             replicas.delete(name);
           }
         });
@@ -365,11 +367,15 @@ public final class Reconciler {
     if (!replicas.unload(copy)) {
       return;
     }
-    scheduler.pause(2 * context.settings().electionMax().toNanos(), "while a copy was cancelled");
+    scheduler.pause(
+        2 * context.settings().electionMax().toNanos(), "while cancelling the copy of a replica");
     ClusterView view = monitor.poll();
     if (worksWithoutSelf(view.group(name))) {
       if (replicas.deleteUnloaded(name)) {
-        LOG.info("{}: its copy of group {} was cancelled, and is deleted", context.id(), name);
+        LOG.info(
+            "{}: copying group {} to this node was cancelled; deleting the partial replica",
+            context.id(),
+            name);
       }
     } else {
       HostedReplica unused = replicas.join(name, view.voters(name));
@@ -421,14 +427,14 @@ public final class Reconciler {
       throw new GroupExistsException(
           "group "
               + name
-              + " exists with the members "
+              + " already exists with the members "
               + found.get(0).members().keySet()
-              + ": call groups().join(name) to take part, or choose another name");
+              + ": call groups().join(name) to join it, or choose another name");
     } else if (isRouted && view.reporters().containsAll(members)) {
       throw new GroupExistsException(
           "group "
               + name
-              + " has routes, and none of "
+              + " has routes, but none of "
               + members
               + " has its data: start the nodes that host it, or restore a backup");
     }
@@ -468,7 +474,10 @@ public final class Reconciler {
           boolean isMember = !replicas.get(name).isRemoved();
           if (isMember && sharding.isRouted(name)) {
             throw new InvalidArgumentException(
-                "group " + name + " has routes: it holds a part of the sharded store");
+                "group "
+                    + name
+                    + " has routes, so it is part of the sharded store and cannot be removed;"
+                    + " move its keys away and retire it instead");
           } else if (isMember
               && isPlaced()
               && sharding.knownPlacement().wants(name, context.id())) {
@@ -535,7 +544,7 @@ public final class Reconciler {
     }
   }
 
-  /* The catalog has the steps that add to a further group, or cancel its copy. */
+  /* The catalog has the steps that add to an additional group, or cancel its copy. */
   private void take(Step step, Layout.Group group, ClusterView view) {
     LOG.info("{}: {}", context.id(), step);
     Deadline deadline = scheduler.deadline(STEP);
@@ -633,9 +642,10 @@ public final class Reconciler {
   // ---- a node that leaves ----------------------------------------------------------------------
 
   /**
-   * Completes when no further group counts a node that is to be removed. A silent node is removed
-   * from its groups: with a member that never returns, they would not survive the next lost disk.
-   * Fails with InvalidArgumentException if the node runs with such replicas, or a group needs it.
+   * Completes when no additional group counts a node that is to be removed. A silent node is
+   * removed from its groups: with a member that never returns, they would not survive the next lost
+   * disk. Fails with InvalidArgumentException if the node runs with such replicas, or a group needs
+   * it.
    */
   public CompletableFuture<Void> release(PeerRequest.RemoveMember remove) {
     String node = remove.id();
@@ -662,8 +672,8 @@ public final class Reconciler {
                 + node
                 + " could strand the groups "
                 + stranded
-                + ", which have no majority that answers: start their members first."
-                + " If all disks of a group are gone for good, start "
+                + ", in which no majority is reachable: start their members first. If all disks"
+                + " of a group are permanently lost, start "
                 + node
                 + ", on an empty directory if need be, and remove it while it runs");
       }

@@ -51,7 +51,7 @@ public record Audit(String node, String cluster, Ticker ticker) {
 
   /** Says that only this process has the line of an event. */
   public void warnUnreported(AuditEvent event, String why) {
-    LOG.warn("no node is known to have logged this ({}): {}", why, line(event));
+    LOG.warn("no node confirmed that it logged this audit event ({}): {}", why, line(event));
   }
 
   /**

@@ -51,8 +51,7 @@ public final class AuditEvent {
         || content.getDetailsList().stream()
             .map(AuditProto.Detail::getName)
             .anyMatch(name -> !NAME.matcher(name).matches() || RESERVED.contains(name))) {
-      throw new InvalidArgumentException(
-          "the event has a name or a field that no audit line takes");
+      throw new InvalidArgumentException("the audit event has an invalid name or field");
     }
     return new AuditEvent(content, origin);
   }

@@ -3,8 +3,8 @@ package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.client.KvClient;
+import io.kvorum.raft.internal.group.health.AdditionalGroups;
 import io.kvorum.raft.internal.group.health.Callbacks;
-import io.kvorum.raft.internal.group.health.FurtherGroups;
 import io.kvorum.raft.internal.group.health.ProgressCheck;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.read.TimestampSource;
@@ -66,7 +66,8 @@ public final class Node<E extends NodeExtension> {
             opened);
     AutoCloseable unused = opened.add(this::finishCallbacks);
     this.replicas =
-        new Replicas(context, replica, FurtherOwner::new, further -> extension().attach(further));
+        new Replicas(
+            context, replica, AdditionalOwner::new, additional -> extension().attach(additional));
     this.extension = extend.apply(context, replicas);
     this.first = HostedReplica.of(context.group().cluster(), replica, extension.attach(replica));
     this.seeds =
@@ -170,7 +171,7 @@ public final class Node<E extends NodeExtension> {
   private void finishCallbacks() throws InterruptedException {
     if (!context.threads().end(CALLBACK_SECONDS)) {
       LOG.warn(
-          "{}: callbacks of asynchronous calls still ran {} s after closing",
+          "{}: callbacks of asynchronous calls were still running {} s after closing",
           context.id(),
           CALLBACK_SECONDS);
     }
@@ -179,7 +180,7 @@ public final class Node<E extends NodeExtension> {
   private Map<String, Throwable> failures() {
     boolean isPlaced = context.settings().replicas() > 0; // then a removal is no failure
     Map<String, Throwable> failures = new HashMap<>();
-    for (HostedReplica hosted : replicas.further().values()) {
+    for (HostedReplica hosted : replicas.additional().values()) {
       hosted
           .failure()
           .filter(why -> !(isPlaced && hosted.isRemoved()))
@@ -190,7 +191,7 @@ public final class Node<E extends NodeExtension> {
 
   private Map<String, String> leaders() {
     Map<String, String> leaders = new HashMap<>();
-    for (HostedReplica hosted : replicas.further().values()) {
+    for (HostedReplica hosted : replicas.additional().values()) {
       hosted.running().flatMap(Replica::leader).ifPresent(id -> leaders.put(hosted.name(), id));
     }
     return leaders;
@@ -211,7 +212,7 @@ public final class Node<E extends NodeExtension> {
     @Override
     public List<Replica> additional() {
       List<Replica> started = new ArrayList<>();
-      replicas.further().values().forEach(hosted -> hosted.started().ifPresent(started::add));
+      replicas.additional().values().forEach(hosted -> hosted.started().ifPresent(started::add));
       return started;
     }
 
@@ -245,8 +246,8 @@ public final class Node<E extends NodeExtension> {
     }
 
     @Override
-    public Optional<FurtherGroups> furtherGroups() {
-      return extension.furtherGroups();
+    public Optional<AdditionalGroups> additionalGroups() {
+      return extension.additionalGroups();
     }
 
     @Override
@@ -268,10 +269,10 @@ public final class Node<E extends NodeExtension> {
     }
   }
 
-  private final class FurtherOwner implements ReplicaOwner {
+  private final class AdditionalOwner implements ReplicaOwner {
     private final String group;
 
-    FurtherOwner(String group) {
+    AdditionalOwner(String group) {
       this.group = group;
     }
 

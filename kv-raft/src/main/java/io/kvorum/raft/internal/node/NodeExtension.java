@@ -23,7 +23,7 @@ public interface NodeExtension extends ReplicaOwner {
     return first.kv();
   }
 
-  /** As {@link #timestamps(ReadProto.Scope)}, for a further group. */
+  /** As {@link #timestamps(ReadProto.Scope)}, for an additional group. */
   default TimestampSource timestamps(String group, ReadProto.Scope scope) {
     return ReplicaOwner.super.timestamps(scope);
   }

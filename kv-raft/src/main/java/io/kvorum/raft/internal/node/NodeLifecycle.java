@@ -103,7 +103,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
         obstacle.ifPresent(why -> LOG.warn("{}: {}", settings.self().id(), why));
         return;
       }
-      scheduler.pause(POLL_NANOS, "while the cluster got its voters");
+      scheduler.pause(POLL_NANOS, "while waiting for the cluster's voters to join");
     }
   }
 
@@ -163,7 +163,9 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
             first,
             context.directory().identity(),
             context.group().bootstrap(),
-            () -> founder.replicas().further().isEmpty() && !founder.extension().dependsOnHistory(),
+            () ->
+                founder.replicas().additional().isEmpty()
+                    && !founder.extension().dependsOnHistory(),
             call -> scheduler.start("kvorum-" + context.id() + "-join", () -> join(founder, call)));
     if (splitBrain.mayJoin()) {
       founder.kv().prepareRedirect(() -> !isClosing.get());
@@ -185,7 +187,8 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
         founder.beforeStoresClose(
             () -> isEmpty.set(!SplitBrain.holdsWrites(alone.state().store())));
         closeNode();
-        LoneStart.giveUp(settings, call, isEmpty.get() && founder.replicas().further().isEmpty());
+        LoneStart.giveUp(
+            settings, call, isEmpty.get() && founder.replicas().additional().isEmpty());
         Node<E> member = open(StartPlan.of(settings).settings());
         Objects.requireNonNull(localStore)
             .redirect(member.context().privateStore(), member.context().reserve());
@@ -197,7 +200,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
         founder.kv().redirect(member.kv());
       }
     } catch (RuntimeException | Error e) {
-      LOG.error("{}: the group of {} was not joined", settings.self().id(), call.caller(), e);
+      LOG.error("{}: could not join the group of {}", settings.self().id(), call.caller(), e);
       boolean unused = founder.lifecycle().fail(e);
       boolean unusedToo = node().lifecycle().fail(e);
       Optional.ofNullable(settings.node().listener()).ifPresent(listener -> listener.failed(e));
@@ -276,7 +279,8 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
             + settings.dataDir()
             + " could not be started: "
             + failure.getMessage()
-            + "; remove the cause and start it again. kv check tells whether its files are damaged",
+            + "; fix the cause and start it again. Run kv check to see whether its files are"
+            + " damaged",
         failure);
   }
 }

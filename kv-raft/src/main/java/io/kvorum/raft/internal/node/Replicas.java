@@ -36,8 +36,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The registry of a node's replicas. Only this class starts and ends a replica of a further group,
- * and changes its {@link GroupFolder}. Its callers decide which replicas the node should have.
+ * The registry of a node's replicas. Only this class starts and ends a replica of an additional
+ * group, and changes its {@link GroupFolder}. Its callers decide which replicas the node should
+ * have.
  *
  * <p>Queries never block. Changes wait for the disk, and are made one after the other; an interrupt
  * of the caller does not reach them. A change throws StoreFailedException if the folder cannot be
@@ -52,7 +53,7 @@ public final class Replicas {
   private final Function<String, ReplicaOwner> owners;
   private final Function<Replica, Replica.Attachment> attach;
   private final Object changes = new Object();
-  private final SortedMap<String, HostedReplica> further = new ConcurrentSkipListMap<>();
+  private final SortedMap<String, HostedReplica> additional = new ConcurrentSkipListMap<>();
   private volatile boolean closed; // set in a change
 
   private interface FolderWork<T> {
@@ -64,7 +65,7 @@ public final class Replicas {
   }
 
   /**
-   * @param owners returns the owner of the replica of a further group, by name
+   * @param owners returns the owner of the replica of an additional group, by name
    * @param attach builds the services of a replica, before it starts
    */
   Replicas(
@@ -86,17 +87,17 @@ public final class Replicas {
   }
 
   /** A live view of the replicas of all other groups, by name. */
-  public SortedMap<String, HostedReplica> further() {
-    return Collections.unmodifiableSortedMap(further);
+  public SortedMap<String, HostedReplica> additional() {
+    return Collections.unmodifiableSortedMap(additional);
   }
 
-  /** The entry of a further group; empty if the node does not host the group. */
+  /** The entry of an additional group; empty if the node does not host the group. */
   public Optional<HostedReplica> find(String name) {
-    return Optional.ofNullable(further.get(name));
+    return Optional.ofNullable(additional.get(name));
   }
 
   /**
-   * The entry of a further group.
+   * The entry of an additional group.
    *
    * @throws UnknownGroupException if the node does not host the group
    */
@@ -109,11 +110,11 @@ public final class Replicas {
                         + context.id()
                         + " hosts no group "
                         + name
-                        + ", but "
-                        + further.keySet()));
+                        + "; its additional groups are "
+                        + additional.keySet()));
   }
 
-  /** The replica of a further group; empty if there is none, or it has failed. */
+  /** The replica of an additional group; empty if there is none, or it has failed. */
   public Optional<Replica> running(String name) {
     return find(name).flatMap(HostedReplica::running);
   }
@@ -169,7 +170,7 @@ public final class Replicas {
       try {
         DurableFiles.deleteTree(GroupFolder.scratch(context.directory()).path());
         for (GroupFolder folder : GroupFolder.all(context.directory().root())) {
-          further.put(folder.name(), restart(folder));
+          additional.put(folder.name(), restart(folder));
         }
       } catch (IOException e) {
         throw new StoreFailedException("the groups cannot be listed: " + DiskError.reason(e), e);
@@ -239,7 +240,8 @@ public final class Replicas {
     Set<String> now = replica.membership().addresses().keySet();
     Set<String> atFirst = folder.members().keySet(); // a node that has joined does not know them
     if (!given.equals(now) && !atFirst.isEmpty() && !given.equals(atFirst)) {
-      throw new GroupExistsException("group " + folder.name() + " is here with the members " + now);
+      throw new GroupExistsException(
+          "group " + folder.name() + " already exists on this node with the members " + now);
     }
   }
 
@@ -272,12 +274,15 @@ public final class Replicas {
     runExclusively(
         () -> {
           try {
-            if (!closed && !further.containsKey(name) && !folder.wasUsed()) {
-              LOG.info("{}: group {} counts this node, and is started here", context.id(), name);
+            if (!closed && !additional.containsKey(name) && !folder.wasUsed()) {
+              LOG.info(
+                  "{}: starting a replica of group {}, which lists this node as a member",
+                  context.id(),
+                  name);
               HostedReplica unused = join(name, members);
             }
           } catch (IOException | RuntimeException e) {
-            further.put(name, notStarted(folder, e));
+            additional.put(name, notStarted(folder, e));
           }
         });
   }
@@ -302,7 +307,7 @@ public final class Replicas {
     runExclusively(
         () -> {
           get(name).close();
-          further.remove(name);
+          additional.remove(name);
         });
   }
 
@@ -310,7 +315,7 @@ public final class Replicas {
   public boolean unload(HostedReplica replica) {
     return exclusively(
         () -> {
-          boolean isCurrent = !closed && further.containsValue(replica);
+          boolean isCurrent = !closed && additional.containsValue(replica);
           if (isCurrent) {
             unload(replica.name());
           }
@@ -322,7 +327,7 @@ public final class Replicas {
   public boolean deleteUnloaded(String name) {
     return exclusively(
         () -> {
-          boolean isUnloaded = !further.containsKey(name);
+          boolean isUnloaded = !additional.containsKey(name);
           if (isUnloaded) {
             delete(name);
           }
@@ -335,7 +340,7 @@ public final class Replicas {
         change(
             name,
             folder -> {
-              boolean isLoaded = further.containsKey(name);
+              boolean isLoaded = additional.containsKey(name);
               if (!isLoaded) {
                 checkOpen();
               }
@@ -354,7 +359,7 @@ public final class Replicas {
         name,
         folder -> {
           checkOpen();
-          if (further.containsKey(name)) {
+          if (additional.containsKey(name)) {
             stop(name);
           }
           folder.replaceBy(restored, context.scheduler());
@@ -362,12 +367,12 @@ public final class Replicas {
         });
   }
 
-  /** Ends the replicas of all further groups side by side, and starts no more. */
+  /** Ends the replicas of all additional groups side by side, and starts no more. */
   void close() {
     synchronized (changes) {
       closed = true;
       List<CompletableFuture<Void>> ends = new ArrayList<>();
-      for (HostedReplica replica : further.values()) {
+      for (HostedReplica replica : additional.values()) {
         ends.add(beginToClose(replica));
       }
       CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new)).join();
@@ -384,7 +389,7 @@ public final class Replicas {
               try {
                 replica.close();
               } catch (RuntimeException | Error e) {
-                LOG.warn("{}: group {} was not closed", context.id(), replica.name(), e);
+                LOG.warn("{}: could not close group {}", context.id(), replica.name(), e);
               } finally {
                 end.complete(null);
               }
@@ -398,7 +403,7 @@ public final class Replicas {
   private HostedReplica start(GroupFolder folder, Supplier<GroupSettings> settings, FolderStep note)
       throws IOException {
     checkOpen();
-    HostedReplica known = further.get(folder.name());
+    HostedReplica known = additional.get(folder.name());
     if (known != null && known.failure().isEmpty()) {
       return known;
     } else if (known != null) {
@@ -416,7 +421,7 @@ public final class Replicas {
       started.close();
       throw e;
     }
-    further.put(folder.name(), started);
+    additional.put(folder.name(), started);
     return started;
   }
 
@@ -464,7 +469,8 @@ public final class Replicas {
             .map(Map.Entry::getValue)
             .toList();
     if (nodes.isEmpty()) {
-      throw new UnavailableException("no other node could have group " + folder.name(), null);
+      throw new UnavailableException(
+          "cannot join group " + folder.name() + ": the cluster has no other node", null);
     }
     return StartPlan.amongPeers(settings(folder, List.of(), nodes)).settings();
   }

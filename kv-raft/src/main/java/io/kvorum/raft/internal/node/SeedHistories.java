@@ -67,7 +67,8 @@ final class SeedHistories {
     return Optional.of(
         "the seeds "
             + others
-            + " have another history than this node, because they were founded or restored apart;"
-            + " stop the side that is not wanted, move its data directories away, and let it join");
+            + " have another history than this node: they were founded or restored as a"
+            + " separate cluster. Stop the nodes of the unwanted cluster, move their data"
+            + " directories away, and restart them so that they join");
   }
 }

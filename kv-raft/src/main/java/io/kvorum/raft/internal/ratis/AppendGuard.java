@@ -25,7 +25,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  */
 final class AppendGuard {
 
-  private static final String INTERRUPTED = "an error has interrupted this leader's last append";
+  private static final String INTERRUPTED =
+      "this leader's last log append was interrupted by an error";
   private static final long NONE = -1;
 
   private final RaftServer.Division division;
@@ -137,7 +138,7 @@ final class AppendGuard {
     long index = division.getRaftLog().getNextIndex();
     checkCounted(term, index);
     if (term == closedTerm) {
-      throw new NotLeaderHereException("the leader is changing the members");
+      throw new NotLeaderHereException("a membership change is in progress");
     }
     passedTerm = term;
     passedIndex = index;

@@ -341,7 +341,8 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
       }
       if (TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begin) >= maxWaitMillis) {
         LOG.warn(
-            "appends under way have not ended in {} ms; the leader is to try again", maxWaitMillis);
+            "pending log appends did not finish within {} ms; the leader will retry",
+            maxWaitMillis);
         // An error would not tell the leader which request failed, and the leader would go on after
         // that request.
         call.close(Status.OK, new Metadata());

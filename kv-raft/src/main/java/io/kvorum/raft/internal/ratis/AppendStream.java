@@ -129,7 +129,7 @@ final class AppendStream {
 
   void close() {
     if (call != null) {
-      call.grpc.cancel("the leader has ended the stream", null);
+      call.grpc.cancel("the leader closed the replication stream", null);
       call = null;
       transit = Transit.NONE;
     }
@@ -209,7 +209,7 @@ final class AppendStream {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      LOG.debug("{}: the stream has ended with {}", name, status.getCode());
+      LOG.debug("{}: the replication stream ended with {}", name, status.getCode());
       hasEnded = true;
       changed.run();
     }

@@ -288,10 +288,9 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
 
   /* The next tick tries again. Ratis's restart of an appender would drop a newcomer's. */
   private void fail(Throwable cause) {
-    LOG.debug("{}: a pass has failed", follower.getName(), cause);
+    LOG.debug("{}: an attempt to replicate the log failed", follower.getName(), cause);
     if (isRunning()) {
-      warnings.say(
-          follower.getName() + ": the log could not be sent; this is tried again: " + cause);
+      warnings.say(follower.getName() + ": sending the log failed and will be retried: " + cause);
       if (cause instanceof RaftLogIOException) {
         unreadable = follower.getNextIndex();
         if (machine.checkpointer().begin().getIndex() < unreadable) {
@@ -349,7 +348,10 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
       shared.gates().gate(group).lead();
       hasBegun = true;
     } catch (IOException e) {
-      LOG.debug("{}: it may not lead yet", follower.getName(), e);
+      LOG.debug(
+          "{}: replication is delayed because this replica may not act as leader yet",
+          follower.getName(),
+          e);
       wakeIn(RETRY_NANOS, now);
     }
     return hasBegun;
@@ -498,7 +500,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
         super.newInstallSnapshotRequests(id, checkpoint),
         part -> {
           if (!isRunning()) { // Ratis has put the newest term into it
-            throw new IllegalStateException("this replica does not lead any more");
+            throw new IllegalStateException("this replica is no longer the leader");
           }
           return part.toBuilder()
               .setServerRequest(services().stamp(part.getServerRequest()))
@@ -626,7 +628,8 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
 
   @Override
   public void run() {
-    throw new UnsupportedOperationException("this appender has no thread");
+    throw new UnsupportedOperationException(
+        "this log appender does not run in a thread of its own");
   }
 
   @Override

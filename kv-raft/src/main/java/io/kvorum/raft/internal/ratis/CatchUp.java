@@ -103,7 +103,7 @@ final class CatchUp implements AutoCloseable {
       isInstalled = pollCopy(copy, held);
     } else if (follower.getMatchIndex() >= roundEnd) {
       if (millisSince(roundNanos) < SHORT_ROUND_MILLIS) {
-        LOG.info("{}: it keeps up again", follower.getName());
+        LOG.info("{}: the follower has caught up", follower.getName());
         problem = null;
         close();
         return false;
@@ -111,7 +111,7 @@ final class CatchUp implements AutoCloseable {
       beginRound();
     }
     if (follower.getLastRpcResponseTime().elapsedTimeMs() > AWAY_MILLIS) {
-      LOG.info("{}: it is away again", follower.getName());
+      LOG.info("{}: the follower is unreachable again", follower.getName());
       close();
     }
     if (held != null) {
@@ -125,7 +125,7 @@ final class CatchUp implements AutoCloseable {
     if (!current.end().isDone()) {
       boolean answers = follower.getLastRpcResponseTime().elapsedTimeMs() < PAUSE_MILLIS;
       if (answers && current.waitingMillis() > LOST_MILLIS) {
-        giveUp("a part had no answer for " + current.waitingMillis() + " ms", null);
+        giveUp("a checkpoint chunk got no answer for " + current.waitingMillis() + " ms", null);
       }
       return false;
     }
@@ -139,19 +139,21 @@ final class CatchUp implements AutoCloseable {
     }
     switch (answer.getResult()) {
       case SUCCESS, ALREADY_INSTALLED -> {
-        LOG.info("{}: it has the checkpoint of entry {}", follower.getName(), index);
+        LOG.info(
+            "{}: the follower installed the checkpoint at log index {}", follower.getName(), index);
         follower.setSnapshotIndex(index);
         current.close();
         copy = null;
-        problem = "it has its copy of the data, and gets what was written meanwhile";
+        problem =
+            "the follower has received its copy of the data and is catching up on later writes";
         beginRound();
         return true;
       }
       case NOT_LEADER -> {
-        giveUp("it knows a newer leader", null);
+        giveUp("the follower knows of a newer leader", null);
         boolean unused = appender.onFollowerTerm(answer.getTerm());
       }
-      default -> giveUp("it answered " + answer.getResult(), null);
+      default -> giveUp("the follower answered " + answer.getResult(), null);
     }
     return false;
   }
@@ -162,9 +164,9 @@ final class CatchUp implements AutoCloseable {
   }
 
   private void giveUp(String why, @Nullable Throwable cause) {
-    LOG.warn("{}: the copy of a checkpoint was broken off: {}", follower.getName(), why);
-    LOG.debug("{}: broken off", follower.getName(), cause);
-    problem = "its copy of the data was broken off: " + why + "; it is sent again";
+    LOG.warn("{}: the checkpoint transfer was aborted: {}", follower.getName(), why);
+    LOG.debug("{}: checkpoint transfer aborted", follower.getName(), cause);
+    problem = "copying the data to the follower was aborted: " + why + "; retrying";
     close();
     failed = true;
     failedNanos = Ticker.SYSTEM.nanos();
@@ -181,10 +183,13 @@ final class CatchUp implements AutoCloseable {
       return;
     }
     LOG.info(
-        "{}: the log does not reach it any more; it is sent the checkpoint of entry {}",
+        "{}: the follower is so far behind that the log does not reach it; sending the"
+            + " checkpoint at log index {}",
         follower.getName(),
         newest.snapshot().getIndex());
-    problem = "the log does not reach it any more; it is sent a copy of the data";
+    problem =
+        "the follower is so far behind that the log does not reach it; sending it a copy"
+            + " of the data";
     held = newest;
     copy =
         new CheckpointCopy(

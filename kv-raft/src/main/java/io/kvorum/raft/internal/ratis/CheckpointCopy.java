@@ -106,7 +106,8 @@ final class CheckpointCopy implements StreamObserver<InstallSnapshotReplyProto>,
 
   @Override
   public void onCompleted() {
-    end.completeExceptionally(new IllegalStateException("the follower has ended the stream"));
+    end.completeExceptionally(
+        new IllegalStateException("the follower closed the checkpoint stream"));
   }
 
   /** Cancels the copy, unless it has ended. */

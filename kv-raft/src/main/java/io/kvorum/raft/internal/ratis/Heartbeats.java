@@ -172,7 +172,7 @@ public final class Heartbeats implements AutoCloseable {
       ByteString id = append.getServerRequest().getRaftGroupId().getId();
       RatisGroup group = groups.apply(RaftGroupId.valueOf(id).getUuid());
       if (group == null || append.getEntriesCount() > 0 || !guard.test(append, sender)) {
-        throw new IOException("no heartbeat of a member");
+        throw new IOException("the message is not a heartbeat from a group member");
       }
       return group.hear(append);
     } catch (IOException | RuntimeException e) {

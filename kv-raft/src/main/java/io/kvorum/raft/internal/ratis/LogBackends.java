@@ -36,7 +36,7 @@ final class LogBackends {
         default -> Optional.empty();
       };
     } catch (ReflectiveOperationException | IOException | IllegalArgumentException e) {
-      LOG.warn("the loggers of Ratis keep their levels; set org.apache.ratis to WARN", e);
+      LOG.warn("could not adjust the log levels of Ratis; set org.apache.ratis to WARN", e);
       return Optional.empty();
     }
   }
@@ -60,7 +60,7 @@ final class LogBackends {
       try {
         return getter.invoke(loggers.getLogger(logger)) != null;
       } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException("Logback does not tell the level of " + logger, e);
+        throw new IllegalStateException("could not read the Logback level of " + logger, e);
       }
     }
 
@@ -74,7 +74,7 @@ final class LogBackends {
       try {
         setter.invoke(loggers.getLogger(logger), parser.invoke(null, level.name()));
       } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException("Logback does not set the level of " + logger, e);
+        throw new IllegalStateException("could not set the Logback level of " + logger, e);
       }
     }
   }

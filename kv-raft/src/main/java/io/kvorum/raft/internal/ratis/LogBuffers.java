@@ -10,9 +10,9 @@ import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The direct buffers that the logs of a node's further groups share. Ratis gives each log a buffer
- * for its longest entry. Here a log keeps a small one, and borrows a large one from a long entry
- * until the next fsync. Thread-safe.
+ * The direct buffers that the logs of a node's additional groups share. Ratis gives each log a
+ * buffer for its longest entry. Here a log keeps a small one, and borrows a large one from a long
+ * entry until the next fsync. Thread-safe.
  *
  * <p>Invariants:
  *
@@ -45,7 +45,8 @@ final class LogBuffers {
     try {
       return free != null ? free : ByteBuffer.allocateDirect(bytes);
     } catch (OutOfMemoryError e) { // an error would end the writer without a word
-      throw new IllegalStateException("no direct memory is left to write a long entry", e);
+      throw new IllegalStateException(
+          "not enough direct memory to write a large log entry; raise -XX:MaxDirectMemorySize", e);
     }
   }
 
@@ -94,7 +95,8 @@ final class LogBuffers {
         borrowed = null;
       } else if (borrowed != null && !writer.hasOpenFile()) {
         // Ratis ignores an error while it closes a file, and then checks its own buffer alone.
-        throw new IllegalStateException("a file of the log was closed without its last entries");
+        throw new IllegalStateException(
+            "a Raft log file was closed before its last entries were written");
       }
     }
   }

@@ -92,11 +92,11 @@ final class PortGuard implements ServerInterceptor {
       warnings.say(
           "a call from "
               + host(call.getAttributes())
-              + " was refused: this port serves the replicas of a group, and not "
+              + " was refused: this port serves only the replicas of a group, not "
               + service);
       call.close(
           Status.PERMISSION_DENIED.withDescription(
-              "this port serves the replicas of a Kvorum group and nobody else"),
+              "this port serves only the replicas of a Kvorum group"),
           new Metadata());
       return new ServerCall.Listener<>() {};
     }
@@ -141,8 +141,8 @@ final class PortGuard implements ServerInterceptor {
     }
     return caller.isStranger
         ? Status.PERMISSION_DENIED.withDescription(
-            "this replica does not know the sender as the member that it says it is")
-        : Status.UNAVAILABLE.withDescription("this replica is not admitted to its group yet");
+            "this replica cannot verify that the sender is the member it claims to be")
+        : Status.UNAVAILABLE.withDescription("this replica has not been admitted to its group yet");
   }
 
   private static String host(Attributes connection) {

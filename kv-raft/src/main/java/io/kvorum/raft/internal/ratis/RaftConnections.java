@@ -163,7 +163,7 @@ final class RaftConnections {
           if (keepalives
               .computeIfAbsent(line, first -> new Keepalive(() -> dial(line.peer(), 0)))
               .findsDead(channel)) {
-            LOG.info("{}: a dead connection to {} is replaced", self, line.peer());
+            LOG.info("{}: replacing a dead connection to {}", self, line.peer());
             // What has cut one of the shared connections has most likely cut the other.
             end(
                 other ->

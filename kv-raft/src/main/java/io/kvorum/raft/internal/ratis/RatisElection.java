@@ -197,7 +197,11 @@ final class RatisElection {
     if (server.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
       call(startAsPeer, server, RaftPeerRole.FOLLOWER);
     } else if (server.getInfo().isListener()) {
-      call(setRole, server, RaftPeerRole.FOLLOWER, "a learner is a follower that does not stand");
+      call(
+          setRole,
+          server,
+          RaftPeerRole.FOLLOWER,
+          "a learner runs as a follower that starts no elections");
     }
   }
 

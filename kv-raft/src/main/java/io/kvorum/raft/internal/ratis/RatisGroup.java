@@ -105,7 +105,8 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
     this.division = server.getDivision(group);
     if (!(division instanceof RaftClientAsynchronousProtocol clients)
         || !(division instanceof RaftServerAsynchronousProtocol servers)) {
-      throw new IOException("this Ratis takes no requests at its group server: " + division);
+      throw new IOException(
+          "unsupported Ratis version: its group server does not accept requests: " + division);
     }
     this.submissions = clients;
     this.questions = servers;
@@ -343,7 +344,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
         || !addresses(now.getCurrentPeers(RaftPeerRole.LISTENER)).equals(from.learners())) {
       return CompletableFuture.failedFuture(
           new IOException(
-              "the members have changed meanwhile: they are " + configuration().voters()));
+              "the members were changed concurrently and are now " + configuration().voters()));
     }
     SetConfigurationRequest.Arguments arguments =
         SetConfigurationRequest.Arguments.newBuilder()

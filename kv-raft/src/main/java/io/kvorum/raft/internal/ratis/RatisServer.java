@@ -182,7 +182,7 @@ final class RatisServer implements Environment.Raft {
                   GroupManagementRequest.newAdd(
                       client, server().getId(), CallId.getAndIncrement(), group, false));
       if (!reply.isSuccess()) {
-        throw new IOException("the group was not taken in", reply.getException());
+        throw new IOException("the Raft server could not add the group", reply.getException());
       }
     } finally {
       properties.adding(null);

@@ -56,10 +56,10 @@ final class RatisThreads {
       if (thread != null) {
         scheduler.fail(
             new IllegalStateException(
-                "an error has ended Raft's thread "
+                "an error has ended the Raft thread "
                     + prefix
                     + thread
-                    + ", or has kept it from starting"));
+                    + ", or prevented it from starting"));
       }
     }
   }

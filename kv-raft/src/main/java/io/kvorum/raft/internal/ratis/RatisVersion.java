@@ -46,7 +46,8 @@ final class RatisVersion {
       version.filter(found -> !found.equals(VERSION)).ifPresent(found -> wrong.put(library, found));
       if (version.isEmpty() && module.equals("server")) {
         LOG.warn(
-            "Kvorum needs exactly {}, and cannot check that: the jar was repackaged without META-INF/maven",
+            "Kvorum needs exactly {}, but cannot verify the version: the jar was"
+                + " repackaged without META-INF/maven",
             library);
       }
     }

@@ -109,7 +109,7 @@ public final class Rehearsal implements RpcType {
         | ExecutionException
         | TimeoutException
         | RuntimeException e) {
-      LOG.debug("the hand-over was not rehearsed", e);
+      LOG.debug("the warm-up for leadership transfers failed; the first transfer may be slower", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -181,9 +181,10 @@ public final class CallThreads implements UserCode {
             () ->
                 turn.completeExceptionally(
                     new UnavailableException(
-                        "callbacks of asynchronous calls that wait or are slow hold up all "
+                        "all "
                             + users.getPoolSize()
-                            + " threads for them; let them wait on threads of your own",
+                            + " threads for callbacks of asynchronous calls are busy with slow"
+                            + " or blocking callbacks; run such callbacks on your own executor",
                         null)));
     try {
       users.execute(

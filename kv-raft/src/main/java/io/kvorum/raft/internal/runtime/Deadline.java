@@ -38,7 +38,7 @@ public record Deadline(long nanoTime, long timeoutNanos, Ticker ticker) {
     ArgumentChecks.notNull(timeout, name);
     if (timeout.compareTo(SHORTEST) < 0 || timeout.compareTo(LONGEST) > 0) {
       throw new InvalidArgumentException(
-          name + " is " + timeout + ", allowed are " + SHORTEST + " to " + LONGEST);
+          name + " is " + timeout + ", but must be between " + SHORTEST + " and " + LONGEST);
     }
   }
 

@@ -113,7 +113,7 @@ final class Threads {
         || failure instanceof UncheckedIOException
         || failure instanceof KvException
         || failure instanceof IllegalStateException) {
-      LOG.debug("a step is tried again later", failure);
+      LOG.debug("a background task failed and will be retried", failure);
     } else {
       failures.report(Thread.currentThread().getName(), failure);
     }

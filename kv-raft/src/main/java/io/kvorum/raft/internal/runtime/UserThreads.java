@@ -79,7 +79,7 @@ public final class UserThreads extends ThreadPoolExecutor {
   public void execute(Runnable task) {
     boolean isQueued = !isShutdown() && getQueue().add(task);
     if (!isQueued || (isShutdown() && remove(task))) {
-      throw new RejectedExecutionException("the threads have ended");
+      throw new RejectedExecutionException("the callback threads have been shut down");
     }
     startThreads(1);
     if (!watched.get() && !getQueue().isEmpty()) {

@@ -52,7 +52,7 @@ public final class Waiting {
         if (deadline.remainingNanos() <= pause) {
           throw e;
         }
-        ticker.pause(pause, "while too much was in flight");
+        ticker.pause(pause, "while waiting for in-flight requests to finish");
       }
     }
   }

@@ -173,7 +173,7 @@ public final class Watchdog implements AutoCloseable {
   private void stop(Subject subject, Throwable cause) {
     if (reason == null) {
       reason = new StoreFailedException(explain(cause), cause);
-      LOG.error("{}: the node stops for good", node, reason);
+      LOG.error("{}: the node is stopping permanently", node, reason);
     }
     subject.stop(reason);
   }
@@ -219,7 +219,7 @@ public final class Watchdog implements AutoCloseable {
         rounds = 0;
       }
       if (rounds >= TEST_ROUNDS) {
-        fail(new IllegalStateException("the node does not write and read any more"));
+        fail(new IllegalStateException("the node no longer serves reads or writes"));
       } else if (rounds++ % ROUNDS_PER_ATTEMPT == 0) {
         // Not on this thread: the test may wait for a lock that an error has left locked.
         scheduler.later(0, () -> attempt(shortage));

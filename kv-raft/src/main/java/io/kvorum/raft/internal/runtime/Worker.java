@@ -90,7 +90,7 @@ public final class Worker implements AutoCloseable {
     try {
       boolean unused = stopping.await(time, unit);
     } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts this thread", e);
+      throw new IllegalStateException("the backup thread was interrupted unexpectedly", e);
     }
   }
 

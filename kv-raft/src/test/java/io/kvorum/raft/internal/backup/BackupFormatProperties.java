@@ -118,14 +118,14 @@ class BackupFormatProperties {
   @Example
   void aMomentIsAddedWithoutReadingTheEarlierOnes() throws IOException {
     RestorePoint moment = new RestorePoint(LogTime.ofMillis(1000), 1, new TreeSet<>());
-    Moments.add(folder, moment, new TreeSet<>(), false, Scheduler.SYSTEM);
-    String line = Files.readAllLines(Moments.file(folder)).get(1);
+    RestorePoints.add(folder, moment, new TreeSet<>(), false, Scheduler.SYSTEM);
+    String line = Files.readAllLines(RestorePoints.file(folder)).get(1);
     long whole = 3L << 30;
-    try (RandomAccessFile file = new RandomAccessFile(Moments.file(folder).toFile(), "rw")) {
+    try (RandomAccessFile file = new RandomAccessFile(RestorePoints.file(folder).toFile(), "rw")) {
       file.seek(whole - 1); // a hole, which takes no space
       file.write(("\n" + "a line without an end ".repeat(500)).getBytes(UTF_8));
 
-      Moments.add(folder, moment, new TreeSet<>(), false, Scheduler.SYSTEM);
+      RestorePoints.add(folder, moment, new TreeSet<>(), false, Scheduler.SYSTEM);
 
       file.seek(whole);
       byte[] added = new byte[Math.toIntExact(file.length() - whole)];
@@ -142,15 +142,17 @@ class BackupFormatProperties {
       long ts = LogTime.ofMillis(i * 1000L + random.nextInt(1000));
       written.add(
           new RestorePoint(ts, ts - random.nextInt(99), new TreeSet<>(Set.of("a", "b" + i))));
-      Moments.add(folder, written.get(i - 1), new TreeSet<>(), false, Scheduler.SYSTEM);
+      RestorePoints.add(folder, written.get(i - 1), new TreeSet<>(), false, Scheduler.SYSTEM);
     }
-    assertThat(new Moments(folder).all()).isEqualTo(written);
+    assertThat(new RestorePoints(folder).all()).isEqualTo(written);
     assertEachHarmIsRefused(
-        Moments.note(folder).path(), random, () -> RestorePoint.newest(folder, MvccStore.LATEST));
-    byte[] whole = Files.readAllBytes(Moments.file(folder));
+        RestorePoints.note(folder).path(),
+        random,
+        () -> RestorePoint.newest(folder, MvccStore.LATEST));
+    byte[] whole = Files.readAllBytes(RestorePoints.file(folder));
     for (int i = 0; i < HARMS; i++) {
-      Files.write(Moments.file(folder), harmed(whole, random));
-      Moments found = new Moments(folder);
+      Files.write(RestorePoints.file(folder), harmed(whole, random));
+      RestorePoints found = new RestorePoints(folder);
       assertThat(found.damage()).isNotEmpty();
       assertThat(found.all()).isSubsetOf(written);
       for (RestorePoint moment : written) {

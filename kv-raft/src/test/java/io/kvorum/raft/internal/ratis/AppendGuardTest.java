@@ -57,7 +57,7 @@ final class AppendGuardTest {
       await().until(() -> ratis.log().getFlushIndex() == index);
 
       assertThatThrownBy(() -> append(next, ratis, guard))
-          .hasMessageContaining("an error has interrupted this leader's last append");
+          .hasMessageContaining("this leader's last log append was interrupted by an error");
       assertThat(ratis.log().getNextIndex()).isEqualTo(index);
     }
   }

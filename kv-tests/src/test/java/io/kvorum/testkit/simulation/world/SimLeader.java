@@ -549,7 +549,8 @@ final class SimLeader {
       Configuration from, SortedMap<String, String> voters, SortedMap<String, String> learners) {
     Configuration now = replica.configuration();
     if (!now.voters().equals(from.voters()) || !now.learners().equals(from.learners())) {
-      return CompletableFuture.failedFuture(new IOException("the members have changed meanwhile"));
+      return CompletableFuture.failedFuture(
+          new IOException("the members were changed concurrently"));
     } else if (!isSettled()) {
       return CompletableFuture.failedFuture(
           new UnavailableException(RaftGroup.CHANGE_UNDER_WAY, null));

@@ -127,7 +127,8 @@ final class BlobWrite {
       ended = next.length < BlobStore.BLOB_BYTES;
       return next;
     } catch (IOException e) {
-      throw new UncheckedIOException("the value's stream failed; nothing was written", e);
+      throw new UncheckedIOException(
+          "reading the value's input stream failed; nothing was written", e);
     }
   }
 
@@ -155,7 +156,7 @@ final class BlobWrite {
               timeout, deadline -> writes.submit(request, deadline), writes.scheduler());
     } catch (OutcomeUnknownException e) {
       throw new UnavailableException(
-          "parts of the value were not accepted in time; the value was not written: "
+          "timed out storing the blobs of a large value; the value was not written: "
               + e.getMessage(),
           e);
     }

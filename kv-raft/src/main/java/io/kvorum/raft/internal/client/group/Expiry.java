@@ -31,8 +31,9 @@ final class Expiry {
   private static final long HELD_UP_MILLIS = 10_000;
 
   private static final String RULE =
-      "An expiry is a commit timestamp, in milliseconds since 1970 times 65,536. It is simpler to"
-          + " name a time to live, as in put(key, value, Duration.ofHours(1)). Nothing was written";
+      "An expiry is a commit timestamp, in milliseconds since 1970 times 65,536. It is"
+          + " simpler to pass a time to live, as in put(key, value, Duration.ofHours(1))."
+          + " Nothing was written";
 
   private Expiry() {}
 
@@ -66,7 +67,7 @@ final class Expiry {
               + expireAt
               + ", which is "
               + Instant.ofEpochMilli(LogTime.millisOf(expireAt))
-              + " and was over before the value was written, at "
+              + " and had already passed when the value was written at "
               + Instant.ofEpochMilli(LogTime.millisOf(now))
               + ". "
               + RULE);

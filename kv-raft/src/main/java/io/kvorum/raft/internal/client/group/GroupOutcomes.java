@@ -77,7 +77,8 @@ public final class GroupOutcomes {
   private static Throwable asOfARead(Throwable error) {
     Throwable cause = CompletionCause.of(error);
     return cause instanceof OutcomeUnknownException
-        ? new UnavailableException("no answer before the deadline; ask again", cause)
+        ? new UnavailableException(
+            "no answer about the write's outcome before the deadline; try again", cause)
         : cause;
   }
 }

@@ -89,7 +89,8 @@ public final class LargeWrite {
         }
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("the value's stream failed; nothing was written", e);
+      throw new UncheckedIOException(
+          "reading the value's input stream failed; nothing was written", e);
     }
     return part;
   }
@@ -103,9 +104,7 @@ public final class LargeWrite {
           patiently(timeout, deadline -> writes.submit(request, deadline), writes.scheduler());
     } catch (OutcomeUnknownException e) {
       throw new UnavailableException(
-          "a part of the value was not accepted in time; the value was not written: "
-              + e.getMessage(),
-          e);
+          "timed out uploading a large value; the value was not written: " + e.getMessage(), e);
     }
     upload = upload == 0 ? accepted.timestamp() : upload;
     for (byte[] chunk : part) {
@@ -130,7 +129,7 @@ public final class LargeWrite {
           writes.submit(
               new Request.AbortUpload(upload), writes.scheduler().deadline(ABORT_TIMEOUT));
     } catch (KvException e) {
-      LOG.debug("what was sent of a value goes when its time is over", e);
+      LOG.debug("could not abort an upload; its data will be deleted when it expires", e);
     }
   }
 
@@ -152,7 +151,7 @@ public final class LargeWrite {
         if (deadline.remainingNanos() <= LOCKED_NANOS) {
           throw e;
         }
-        ticker.pause(LOCKED_NANOS, "while a transaction locked the key");
+        ticker.pause(LOCKED_NANOS, "while waiting for a transaction to unlock the key");
       }
     }
   }

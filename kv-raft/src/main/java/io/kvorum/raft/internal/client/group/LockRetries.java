@@ -109,7 +109,8 @@ public final class LockRetries {
   private synchronized KvException giveUp(String why, @Nullable Throwable cause) {
     givenUp = true;
     return current == null
-        ? new UnavailableException(why + "; a transaction locked a key of the write", cause)
+        ? new UnavailableException(
+            why + "; one of the keys to write was locked by a transaction", cause)
         : current.giveUp().because(why, cause);
   }
 }

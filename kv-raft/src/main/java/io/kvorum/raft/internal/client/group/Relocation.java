@@ -114,7 +114,8 @@ public final class Relocation {
 
     @Override
     public Request whole(byte[] value) {
-      throw new IllegalStateException("a value of one part stays in the store");
+      throw new IllegalStateException(
+          "a value that fits in one log entry cannot be moved to blob files");
     }
 
     @Override

@@ -120,7 +120,7 @@ final class StagedWrite {
   private CompletableFuture<ByteString> send(long name, int offset) {
     if (hasFailed) {
       return CompletableFuture.failedFuture(
-          new UnavailableException("nobody waits for the write any more", null));
+          new UnavailableException("the caller is no longer waiting for the write", null));
     } else if (offset == request.size()) {
       return CompletableFuture.completedFuture(
           Commands.request(new Request.Staged(name, offset, ofMove)));
@@ -157,7 +157,7 @@ final class StagedWrite {
               + limits.entryValueBytes()
               + " bytes and writes of "
               + limits.commandBytes()
-              + ", and "
+              + " bytes at most, and "
               + old.getMessage(),
           old.members());
     }

@@ -13,12 +13,16 @@ public final class StartTooOldException extends KvException {
 
   public StartTooOldException(long oldest) {
     super(
-        "the transaction's snapshot is older than " + oldest + ", the oldest that can be checked");
+        "the transaction's snapshot is older than "
+            + oldest
+            + ", the oldest timestamp that can be checked for conflicts");
   }
 
   /** The exception for the caller when no run came in time. */
   public UnavailableException forCaller() {
     return new UnavailableException(
-        "every snapshot of the transaction was too old when it was to commit", this);
+        "on every attempt, the transaction's snapshot was too old by the time it"
+            + " committed; shorten the transaction",
+        this);
   }
 }

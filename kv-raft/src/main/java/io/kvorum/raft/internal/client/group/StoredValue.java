@@ -46,7 +46,7 @@ final class StoredValue extends LargeValue {
     this.reader = reader;
     this.whole = UploadState.decode(records.value());
     if (whole.length() != length) {
-      throw corrupt("has " + whole.length() + " bytes, its version says " + length);
+      throw corrupt("has " + whole.length() + " bytes instead of the expected " + length);
     }
   }
 
@@ -103,7 +103,7 @@ final class StoredValue extends LargeValue {
     } catch (TryLaterException e) {
       close();
       throw new IOException(
-          "the next bytes of the value are not to be had at the moment; open it again later", e);
+          "the rest of the value is temporarily unavailable; open it again later", e);
     }
     at = 0;
     taken += chunk.length;
@@ -122,8 +122,8 @@ final class StoredValue extends LargeValue {
 
   static IOException closedException(@Nullable Throwable cause) {
     return new IOException(
-        "the value is closed, or its replica was, or got its content from another replica; open it"
-            + " again",
+        "the value's stream is closed, or its replica was closed or reloaded from another"
+            + " replica; open it again",
         cause);
   }
 

@@ -42,19 +42,22 @@ public final class WriteResults {
       throw new StartTooOldException(old.oldest());
     } else if (outcome instanceof Outcome.Fenced) {
       throw new UnavailableException(
-          "the write was not carried out, and never will be: its outcome was asked for before",
+          "the write was not applied and never will be: its outcome was queried before it"
+              + " arrived, which cancelled it",
           null);
     }
     if (outcome instanceof Outcome.UploadUnknown) {
       throw new UnavailableException(
-          "the value was not written: it was given up because it made no progress for too long",
+          "the value was not written: the upload made no progress for too long and was aborted",
           null);
     }
     if (outcome instanceof Outcome.UploadsOpen open) {
       throw new OverloadedException(
-          open.count() + " streams are being written in this group, the limit", RETRY_AFTER);
+          open.count()
+              + " streams are being written in this group, which is the limit; try again later",
+          RETRY_AFTER);
     }
-    throw new KvException("a write ended with an outcome that is none of a write: " + outcome);
+    throw new KvException("unexpected outcome of a write: " + outcome);
   }
 
   /** The transaction must run again on a newer snapshot. */
@@ -73,7 +76,7 @@ public final class WriteResults {
     } else if (answer instanceof Outcome.Invalid invalid) {
       throw new InvalidArgumentException(invalid.why()); // of the question
     }
-    throw new KvException("a question for an outcome was answered with " + answer);
+    throw new KvException("unexpected response to a query for a write's outcome: " + answer);
   }
 
   private static RequestOutcome of(LogPosition position, Outcome outcome) {

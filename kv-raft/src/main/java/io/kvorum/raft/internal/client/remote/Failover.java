@@ -180,7 +180,7 @@ final class Failover {
     private final LongFunction<CallProto> call;
     private final Deadline deadline;
     private final Set<String> asked = new HashSet<>(); // since all were
-    private String problem = "no time was left";
+    private String problem = "the deadline has passed";
     private @Nullable Throwable errorCause;
     private int retries;
     private int leadersSeen;
@@ -214,7 +214,7 @@ final class Failover {
         } else {
           again(
               new UnreachableVoters(leaderCache.errors(), false)
-                  .orElse("no node is known that has the group"),
+                  .orElse("no known node hosts the group"),
               errorCause);
         }
       } catch (RuntimeException e) {
@@ -251,7 +251,7 @@ final class Failover {
     void followLeader() {
       Attempt now = attempt;
       if (now != null && !now.answer().isDone() && leaderCache.isSuperseded(now.member())) {
-        now.answer().completeExceptionally(new KvException("another member leads now"));
+        now.answer().completeExceptionally(new KvException("the leader has changed"));
       }
     }
 
@@ -287,7 +287,7 @@ final class Failover {
 
     private void giveUp() {
       end.completeExceptionally(
-          new UnavailableException("the group could not be asked: " + problem, errorCause));
+          new UnavailableException("the request to the group failed: " + problem, errorCause));
     }
   }
 }

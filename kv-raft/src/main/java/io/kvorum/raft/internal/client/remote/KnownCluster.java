@@ -83,11 +83,12 @@ public final class KnownCluster {
     if (!cluster.equals(name)) {
       throw refusal("it is of cluster " + cluster + ", not of " + name);
     } else if (own != null && !reported.equals(own.toString())) {
-      throw refusal("it has another history than this client has used, or none yet");
+      throw refusal(
+          "it has another history than the one this client has used, or has no history yet");
     } else if (longest != null
         && valueBytes > Math.max(Integer.parseInt(longest), StoreOptions.DEFAULT_MAX_VALUE_BYTES)) {
       // The node's port would end the connection at such a value.
-      throw refusal("its maxValueBytes is " + longest + ", that of this client " + valueBytes);
+      throw refusal("its maxValueBytes is " + longest + ", but this client's is " + valueBytes);
     }
     history = reported.equals("none") ? null : UUID.fromString(reported);
     String time = report.get("clock");
@@ -114,7 +115,7 @@ public final class KnownCluster {
     if (history != null) {
       return;
     } else if (lineage.current().filter(last -> last.id().toString().equals(reported)).isEmpty()) {
-      throw refusal("it has not caught up with its history yet");
+      throw refusal("it has not caught up with its cluster yet");
     }
     history =
         lineage.histories().stream()

@@ -439,7 +439,7 @@ public final class LeaderCache {
     } else {
       String why =
           view != null
-              ? "it is of another cluster"
+              ? "it belongs to another cluster"
               : response.refusal().isPresent()
                   ? response.why()
                   : response.why().replace(node + " could not be reached: ", "");

@@ -179,7 +179,7 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
   private EntryProto now() {
     EntryProto entry = current;
     if (entry == null) {
-      throw new IllegalStateException("the cursor stands at no key");
+      throw new IllegalStateException("the cursor is not positioned on a key");
     }
     return entry;
   }

@@ -551,7 +551,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     if (response.failure().isPresent()) {
       leaderCache.doubt(leader); // so that the next question does not wait for it too
       throw new UnavailableException(
-          leader + " has not listed the members: " + response.why(), response.cause());
+          "could not get the member list from " + leader + ": " + response.why(), response.cause());
     }
     return response.answer().map(PeerAnswer.Members::members).orElseGet(TreeMap::new);
   }

@@ -143,7 +143,8 @@ final class RemoteLog implements LogSource, Archivable {
       ResultProto response = askLog(index);
       Lineage unused = sameHistory(response);
       if (response.getPosition().getSecond() < index) {
-        throw new UnavailableException("the replica has not caught up with the kept commits", null);
+        throw new UnavailableException(
+            "the replica has not caught up with the archived commits", null);
       }
       page.addAll(response.getLogList());
     }
@@ -181,7 +182,7 @@ final class RemoteLog implements LogSource, Archivable {
         ask(replica, ArchiveProto.newBuilder().setLogFrom(NO_ENTRIES)).getPosition().getSecond();
     while (ask(replica, ArchiveProto.newBuilder().setCheckpoint(applied)).getMore()) {
       if (deadline.hasPassed() || closing.isCancelled()) {
-        throw new UnavailableException("no checkpoint was taken for a backup", null);
+        throw new UnavailableException("could not take a checkpoint for the backup", null);
       }
     }
     return replica;

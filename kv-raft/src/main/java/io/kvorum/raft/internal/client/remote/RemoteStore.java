@@ -212,7 +212,7 @@ final class RemoteStore implements StoreReader {
     private byte[] of(Function<KeyValue, byte[]> part) {
       KeyValue record = current;
       if (record == null) {
-        throw new IllegalStateException("the cursor stands at no record");
+        throw new IllegalStateException("the cursor is not positioned on a record");
       }
       return part.apply(record);
     }

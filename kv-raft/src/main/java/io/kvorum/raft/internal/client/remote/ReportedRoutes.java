@@ -26,8 +26,8 @@ public final class ReportedRoutes {
     return version.get();
   }
 
-  /** Completes when a result has told that the store is spread. */
-  public CompletableFuture<Boolean> spread() {
+  /** Completes when a result has told that the store is sharded. */
+  public CompletableFuture<Boolean> sharded() {
     return heard;
   }
 }

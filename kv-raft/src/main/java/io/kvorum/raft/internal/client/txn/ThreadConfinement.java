@@ -13,7 +13,7 @@ final class ThreadConfinement {
 
   private static final String OPEN = "open";
   private static final String ENDED =
-      "the transaction's body has returned: a Transaction is of use only while its body runs";
+      "the transaction's body has returned: a Transaction can be used only while its body runs";
 
   private final Thread owner = Thread.currentThread();
 
@@ -51,7 +51,7 @@ final class ThreadConfinement {
         + other.getName()
         + " has called a transaction whose body runs in thread "
         + owner.getName()
-        + ", so nothing of it is committed; let the other threads return what they find, and call"
-        + " the Transaction in the thread of its body alone";
+        + ", so nothing was committed; use a Transaction only from the thread that runs its"
+        + " body";
   }
 }

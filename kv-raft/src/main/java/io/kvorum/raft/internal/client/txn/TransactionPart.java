@@ -98,7 +98,8 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
                         (read, error) -> {
                           if (error != null) {
                             throw giveUp.because(
-                                "the write is committed, but its numbers could not be read in time",
+                                "the write is committed, but reading the results of its"
+                                    + " numeric updates timed out",
                                 CompletionCause.of(error));
                           }
                           return done;

@@ -78,7 +78,7 @@ public final class AdminClient implements AutoCloseable {
   private final @Nullable String name;
   private final View first;
   private final Scheduler scheduler;
-  private @Nullable View further; // guarded by this
+  private @Nullable View additional; // guarded by this
   private @Nullable RemoteReplica replica; // guarded by this
   private final MembersChange change;
 
@@ -96,7 +96,7 @@ public final class AdminClient implements AutoCloseable {
   }
 
   /**
-   * Connects to a further group of these nodes.
+   * Connects to an additional group of these nodes.
    *
    * @param name as in {@link io.kvorum.raft.KvGroups}; null: their first group
    */
@@ -351,7 +351,7 @@ public final class AdminClient implements AutoCloseable {
 
   /**
    * The keys and bytes below a prefix, by the longer prefixes in their order: of this client's
-   * further group, or else of the store of {@code node.kv()}.
+   * additional group, or else of the store of {@code node.kv()}.
    *
    * @param isSharded of the groups with routes, also if the first group has none
    */
@@ -430,7 +430,8 @@ public final class AdminClient implements AutoCloseable {
     Moved moved =
         new Moved(result.getMoved().getFirst(), result.getMoved().getSecond(), !result.getMore());
     if (result.hasText()) {
-      throw new KvException(moved.values() + " large values were moved, then: " + result.getText());
+      throw new KvException(
+          moved.values() + " large values were moved before this failure: " + result.getText());
     }
     return moved;
   }
@@ -444,16 +445,16 @@ public final class AdminClient implements AutoCloseable {
 
   // ---- finding the nodes -----------------------------------------------------------------------
 
-  /* The id of a further group follows from the name of the cluster. */
+  /* The id of an additional group follows from the name of the cluster. */
   private synchronized View view() {
     if (name == null) {
       return first;
-    } else if (further == null) {
+    } else if (additional == null) {
       Map<String, String> report =
           RemoteReplica.reach(addresses, first.links, network, scheduler).status();
-      further = new View(GroupSettings.groupId(report.getOrDefault("cluster", ""), name), first);
+      additional = new View(GroupSettings.groupId(report.getOrDefault("cluster", ""), name), first);
     }
-    return further;
+    return additional;
   }
 
   /** One group of the nodes, and the connections to it. */
@@ -485,7 +486,7 @@ public final class AdminClient implements AutoCloseable {
                 if (response.failure().isPresent()) {
                   return unavailable(response.why() + TlsHint.of(network, response.cause()));
                 } else if (response.isInvalid()) {
-                  return unavailable("it runs version 0.1, which does not tell its members");
+                  return unavailable("it runs version 0.1, which does not report its members");
                 }
                 return response
                     .answer()
@@ -527,7 +528,7 @@ public final class AdminClient implements AutoCloseable {
 
   @Override
   public void close() {
-    first.links.close(); // a further group borrows them
+    first.links.close(); // an additional group borrows them
     scheduler.close();
   }
 }

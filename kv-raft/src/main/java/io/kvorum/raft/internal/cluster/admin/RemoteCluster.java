@@ -105,7 +105,7 @@ public final class RemoteCluster implements AutoCloseable {
   private final Observation observation;
 
   // written under this
-  private final Map<String, RemoteGroup> further = new ConcurrentHashMap<>();
+  private final Map<String, RemoteGroup> additional = new ConcurrentHashMap<>();
   private volatile @Nullable RemoteGroup first;
   private volatile @Nullable CatalogRoutes routes;
 
@@ -260,7 +260,7 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   private List<RemoteGroup> groups() {
-    List<RemoteGroup> groups = new ArrayList<>(further.values());
+    List<RemoteGroup> groups = new ArrayList<>(additional.values());
     Optional.ofNullable(first).ifPresent(groups::add);
     return groups;
   }
@@ -325,7 +325,7 @@ public final class RemoteCluster implements AutoCloseable {
    * @param group null: the first group
    */
   public ReplicatedKv kv(@Nullable String group) {
-    RemoteGroup remote = group == null ? first() : further(group);
+    RemoteGroup remote = group == null ? first() : additional(group);
     if (contact != null) {
       remote.awaitLevel(scheduler.deadline(settings.timeout()));
     }
@@ -338,7 +338,7 @@ public final class RemoteCluster implements AutoCloseable {
       kept =
           CatalogRoutes.ofClient(
               router(first(), null),
-              this::further,
+              this::additional,
               name -> GroupSettings.groupId(cluster, name).getMostSignificantBits(),
               context.subscriptions());
       routes = kept;
@@ -360,7 +360,7 @@ public final class RemoteCluster implements AutoCloseable {
   public Instant backupAll(Path folder) {
     return GroupsArchiver.once(
         id,
-        new RemoteGroups(replica(null), first(), this::further, settings.timeout()),
+        new RemoteGroups(replica(null), first(), this::additional, settings.timeout()),
         folder,
         scheduler);
   }
@@ -371,10 +371,10 @@ public final class RemoteCluster implements AutoCloseable {
    * @param group null: the first group
    */
   public StoreReader store(@Nullable String group) {
-    return (group == null ? first() : further(group)).store();
+    return (group == null ? first() : additional(group)).store();
   }
 
-  /** The further groups that have routes, or a replica on the node that a command talks to. */
+  /** The additional groups that have routes, or a replica on the node that a command talks to. */
   public Set<String> hostedGroups() {
     try {
       return replica(null).ask(CallProto.newBuilder().setMoment(false)).getFactsMap().keySet();
@@ -409,10 +409,10 @@ public final class RemoteCluster implements AutoCloseable {
     return group;
   }
 
-  private synchronized RemoteGroup further(String name) {
+  private synchronized RemoteGroup additional(String name) {
     RemoteGroup unused = first(); // it tells the nodes
     UUID group = GroupSettings.groupId(cluster, name);
-    return further.computeIfAbsent(name, missing -> open(group, group));
+    return additional.computeIfAbsent(name, missing -> open(group, group));
   }
 
   private RemoteGroup open(UUID group, @Nullable UUID address) {

@@ -23,23 +23,23 @@ final class RemoteGroups implements GroupsArchiver.Groups {
 
   private final RemoteReplica node;
   private final Archivable first;
-  private final Function<String, RemoteGroup> further;
+  private final Function<String, RemoteGroup> additional;
   private final Duration timeout;
   private final Map<String, Archivable> logs = new HashMap<>();
   private Set<String> hosted = Set.of();
 
   /**
    * @param node finds the moments
-   * @param further the client of a further group
+   * @param additional the client of an additional group
    */
   RemoteGroups(
       RemoteReplica node,
       RemoteGroup first,
-      Function<String, RemoteGroup> further,
+      Function<String, RemoteGroup> additional,
       Duration timeout) {
     this.node = node;
     this.first = first.log();
-    this.further = further;
+    this.additional = additional;
     this.timeout = timeout;
   }
 
@@ -52,7 +52,7 @@ final class RemoteGroups implements GroupsArchiver.Groups {
   public Map<String, Archivable> sources() {
     SortedSet<String> routed = routed(node.ask(CallProto.newBuilder().setMoment(false)));
     logs.keySet().retainAll(routed);
-    routed.forEach(name -> logs.computeIfAbsent(name, missing -> further.apply(name).log()));
+    routed.forEach(name -> logs.computeIfAbsent(name, missing -> additional.apply(name).log()));
     return logs;
   }
 

@@ -105,7 +105,7 @@ record Growth(ByteString prefix, long keys, long bytes, boolean isPart) {
 
   private static void check(Deadline deadline) {
     if (deadline.hasPassed()) {
-      throw new UnavailableException("the last commits could not be read in time", null);
+      throw new UnavailableException("timed out reading the latest commits", null);
     }
   }
 

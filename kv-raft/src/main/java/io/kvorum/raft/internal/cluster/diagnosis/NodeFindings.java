@@ -56,7 +56,7 @@ public final class NodeFindings {
 
   /**
    * @param backups how this node's continuous backups do
-   * @param groupBackups likewise for the backups of a further group alone
+   * @param groupBackups likewise for the backups of an additional group alone
    */
   public NodeFindings(
       Replicas replicas,
@@ -85,11 +85,13 @@ public final class NodeFindings {
   FindingsProto find(Predicate<String> standsInFor) {
     Deadline deadline = context.scheduler().deadline(TIMEOUT);
     SortedMap<String, Replica> running = new TreeMap<>(Map.of(Layout.FIRST, replicas.first()));
-    replicas.further().forEach((name, own) -> own.running().ifPresent(r -> running.put(name, r)));
+    replicas
+        .additional()
+        .forEach((name, own) -> own.running().ifPresent(r -> running.put(name, r)));
     List<Finding> found = new ArrayList<>();
     slowDisk(running.values()).ifPresent(found::add);
     certificate().ifPresent(found::add);
-    replicas.further().values().forEach(own -> failingBackups(own).ifPresent(found::add));
+    replicas.additional().values().forEach(own -> failingBackups(own).ifPresent(found::add));
     running.forEach(
         (name, replica) -> {
           found.addAll(hotKeys(name, replica));
@@ -113,7 +115,7 @@ public final class NodeFindings {
   List<Finding> sharedLocks() {
     Deadline deadline = context.scheduler().deadline(TIMEOUT);
     List<Finding> found = new ArrayList<>(locks(sharding::nodeKv, "", deadline));
-    if (!sharding.isSpread() && !sharding.knownGroups().isEmpty()) {
+    if (!sharding.isSharded() && !sharding.knownGroups().isEmpty()) {
       found.addAll(locks(sharding::kv, " in the sharded store", deadline));
     }
     return found;

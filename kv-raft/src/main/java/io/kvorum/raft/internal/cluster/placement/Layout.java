@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  * @param replicas how many voters each group is to have
  * @param nodes by id; every voter of a group is among them
  * @param first the first group, of which every node is a voter or a learner
- * @param groups the further groups that are placed
+ * @param groups the additional groups that are placed
  */
 public record Layout(int replicas, Map<String, Node> nodes, Group first, List<Group> groups) {
 
-  /** The name of the first group; no further group can have it. */
+  /** The name of the first group; no additional group can have it. */
   public static final String FIRST = "";
 
   /** Whether a node answers. */
@@ -138,7 +138,7 @@ public record Layout(int replicas, Map<String, Node> nodes, Group first, List<Gr
     }
   }
 
-  /** The first group, then the further groups. */
+  /** The first group, then the additional groups. */
   public List<Group> all() {
     return Stream.concat(Stream.of(first), groups.stream()).toList();
   }

@@ -69,8 +69,7 @@ public final class LeaderMoves {
         !refusals.isEmpty() && !retries.hasPassed(); ) {
       retries
           .ticker()
-          .pause(
-              Math.min(RETRY_PAUSE_NANOS, retries.remainingNanos()), "while leaders were spread");
+          .pause(Math.min(RETRY_PAUSE_NANOS, retries.remainingNanos()), "while balancing leaders");
       refusals = balance(poll.get(), transfer);
     }
     problems.addAll(refusals);
@@ -93,8 +92,9 @@ public final class LeaderMoves {
       } catch (KvException | InvalidArgumentException e) {
         refusals.put(
             step,
-            Layout.title(step.group())
-                + " could not be led by "
+            "could not transfer leadership of "
+                + Layout.title(step.group())
+                + " to "
                 + step.node()
                 + ": "
                 + e.getMessage());

@@ -9,7 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The operator's placement decisions, and where the further groups are.
+ * The operator's placement decisions, and where the additional groups are.
  *
  * @param version 0 while none is stored
  */
@@ -26,7 +26,7 @@ public record PlacementCatalog(long version, PlacementProto content) {
     try {
       return new PlacementCatalog(version, PlacementProto.parseFrom(content));
     } catch (IOException e) {
-      throw new StoreCorruptException("the catalog of placement cannot be read", e);
+      throw new StoreCorruptException("the placement catalog cannot be read", e);
     }
   }
 

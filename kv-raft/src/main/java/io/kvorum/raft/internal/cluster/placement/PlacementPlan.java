@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  */
 public final class PlacementPlan {
 
-  /** Copies of further groups that may be under way at once. */
+  /** Copies of additional groups that may be under way at once. */
   public static final int MAX_COPIES = 4;
 
   private static final int MAX_TRANSFERS = 4;
@@ -50,7 +50,7 @@ public final class PlacementPlan {
   private final Set<String> changing = new HashSet<>();
   private final Set<String> receiving = new HashSet<>();
 
-  /* Replicas of further groups on each node, once the changes under way have ended. */
+  /* Replicas of additional groups on each node, once the changes under way have ended. */
   private final Map<String, Integer> loads = new HashMap<>();
 
   /* The voter that each group is to lose; the loads leave it out. */

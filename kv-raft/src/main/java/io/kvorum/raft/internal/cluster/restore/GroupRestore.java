@@ -113,7 +113,9 @@ public final class GroupRestore {
   private void checkLost(String name) {
     if (sharding.isAnswered(name)) {
       throw new GroupExistsException(
-          "a majority of group " + name + " answers, so it is not restored; nothing was changed");
+          "a majority of group "
+              + name
+              + " is still reachable, so the restore was refused; nothing was changed");
     }
   }
 }

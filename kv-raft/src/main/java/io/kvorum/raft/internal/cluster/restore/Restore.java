@@ -67,7 +67,9 @@ public final class Restore {
     boolean isFolder = Files.isDirectory(source) && !BackupManifest.isBackup(source);
     if (!isFolder && upTo != MvccStore.LATEST) {
       throw new InvalidArgumentException(
-          source + " is a single backup, of one moment; name the folder to choose another moment");
+          source
+              + " is a single backup; to restore to another point in time, specify the backup"
+              + " folder instead");
     }
     if (isFolder) {
       fromFolder(store, blobs, source, upTo, false, scratch);
@@ -98,7 +100,7 @@ public final class Restore {
   }
 
   /**
-   * The backups of one further group.
+   * The backups of one additional group.
    *
    * @param source a folder of all groups, or any source of {@link #fill}
    * @param first the lineage of the first group of the store that is to get the group
@@ -179,13 +181,15 @@ public final class Restore {
       }
     }
     fillBlobs(store, blobs, folder, base);
-    plan.damaged().values().forEach(damage -> LOG.warn("restored in spite of this: {}", damage));
+    plan.damaged()
+        .values()
+        .forEach(damage -> LOG.warn("the restore continued despite this problem: {}", damage));
     return walk.end();
   }
 
   private static String beforeMoment(RestorePlan.Walk walk, long moment) {
     return walk.damage().orElse(walk.ends())
-        + "; the moment of all groups is "
+        + "; the restore point is "
         + CommitTimes.describe(moment);
   }
 
@@ -198,16 +202,17 @@ public final class Restore {
 
   private static RuntimeException noBase(RestorePlan plan) {
     if (!plan.damaged().isEmpty()) {
-      return refusal(plan, "no sound backup in " + plan.folder() + " is old enough");
+      return refusal(
+          plan, "no intact backup in " + plan.folder() + " is old enough for the requested time");
     } else if (plan.backups().isEmpty()) {
       return new InvalidArgumentException("there is no backup in " + plan.folder());
     }
     return new InvalidArgumentException(
         "the oldest backup in "
             + plan.folder()
-            + " is of "
+            + " is from "
             + plan.backups().get(0).backup().time()
-            + "; an earlier moment cannot be restored");
+            + "; an earlier time cannot be restored");
   }
 
   private static StoreCorruptException refusal(RestorePlan plan, String why) {
@@ -251,7 +256,7 @@ public final class Restore {
       BackupStream.read(in, store, blobs);
     } catch (SnapshotFormatException e) {
       throw new StoreCorruptException(
-          "the backup " + file + " is refused: " + e.getMessage() + "; use another one", e);
+          "the backup " + file + " cannot be restored: " + e.getMessage() + "; use another one", e);
     } catch (IOException e) {
       throw new KvException("the backup cannot be read: " + DiskError.reason(e), e);
     }

@@ -67,16 +67,16 @@ public final class RestoredDirectory {
   public static Commit fill(GroupSettings settings, Path source, long upTo) {
     if (!settings.mayFound()) {
       throw new InvalidArgumentException(
-          "a backup is restored into a group of one: name this replica alone, start it, and let the"
-              + " others join it");
+          "a backup can be restored only into a group of one replica: configure and start"
+              + " this replica alone, then let the others join it");
     }
     Path root = settings.dataDir().toAbsolutePath().normalize();
     return new RestoredDirectory(settings, root).fill(source, upTo);
   }
 
   /**
-   * Fills the empty directory of a further group, whose cluster goes on, with the newest state in a
-   * backup. Throws as {@link Restore#fill}.
+   * Fills the empty directory of an additional group, whose cluster goes on, with the newest state
+   * in a backup. Throws as {@link Restore#fill}.
    *
    * @param ofGroup name this node alone
    * @param blobs of the node
@@ -110,8 +110,7 @@ public final class RestoredDirectory {
       DurableFiles.create(root);
       if (!content().isEmpty()) {
         throw new InvalidArgumentException(
-            root
-                + " is not empty; a backup is restored only into an empty directory, or a new one");
+            root + " is not empty; a backup can be restored only into an empty or new directory");
       }
       try (DirectoryLock lock = DirectoryLock.take(root)) {
         lock.mark();
@@ -141,7 +140,7 @@ public final class RestoredDirectory {
       last = writeGroup(blobs, source, upTo, false);
     } else {
       for (String name : moment.groups()) {
-        writeFurther(name, blobs, RestorePoint.of(source, name), moment.ts());
+        writeAdditional(name, blobs, RestorePoint.of(source, name), moment.ts());
       }
       Commit first = writeGroup(blobs, RestorePoint.ofFirst(source), moment.firstTs(), true);
       last = new Commit(moment.ts(), first.position());
@@ -157,7 +156,7 @@ public final class RestoredDirectory {
   }
 
   /* As a group that this node hosts alone, and starts with itself. */
-  private void writeFurther(String name, BlobStore blobs, Path source, long upTo)
+  private void writeAdditional(String name, BlobStore blobs, Path source, long upTo)
       throws IOException {
     GroupFolder folder = GroupFolder.of(root, name);
     GroupSettings ofGroup =

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One moment of the backups of a store, restored into a directory only to be read. No node runs on
- * it, so nothing expires and no lease ends. A further group is restored when its keys are first
+ * it, so nothing expires and no lease ends. An additional group is restored when its keys are first
  * read. One thread.
  */
 public final class RestoredState implements AutoCloseable {
@@ -60,7 +60,7 @@ public final class RestoredState implements AutoCloseable {
   private long upTo;
   private long end;
   private boolean isRestorePoint;
-  private Set<String> further = Set.of();
+  private Set<String> additional = Set.of();
 
   /**
    * Restores nothing yet.
@@ -81,7 +81,7 @@ public final class RestoredState implements AutoCloseable {
   }
 
   /**
-   * Restores the first group, or a further group as a store of its own. Call it once; throws as
+   * Restores the first group, or an additional group as a store of its own. Call it once; throws as
    * {@link Restore#fill}.
    *
    * @param group null: the first group
@@ -101,14 +101,14 @@ public final class RestoredState implements AutoCloseable {
     end = newest.ts();
     isRestorePoint = moment >= end;
     upTo = Math.min(moment, end);
-    further =
+    additional =
         new TreeSet<>((isRestorePoint ? newest : RestorePoint.newest(source, moment)).groups());
     StoreReader first =
         fill(
             Sharding.FIRST,
             RestorePoint.ofFirst(source),
             isRestorePoint ? newest.firstTs() : moment);
-    further.addAll(Sharding.groupsWithKeys(first));
+    additional.addAll(Sharding.groupsWithKeys(first));
   }
 
   private StoreReader fill(String group, Path folder, long ts) throws IOException {
@@ -146,8 +146,10 @@ public final class RestoredState implements AutoCloseable {
     }
     // The routes may lag behind a move, so they only say where to look first.
     Set<String> candidates = new LinkedHashSet<>(stores.keySet());
-    Sharding.groupsOf(first(), range).stream().filter(further::contains).forEach(candidates::add);
-    candidates.addAll(further);
+    Sharding.groupsOf(first(), range).stream()
+        .filter(additional::contains)
+        .forEach(candidates::add);
+    candidates.addAll(additional);
     List<Holdings.Part> held = new ArrayList<>();
     NavigableMap<byte[], Piece> pieces = new TreeMap<>(Arrays::compareUnsigned);
     for (String group : candidates) {
@@ -165,7 +167,8 @@ public final class RestoredState implements AutoCloseable {
     throw new InvalidArgumentException(
         "no group in "
             + source
-            + " held all of these keys at that moment. Name the folder of all groups; if the keys were just moving, choose an earlier moment");
+            + " held all of these keys at that time. Specify the backup folder of all groups;"
+            + " if the keys were being moved, choose an earlier time");
   }
 
   private static List<Holdings.Part> newestParts(StoreReader store, KeyRange range) {

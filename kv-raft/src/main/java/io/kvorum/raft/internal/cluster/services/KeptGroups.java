@@ -61,17 +61,17 @@ public final class KeptGroups implements GroupsArchiver.Groups {
     return sources;
   }
 
-  /** The further groups with routes. */
+  /** The additional groups with routes. */
   List<String> routed() {
     if (sharding.routes().isEmpty()) {
       throw new InvalidArgumentException(
-          "no routes are defined, so there is no store over all groups to back up");
+          "no routes are defined, so there is no sharded store to back up");
     }
     return sharding.knownGroups();
   }
 
   @Override
-  public boolean hasFurtherGroups() {
+  public boolean hasAdditionalGroups() {
     return !sharding.knownGroups().isEmpty();
   }
 

@@ -25,7 +25,7 @@ import io.kvorum.raft.internal.cluster.diagnosis.NodeFindings;
 import io.kvorum.raft.internal.cluster.restore.GroupRestore;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.Origin;
-import io.kvorum.raft.internal.group.health.FurtherGroups;
+import io.kvorum.raft.internal.group.health.AdditionalGroups;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
@@ -99,7 +99,7 @@ public final class NodeServices implements NodeExtension {
     this.reconciler = new Reconciler(context, replicas, sharding);
     this.control = new PlacementControl(context, first, sharding, reconciler.monitor());
     sharding.register();
-    this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv(), sharding::isSpread);
+    this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv(), sharding::isSharded);
     this.restore = new GroupRestore(replicas, sharding, control);
     this.diagnosis =
         new ClusterDiagnosis(
@@ -170,11 +170,11 @@ public final class NodeServices implements NodeExtension {
       throw new InvalidArgumentException(
           "the members of group "
               + name
-              + " must name this node as "
+              + " must include this node as "
               + self.id()
               + "="
               + self.address()
-              + ", they are "
+              + ", but are "
               + members);
     }
     return reconciler.add(name, members);
@@ -191,14 +191,15 @@ public final class NodeServices implements NodeExtension {
     ArgumentChecks.notNull(routes, "routes");
     if (routes.groups().contains(Sharding.FIRST) && routes.groups().size() > 1) {
       throw new InvalidArgumentException(
-          "the first group begins with all keys: call route(Routes.all(FIRST)), and then move keys");
+          "the first group must initially own all keys: call route(Routes.all(FIRST)),"
+              + " and then move keys");
     }
-    List<String> further =
+    List<String> additional =
         routes.groups().stream()
             .filter(name -> !name.equals(Sharding.FIRST) && !sharding.isRetired(name))
             .toList();
-    further.forEach(this::find);
-    reconciler.checkUnique(further);
+    additional.forEach(this::find);
+    reconciler.checkUnique(additional);
     sharding.define(routes);
   }
 
@@ -292,7 +293,8 @@ public final class NodeServices implements NodeExtension {
         .orElseThrow(
             () ->
                 new InvalidArgumentException(
-                    "a node reads only the bucket in which it keeps the backups of its cluster"));
+                    "a node can read only the bucket that is configured for its cluster's"
+                        + " backups"));
   }
 
   /** The groups as a new backup sees them. */
@@ -300,7 +302,7 @@ public final class NodeServices implements NodeExtension {
     return new KeptGroups(
         firstAdmin.backups(),
         name -> answering(name).map(own -> ReplicaAdmin.of(own).backups()),
-        replicas.further().keySet(),
+        replicas.additional().keySet(),
         sharding,
         context.settings().requestTimeout());
   }
@@ -355,7 +357,10 @@ public final class NodeServices implements NodeExtension {
     sharding.checkNotRetired(name);
     if (replicas.find(name).isEmpty() && !sharding.isAnswered(name)) {
       throw new UnknownGroupException(
-          "no node answers for group " + name + "; this one hosts " + replicas.further().keySet());
+          "no node answers for group "
+              + name
+              + "; this node hosts "
+              + replicas.additional().keySet());
     }
   }
 
@@ -403,7 +408,7 @@ public final class NodeServices implements NodeExtension {
   }
 
   @Override
-  public Optional<FurtherGroups> furtherGroups() {
+  public Optional<AdditionalGroups> additionalGroups() {
     return Optional.of(reconciler.monitor());
   }
 

@@ -32,9 +32,9 @@ public final class ReplicaAdmin implements Replica.Attachment {
    * Adds the handlers to a replica that has not started yet.
    *
    * @param kv the store that users see under the name of the group
-   * @param isSpread whether that store has keys in other groups
+   * @param isSharded whether that store has keys in other groups
    */
-  public ReplicaAdmin(Replica replica, ReplicatedKv kv, BooleanSupplier isSpread) {
+  public ReplicaAdmin(Replica replica, ReplicatedKv kv, BooleanSupplier isSharded) {
     NodeContext context = replica.context();
     ReplicaState state = replica.state();
     BackupSource source =
@@ -47,7 +47,7 @@ public final class ReplicaAdmin implements Replica.Attachment {
             state.lifecycle()::isClosing,
             replica.blobs(),
             context.blobs().readers(),
-            isSpread,
+            isSharded,
             context.scheduler());
     this.kv = kv;
     this.backups =

@@ -108,7 +108,9 @@ final class RouteCalls {
       case PAUSED -> control.setPaused(change.getPaused());
       case REPAIR_MILLIS -> control.setRepairDelay(Duration.ofMillis(change.getRepairMillis()));
       case ZONE -> control.setZone(change.getNode(), change.getZone());
-      case KIND_NOT_SET -> throw new InvalidArgumentException("this call needs a newer release");
+      case KIND_NOT_SET ->
+          throw new InvalidArgumentException(
+              "this node does not support the call; upgrade it to a newer release");
     }
     return ResultProto.newBuilder();
   }
@@ -151,7 +153,9 @@ final class RouteCalls {
       case JOIN -> {
         String unused = groups.join(step.getGroup()).replica().awaitLeader(timeout);
       }
-      case KIND_NOT_SET -> throw new InvalidArgumentException("this call needs a newer release");
+      case KIND_NOT_SET ->
+          throw new InvalidArgumentException(
+              "this node does not support the call; upgrade it to a newer release");
     }
     return ResultProto.newBuilder();
   }

@@ -59,7 +59,7 @@ final class Balancing {
     }
     if (!problems.isEmpty()) {
       throw new UnavailableException(
-          "not everything is balanced: " + String.join("; ", problems), null);
+          "balancing is incomplete: " + String.join("; ", problems), null);
     }
   }
 

@@ -147,7 +147,7 @@ final class Catalog {
         }
         return now;
       } catch (WriteConflictException e) {
-        deadline.ticker().pause(CONFLICT_NANOS, "while others changed the routes");
+        deadline.ticker().pause(CONFLICT_NANOS, "while retrying a conflicting route change");
       }
     }
   }
@@ -161,7 +161,10 @@ final class Catalog {
   RouteTable replace(RouteTable next, Deadline deadline) {
     store(new Request.Routes(next.version(), RouteFormat.encode(next)), deadline);
     return awaitNewest(deadline)
-        .orElseThrow(() -> new KvException("the routes were stored and are gone"));
+        .orElseThrow(
+            () ->
+                new KvException(
+                    "the routes are missing from the catalog although they were saved"));
   }
 
   /** The catalog of placement, as far as it was applied here. */

@@ -14,7 +14,7 @@ import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.Routing;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
-import io.kvorum.raft.internal.group.watch.SpreadingWatch;
+import io.kvorum.raft.internal.group.watch.ShardingWatch;
 import io.kvorum.raft.internal.group.watch.Subscriptions;
 import io.kvorum.raft.internal.group.watch.WatchedGroups;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * has left. A node finds that moment in its own replica, and tells its clients with each result.
  * Thread-safe.
  */
-public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
+public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
 
   private static final Backoff BACKOFF = Backoff.ofMillis(1, 50);
   private static final Duration BACKGROUND = Duration.ofSeconds(5);
@@ -49,7 +49,7 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
   private final Shards shards;
   private final Catalog catalog;
   private final GroupClient first;
-  private final OneRange unspread;
+  private final OneRange unsharded;
   private final Subscriptions subscriptions;
   private final Router router;
 
@@ -58,7 +58,7 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
 
   private final Set<CompletableFuture<Long>> idleWatches = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean refreshing = new AtomicBoolean();
-  private volatile long unspreadUpTo = -1;
+  private volatile long unshardedUpTo = -1;
 
   /**
    * @param first the router of the first group alone
@@ -69,14 +69,14 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
     this.shards = shards;
     this.catalog = shards.catalog();
     this.first = first.group();
-    this.unspread = first.oneRange();
+    this.unsharded = first.oneRange();
     this.subscriptions = subscriptions;
     this.router = first.following(this, isOfFirst);
     this.heard =
         !isOfFirst
             ? CompletableFuture.completedFuture(true)
             : first.group() instanceof RemoteGroup remote
-                ? remote.routes().spread()
+                ? remote.routes().sharded()
                 : new CompletableFuture<>();
     CompletableFuture<Void> unused =
         heard.thenRun(() -> idleWatches.forEach(wait -> wait.complete(0L)));
@@ -85,7 +85,7 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
   /**
    * The routes of the first group's store, for a process without replicas. Sends no request.
    *
-   * @param groups creates the client of a further group; the caller closes these clients
+   * @param groups creates the client of an additional group; the caller closes these clients
    * @param numbers the first half of the id of the Raft group with a name
    */
   public static CatalogRoutes ofClient(
@@ -131,7 +131,7 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
 
   @Override
   public Routing current() {
-    return followsCatalog() ? new TableRouting(shards, shards.table()) : unspread;
+    return followsCatalog() ? new TableRouting(shards, shards.table()) : unsharded;
   }
 
   /* A client hears of the routes before it has read them. */
@@ -141,22 +141,22 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
 
   @Override
   public boolean isOutdated(Routing used) {
-    return used == unspread && heard.isDone();
+    return used == unsharded && heard.isDone();
   }
 
   @Override
   public boolean isOutdatedAfterRead(Routing used) {
-    return used == unspread && isSpread(0);
+    return used == unsharded && isSharded(0);
   }
 
   /* A node asks its store at most once for each state that is read. */
   @Override
-  public boolean isSpread(long seenTs) {
+  public boolean isSharded(long seenTs) {
     if (heard.isDone() || !first.isLocal()) {
       return heard.isDone();
     }
     long applied = first.lastCommitTs(); // before the check
-    if (Math.max(applied, seenTs) <= unspreadUpTo) {
+    if (Math.max(applied, seenTs) <= unshardedUpTo) {
       return false;
     }
     if (OwnedRanges.stamp(first.store()) != 0
@@ -164,7 +164,7 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
       heard.complete(true);
       return true;
     }
-    unspreadUpTo = applied;
+    unshardedUpTo = applied;
     return false;
   }
 
@@ -176,7 +176,7 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
           .setRoutesVersion(catalog.knownVersion())
           .build();
     }
-    return isSpread(result.getTimestamp()) ? result.toBuilder().setSpread(true).build() : result;
+    return isSharded(result.getTimestamp()) ? result.toBuilder().setSpread(true).build() : result;
   }
 
   // ---- newer versions ------------------------------------------------------------------------
@@ -191,17 +191,17 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
           ? CompletableFuture.failedFuture(refusal)
           : newer(routing.table(), retries, deadline, refusal);
     }
-    return learnOfSpread(deadline)
+    return learnOfSharding(deadline)
         .exceptionallyCompose(error -> CompletableFuture.failedFuture(isLock ? refusal : error))
         .thenCompose(
-            isSpread ->
-                isSpread
+            isSharded ->
+                isSharded
                     ? CompletableFuture.completedFuture(true)
                     : CompletableFuture.failedFuture(refusal));
   }
 
-  /* Whether the store is spread, linearizable. If so, the catalog is known here afterwards. */
-  private CompletableFuture<Boolean> learnOfSpread(Deadline deadline) {
+  /* Whether the store is sharded, linearizable. If so, the catalog is known here afterwards. */
+  private CompletableFuture<Boolean> learnOfSharding(Deadline deadline) {
     CompletableFuture<?> newest =
         heard.isDone()
             ? heard
@@ -210,7 +210,7 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
                     group -> group.timestamps().find(ReadOptions.linearizable(), deadline));
     return newest.thenCompose(
         ts ->
-            isSpread(0)
+            isSharded(0)
                 ? catalog.above(0, deadline).thenApply(Optional::isPresent)
                 : CompletableFuture.completedFuture(false));
   }
@@ -247,7 +247,8 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
   private static CompletableFuture<RouteTable> late(Throwable why) {
     return CompletableFuture.failedFuture(
         new UnavailableException(
-            "the keys were on the way from one group to another until the deadline", why));
+            "the deadline passed while the keys were being moved to another group; try again",
+            why));
   }
 
   /** Reads the catalog in the background, if this process knows an older version than this one. */
@@ -259,7 +260,7 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
 
   @Override
   public void refresh() {
-    refresh(followsCatalog() ? catalog::newest : this::learnOfSpread);
+    refresh(followsCatalog() ? catalog::newest : this::learnOfSharding);
   }
 
   /* After a failure, the next sign of a change asks again. */
@@ -279,14 +280,14 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
   public CompletableFuture<RequestOutcome> outcomeOf(RequestId id, Deadline deadline) {
     int ordinal = GroupIds.ordinal(id);
     if (ordinal < 0 && this != shards.routes()) {
-      return unspread.outcomeOf(id, deadline);
+      return unsharded.outcomeOf(id, deadline);
     }
     // A client that knows the catalog needs no answer of the first group.
-    CompletableFuture<Boolean> known = followsCatalog() ? heard : learnOfSpread(deadline);
+    CompletableFuture<Boolean> known = followsCatalog() ? heard : learnOfSharding(deadline);
     return known.thenCompose(
-        isSpread ->
-            !isSpread
-                ? unspread.outcomeOf(id, deadline)
+        isSharded ->
+            !isSharded
+                ? unsharded.outcomeOf(id, deadline)
                 : shards
                     .find(ordinal, deadline)
                     .thenCompose(
@@ -310,16 +311,16 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
             .publisher(() -> groups(range), range, afterTs, progressEvery)
             .subscribe(subscriber);
       } else {
-        unspread
+        unsharded
             .watch(range, afterTs, progressEvery)
-            .subscribe(new SpreadingWatch(subscriber, range, this));
+            .subscribe(new ShardingWatch(subscriber, range, this));
       }
     };
   }
 
   @Override
   @SuppressWarnings("CollectionUndefinedEquality") // by identity
-  public void wakeWhenSpread(CompletableFuture<Long> wait) {
+  public void wakeWhenSharded(CompletableFuture<Long> wait) {
     if (!wait.isDone()) {
       idleWatches.add(wait);
       CompletableFuture<Long> unused = wait.whenComplete((ts, error) -> idleWatches.remove(wait));
@@ -330,8 +331,8 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
   }
 
   @Override
-  public long spreadAt() {
-    return awaitTable(shards.scheduler().deadline(BACKGROUND)).notes().spreadAt();
+  public long shardedAt() {
+    return awaitTable(shards.scheduler().deadline(BACKGROUND)).notes().shardedAt();
   }
 
   @Override

@@ -112,7 +112,8 @@ final class GlobalTimestamps implements TimestampSource {
         .thenAccept(
             count -> {
               if (paused < count) {
-                throw new UnavailableException("there are more groups than this node knew", null);
+                throw new UnavailableException(
+                    "a group was added during the read; try again", null);
               }
             });
   }

@@ -64,7 +64,8 @@ public final class GroupForks {
                 now -> lacks.test(now) ? now.noting(now.notes().forked(group, beginTs)) : now,
                 ticker.deadline(timeout));
       } catch (TryLaterException | OutcomeUnknownException e) {
-        LOG.info("the routes do not tell yet that group {} began anew: {}", group, e.getMessage());
+        LOG.info(
+            "the catalog has not yet recorded the recovery of group {}: {}", group, e.getMessage());
       }
     }
   }
@@ -99,7 +100,7 @@ public final class GroupForks {
                         .allMatch(own -> own.state() == Holdings.State.HELD)
                 : held.within(keys).stream().noneMatch(own -> held.isNewest(own.range()));
         if (!fits) {
-          throw otherRanges(group, "keys of " + keys + " have moved since");
+          throw otherRanges(group, "keys in " + keys + " have moved since the backup");
         }
       }
     }
@@ -115,7 +116,7 @@ public final class GroupForks {
         && !replica.histories().isEmpty()
         && !restored.histories().get(0).id().equals(replica.histories().get(0).id())) {
       throw new InvalidArgumentException(
-          "the backup is not one of group " + group + " of this store; nothing was changed");
+          "the backup does not belong to group " + group + " of this store; nothing was changed");
     }
   }
 

@@ -9,12 +9,12 @@ import java.util.Set;
 /**
  * The catalog's facts about its groups, besides their keys, from feature level 3 on. Immutable.
  *
- * @param spreadAt up to this timestamp the first group was a store of its own, and has all commits;
- *     0: it has no routes
+ * @param shardedAt up to this timestamp the first group was a store of its own, and has all
+ *     commits; 0: it has no routes
  * @param retired the groups that are gone for good
  * @param forks when the newest history began, of each group that was recovered or restored alone
  */
-record GroupNotes(long spreadAt, Set<String> retired, Map<String, Long> forks) {
+record GroupNotes(long shardedAt, Set<String> retired, Map<String, Long> forks) {
 
   static final GroupNotes NONE = new GroupNotes(0, Set.of(), Map.of());
 
@@ -23,14 +23,14 @@ record GroupNotes(long spreadAt, Set<String> retired, Map<String, Long> forks) {
     forks = Map.copyOf(forks);
   }
 
-  GroupNotes spread(long ts) {
+  GroupNotes sharded(long ts) {
     return new GroupNotes(ts, retired, forks);
   }
 
   GroupNotes retiring(String group) {
     Set<String> more = new HashSet<>(retired);
     more.add(group);
-    return new GroupNotes(spreadAt, more, forks);
+    return new GroupNotes(shardedAt, more, forks);
   }
 
   /** When a group's newest history began; 0 for a group that has no fork. */
@@ -41,6 +41,6 @@ record GroupNotes(long spreadAt, Set<String> retired, Map<String, Long> forks) {
   GroupNotes forked(String group, long beginTs) {
     Map<String, Long> more = new HashMap<>(forks);
     more.put(group, beginTs);
-    return new GroupNotes(spreadAt, retired, more);
+    return new GroupNotes(shardedAt, retired, more);
   }
 }

@@ -108,7 +108,7 @@ final class LeaderTasks {
   private CompletableFuture<ResultProto> result(long handle) {
     CompletableFuture<ResultProto> task = begun.get(handle);
     if (task == null) {
-      throw new UnavailableException("the node has been restarted while it worked on keys", null);
+      throw new UnavailableException("the node restarted during an operation on a key range", null);
     }
     CompletableFuture<ResultProto> answer = task.copy();
     scheduler.later(POLL_NANOS, () -> answer.complete(RUNNING));

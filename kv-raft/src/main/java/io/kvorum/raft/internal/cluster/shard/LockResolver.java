@@ -60,7 +60,9 @@ final class LockResolver {
                 found.orElseThrow(
                     () ->
                         new UnavailableException(
-                            "the routes lack the group that decides it", null)))
+                            "the group that coordinates the transaction is missing from"
+                                + " the routes",
+                            null)))
         .thenCompose(coordinator -> settle(group, coordinator, id, deadline));
   }
 

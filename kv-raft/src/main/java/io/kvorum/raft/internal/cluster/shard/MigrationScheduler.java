@@ -145,19 +145,20 @@ final class MigrationScheduler {
         return;
       }
       if (table.wanted().stream().noneMatch(one -> one.number() == number)) {
-        throw new KvException("a later move wants some of these keys in another group");
+        throw new KvException(
+            "this move was superseded by a later move of some of its keys to another group");
       }
       if (deadline.remainingNanos() <= 2 * POLL_NANOS) { // a pause, and time to poll once more
         throw new UnavailableException(
-            "not all keys have come to group "
+            "not all keys have reached group "
                 + group
-                + " so far; the move goes on"
+                + " yet; the move continues in the background"
                 + (table.problem().isEmpty()
                     ? ""
-                    : ", its last attempt failed: " + table.problem()),
+                    : "; its last attempt failed: " + table.problem()),
             null);
       }
-      shards.scheduler().pause(POLL_NANOS, "while keys were moved");
+      shards.scheduler().pause(POLL_NANOS, "while moving keys");
     }
   }
 
@@ -170,7 +171,7 @@ final class MigrationScheduler {
               if (next.splits().stream().mapToInt(split -> Integer.BYTES + split.length).sum()
                   > SPLITS_BYTES) {
                 throw new InvalidArgumentException(
-                    "the keys of all splits may take "
+                    "the split keys may total at most "
                         + SPLITS_BYTES
                         + " bytes; split at a shorter key, or merge other ranges");
               }
@@ -206,7 +207,7 @@ final class MigrationScheduler {
   private void join(String group, Deadline deadline) {
     if (group.equals(Sharding.FIRST)) {
       throw new InvalidArgumentException(
-          "the first group is a store of its own: it has no part in these routes");
+          "the first group is a separate store and is not part of these routes");
     }
     try {
       hold(shards.get(group), List.of(), deadline);
@@ -214,7 +215,7 @@ final class MigrationScheduler {
       throw new InvalidArgumentException(
           "group "
               + group
-              + " holds data of its own, or did until lately; move the keys to a new group");
+              + " holds data of its own, or did until recently; move the keys to a new group");
     }
   }
 
@@ -250,7 +251,7 @@ final class MigrationScheduler {
     }
     untidy.forEach(group -> start(group, List.of(group), () -> tidy(group)));
     for (Wanted wish : table.wanted()) {
-      if (!table.isOnTheWay(wish.keys()) && !isJustSpread(table)) {
+      if (!table.isOnTheWay(wish.keys()) && !isJustSharded(table)) {
         String to = table.nameOf(wish.to());
         table.parts(wish.keys()).stream()
             .filter(part -> !part.group().equals(to))
@@ -263,8 +264,8 @@ final class MigrationScheduler {
   }
 
   /* The next poll begins the move. */
-  private boolean isJustSpread(RouteTable table) {
-    long age = shards.first().millis() - LogTime.millisOf(table.notes().spreadAt());
+  private boolean isJustSharded(RouteTable table) {
+    long age = shards.first().millis() - LogTime.millisOf(table.notes().shardedAt());
     return table.hasFirst() && Math.abs(age) < NOTICE_MILLIS;
   }
 
@@ -299,11 +300,14 @@ final class MigrationScheduler {
     if (closed) {
       return;
     }
-    LOG.info("{}: a range is not moved yet: {}", node, why);
+    LOG.info("{}: moving a key range failed and will be retried: {}", node, why);
     try {
       change(now -> now.failing(why));
     } catch (KvException e) {
-      LOG.debug("{}: the catalog does not tell that yet", node, e); // the next failure notes it
+      LOG.debug(
+          "{}: could not record the failed move in the catalog",
+          node,
+          e); // the next failure notes it
     }
   }
 
@@ -420,7 +424,9 @@ final class MigrationScheduler {
     }
     if (RouteFormat.encode(afterwards).length > InterpreterLimits.ROUTES_BYTES - ROOM_BYTES) {
       throw new UnavailableException(
-          "the catalog of routes is full until fewer old timestamps can be read", null);
+          "the route catalog is full; try again when earlier moves are older than the"
+              + " retention period",
+          null);
     }
   }
 
@@ -481,7 +487,11 @@ final class MigrationScheduler {
         tasks.tidy(led(group));
       }
     } catch (KvException | InvalidArgumentException e) {
-      LOG.info("{}: group {} keeps moved keys for now: {}", node, group, e.getMessage());
+      LOG.info(
+          "{}: could not yet delete the keys that were moved out of group {}: {}",
+          node,
+          group,
+          e.getMessage());
       rest(group);
     } finally {
       untidy.remove(group);

@@ -161,7 +161,10 @@ final class RangeMigration {
       step(from, Step.REOPEN, 0);
     } catch (RuntimeException e) {
       why.addSuppressed(e);
-      LOG.info("a range is closed until the next attempt to move it: {}", e.getMessage());
+      LOG.info(
+          "could not reopen a key range after a failed move; it stays closed until the"
+              + " next attempt: {}",
+          e.getMessage());
     }
   }
 
@@ -179,12 +182,15 @@ final class RangeMigration {
         return OptionalLong.of(takenAt());
       }
       throw new UnavailableException(
-          "group " + from.name() + " has no leader, and holds some of the keys", null);
+          "group " + from.name() + ", which holds some of the keys, has no leader", null);
     }
     if (!isClosedAgain()) {
       if (to.leader().isEmpty()) {
         throw new UnavailableException(
-            "group " + to.name() + " has no leader, and may have taken some of the keys", null);
+            "group "
+                + to.name()
+                + ", which may already have received some of the keys, has no leader",
+            null);
       }
       settle(to);
       if (isTaken()) {
@@ -279,7 +285,8 @@ final class RangeMigration {
     if (timeout.hasPassed()) {
       throw locked;
     }
-    from.scheduler().pause(LOCKED_NANOS, "while a transaction locked a key of the range");
+    from.scheduler()
+        .pause(LOCKED_NANOS, "while waiting for a transaction to unlock a key in the range");
   }
 
   // ---- data ----------------------------------------------------------------------------------
@@ -388,7 +395,7 @@ final class RangeMigration {
         throttle.copied(value.length());
       }
     } catch (UncheckedIOException e) {
-      throw new UnavailableException("a large value could not be read to be moved", e);
+      throw new UnavailableException("could not read a large value while moving its key range", e);
     }
   }
 

@@ -110,7 +110,9 @@ final class RangeTasks {
       case FIRST_PIECE -> firstPieceHere(group, Protos.range(task.getFirstPiece()));
       case MIGRATE -> migrateHere(table, task.getMigrate());
       case TIDY -> tidyHere(table, group);
-      case KIND_NOT_SET -> throw new InvalidArgumentException("this task needs a newer release");
+      case KIND_NOT_SET ->
+          throw new InvalidArgumentException(
+              "this node does not support the key range operation; upgrade it to a newer release");
     };
   }
 
@@ -157,7 +159,10 @@ final class RangeTasks {
         table.pieces().stream()
             .filter(one -> one.number() == number)
             .findFirst()
-            .orElseThrow(() -> new UnavailableException("a later attempt has begun", null));
+            .orElseThrow(
+                () ->
+                    new UnavailableException(
+                        "this attempt to move the key range was superseded by a later one", null));
     return ResultProto.newBuilder()
         .setTimestamp(new RangeMigration(shards, table, piece).run(table.since(piece.keys())));
   }

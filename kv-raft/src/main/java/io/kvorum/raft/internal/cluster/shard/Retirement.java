@@ -54,19 +54,19 @@ final class Retirement {
         throw new UnavailableException(
             "group "
                 + group
-                + " is not retired: "
+                + " cannot be retired: "
                 + obstacle.get()
                 + "; if the group has lost its majority, recover or restore it first",
             null);
       } else {
-        shards.scheduler().pause(POLL_NANOS, "while a group was retired");
+        shards.scheduler().pause(POLL_NANOS, "while retiring a group");
       }
     }
   }
 
   private InvalidArgumentException withoutRoutes() {
     return new InvalidArgumentException(
-        "group " + group + " has no routes; end it with groups().remove on its members");
+        "group " + group + " has no routes; remove it with groups().remove on its members");
   }
 
   private void checkEmpty(RouteTable table) {
@@ -79,13 +79,13 @@ final class Retirement {
       throw new InvalidArgumentException(
           "keys are moving to group "
               + group
-              + "; to call that off, move them to the group that holds them");
+              + "; to cancel the move, move them back to the group that holds them");
     }
   }
 
   private Optional<String> obstacle(RouteTable table) {
     if (table.pieces().stream().anyMatch(piece -> table.nameOf(piece.to()).equals(group))) {
-      return Optional.of("it may have taken keys in a move that was broken off");
+      return Optional.of("it may have received keys in an interrupted move");
     }
     long number = shards.get(group).number();
     for (String other : table.routes().groups()) {
@@ -93,7 +93,7 @@ final class Retirement {
       long unused = RangeMigration.settle(shard, deadline);
       if (StateReads.prepared(shard.access().store(deadline)).stream()
           .anyMatch(id -> id.high() == number)) {
-        return Optional.of("it decides a transaction that is still prepared in group " + other);
+        return Optional.of("it coordinates a transaction that is still prepared in group " + other);
       }
     }
     return Optional.empty();

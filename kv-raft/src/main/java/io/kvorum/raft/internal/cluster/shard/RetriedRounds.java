@@ -84,7 +84,8 @@ final class RetriedRounds<T> {
 
   private static UnavailableException late(Throwable why) {
     return new UnavailableException(
-        "the groups could not be read together before the deadline: " + CompletionCause.reason(why),
+        "could not get a consistent read across the groups before the deadline: "
+            + CompletionCause.reason(why),
         why);
   }
 }

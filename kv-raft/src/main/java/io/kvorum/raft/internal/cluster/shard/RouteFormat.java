@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *                                                            one piece at most; the problem in UTF-8
  *              [ u32 splits bytes* ]                           from version 3 on; rising
  *              [ notes ]                                       in version 4
- *   notes   := u64 spreadAt  u32 retireds group*  u32 forks { group  u64 beginTs }
+ *   notes   := u64 shardedAt  u32 retireds group*  u32 forks { group  u64 beginTs }
  *   group   := bytes                                           its name in UTF-8
  *   first   := bytes start  u32 group                          as held
  *   held    := bytes start  u32 group  u64 since               rising; the first at the empty key
@@ -115,13 +115,13 @@ final class RouteFormat {
         write(out, table.notes());
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to an array", e);
+      throw new UncheckedIOException("could not encode the routes", e);
     }
     return bytes.toByteArray();
   }
 
   private static void write(DataOutputStream out, GroupNotes notes) throws IOException {
-    out.writeLong(notes.spreadAt());
+    out.writeLong(notes.shardedAt());
     out.writeInt(notes.retired().size());
     for (String group : new TreeSet<>(notes.retired())) {
       write(out, group.getBytes(UTF_8));
@@ -134,12 +134,12 @@ final class RouteFormat {
   }
 
   private static GroupNotes notes(ByteBuffer in) {
-    long spreadAt = in.getLong();
+    long shardedAt = in.getLong();
     Set<String> retired = Set.copyOf(many(in, next -> new String(present(next), UTF_8)));
     Map<String, Long> forks = new HashMap<>();
     many(in, next -> Map.entry(new String(present(next), UTF_8), next.getLong()))
         .forEach(fork -> forks.put(fork.getKey(), fork.getValue()));
-    return new GroupNotes(spreadAt, retired, forks);
+    return new GroupNotes(shardedAt, retired, forks);
   }
 
   private static void write(DataOutputStream out, KeyRange range) throws IOException {
@@ -166,7 +166,10 @@ final class RouteFormat {
       byte format = in.get();
       if (format < VERSION || format > VERSION_WITH_NOTES) {
         throw new StoreCorruptException(
-            "this release of Kvorum does not know version " + format + " of the routes", null);
+            "this release of Kvorum does not support version "
+                + format
+                + " of the route format; upgrade this node or client",
+            null);
       }
       List<String> groups = many(in, next -> new String(present(next), UTF_8));
       Routes first =
@@ -182,7 +185,7 @@ final class RouteFormat {
       List<byte[]> splits = format == VERSION ? List.of() : many(in, RouteFormat::present);
       GroupNotes notes = format == VERSION_WITH_NOTES ? notes(in) : GroupNotes.NONE;
       if (in.hasRemaining() || pieces.size() > 1) {
-        throw new StoreCorruptException("the catalog of routes holds what it must not", null);
+        throw new StoreCorruptException("the route catalog contains invalid data", null);
       }
       Routes now = RouteTable.routes(held, groups);
       for (Wanted one : wanted) {
@@ -195,7 +198,7 @@ final class RouteFormat {
       return new RouteTable(
           version, first, groups, held, formers, wanted, pieces, problem, splits, notes);
     } catch (BufferUnderflowException e) {
-      throw new StoreCorruptException("the catalog of routes cannot be read", e);
+      throw new StoreCorruptException("the route catalog cannot be read", e);
     } catch (IllegalArgumentException e) {
       throw new StoreCorruptException(String.valueOf(e.getMessage()), e);
     }

@@ -129,7 +129,7 @@ final class RouteTable {
   static Routes routes(List<Held> held, List<String> groups) {
     Set<String> names = new HashSet<>();
     for (String group : groups) {
-      check(names.add(group), "group " + group + " is there twice");
+      check(names.add(group), "group " + group + " is listed twice");
     }
     check(!held.isEmpty(), "it holds no range");
     byte[] last = held.get(0).start();
@@ -148,16 +148,18 @@ final class RouteTable {
   private static void checkRises(byte[] last, byte[] border) {
     check(
         Arrays.compareUnsigned(last, border) < 0,
-        "border " + hex(border) + " is not above " + hex(last));
+        "range boundary " + hex(border) + " is not greater than " + hex(last));
   }
 
   private static void checkGroup(int group, List<String> groups) {
-    check(group >= 0 && group < groups.size(), "it names group " + group + " of " + groups.size());
+    check(
+        group >= 0 && group < groups.size(),
+        "it refers to group number " + group + ", but has only " + groups.size() + " groups");
   }
 
   private static void check(boolean isSound, String fault) {
     if (!isSound) {
-      throw new IllegalArgumentException("the catalog of routes is broken: " + fault);
+      throw new IllegalArgumentException("the route catalog is corrupt: " + fault);
     }
   }
 
@@ -238,11 +240,11 @@ final class RouteTable {
 
   /** Whether the first group of the nodes is one of the groups. That never changes. */
   boolean hasFirst() {
-    return notes.spreadAt() != 0;
+    return notes.shardedAt() != 0;
   }
 
   /** The groups without the first group. */
-  List<String> furtherGroups() {
+  List<String> additionalGroups() {
     return groups().stream().filter(group -> !group.equals(Sharding.FIRST)).toList();
   }
 

@@ -192,7 +192,9 @@ final class ShardTimestamps implements TimestampSource {
     private CompletableFuture<Long> again(long ts) {
       if (deadline.hasPassed()) {
         throw new UnavailableException(
-            "transactions over several groups have changed the keys until the deadline", null);
+            "could not get a consistent snapshot before the deadline: cross-group"
+                + " transactions kept changing the keys",
+            null);
       }
       return ++passes == MAX_PASSES ? paused() : settled(ts);
     }
@@ -220,7 +222,7 @@ final class ShardTimestamps implements TimestampSource {
           error ->
               CompletableFuture.failedFuture(
                   new UnavailableException(
-                      "the end of a transaction over several groups is not known here: "
+                      "could not determine the outcome of a cross-group transaction: "
                           + CompletionCause.reason(error),
                       error)));
     }

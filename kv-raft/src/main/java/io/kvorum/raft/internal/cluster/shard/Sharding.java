@@ -45,7 +45,7 @@ import java.util.function.ToLongFunction;
 /** The store over several groups, as one node has it. Thread-safe. */
 public final class Sharding {
 
-  /** The name of the first group in routes. No further group can have it. */
+  /** The name of the first group in routes. No additional group can have it. */
   public static final String FIRST = OneRange.FIRST;
 
   private static final long MOVING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -107,7 +107,7 @@ public final class Sharding {
   /** Has the node answer for the store; before its first group starts. */
   public void register() {
     tasks.register(first.dispatcher());
-    boolean unused = firstRoutes.isSpread(0);
+    boolean unused = firstRoutes.isSharded(0);
   }
 
   /**
@@ -133,8 +133,8 @@ public final class Sharding {
   }
 
   /** Whether the first group has routes. */
-  public boolean isSpread() {
-    return firstRoutes.isSpread(0);
+  public boolean isSharded() {
+    return firstRoutes.isSharded(0);
   }
 
   /** Adds the routing facts for clients to a result of the first group. */
@@ -144,7 +144,7 @@ public final class Sharding {
 
   /* A catalog that comes with a checkpoint raises no event; the next poll finds it. */
   private void follow() {
-    boolean unused = firstRoutes.isSpread(0);
+    boolean unused = firstRoutes.isSharded(0);
     if (catalog.load().filter(table -> !table.wanted().isEmpty()).isPresent()) {
       migrations.dispatch();
     }
@@ -173,7 +173,7 @@ public final class Sharding {
   }
 
   private void poll() {
-    boolean unused = firstRoutes.isSpread(0);
+    boolean unused = firstRoutes.isSharded(0);
     if (catalog.load().isPresent()) {
 
       migrations.poll();
@@ -197,7 +197,7 @@ public final class Sharding {
   public TimestampSource timestampsOf(String group, ReadProto.Scope scope) {
     if (!group.equals(FIRST) && replicas.apply(group).isEmpty()) {
       throw new UnavailableException(
-          "replica " + first.server().self() + " of group " + group + " cannot answer yet", null);
+          "replica " + first.server().self() + " of group " + group + " is not ready yet", null);
     }
     Shard shard = shards.get(group);
     return (scope == ReadProto.Scope.SHARD ? shard.reads() : shard.past()).timestamps();
@@ -231,9 +231,9 @@ public final class Sharding {
         .orElse(false);
   }
 
-  /** The further groups that have routes, as far as this node knows. Asks no other node. */
+  /** The additional groups that have routes, as far as this node knows. Asks no other node. */
   public List<String> knownGroups() {
-    return catalog.known().map(RouteTable::furtherGroups).orElse(List.of());
+    return catalog.known().map(RouteTable::additionalGroups).orElse(List.of());
   }
 
   /**
@@ -252,7 +252,7 @@ public final class Sharding {
         .toList();
   }
 
-  /** The further groups that hold keys, by the routes in a store of the first group. */
+  /** The additional groups that hold keys, by the routes in a store of the first group. */
   public static List<String> groupsWithKeys(StoreReader first) {
     return StateReads.routes(first).stream()
         .flatMap(
@@ -287,14 +287,14 @@ public final class Sharding {
     }
     RouteTable table = RouteTable.first(routes);
     if (isNew && routes.groups().contains(FIRST)) {
-      table = table.noting(GroupNotes.NONE.spread(lastOfFirstAlone(deadline)));
+      table = table.noting(GroupNotes.NONE.sharded(lastOfFirstAlone(deadline)));
     }
     try {
       table = catalog.replace(table, deadline);
     } catch (WriteConflictException e) {
       table = catalog.awaitNewest(deadline).orElseThrow();
       if (!table.first().equals(routes)) {
-        throw new GroupExistsException("other routes are defined already: " + table.first());
+        throw new GroupExistsException("other routes are already defined: " + table.first());
       }
     }
     migrations.holdFirst(table, deadline);
@@ -309,7 +309,8 @@ public final class Sharding {
     long ts = first.readTimestamps().awaitNewest(deadline);
     if (shards.get(FIRST).held().stamp() != 0 && catalog.load().isEmpty()) {
       throw new InvalidArgumentException(
-          "the first group was restored from one group of a sharded store, and cannot get routes");
+          "the first group was restored from one group of a sharded store, so it cannot"
+              + " be sharded");
     }
     return ts;
   }
@@ -364,9 +365,9 @@ public final class Sharding {
       long ts = shards.globalTimestamps().awaitNewest(deadline);
       if (catalog.requireNewest(deadline).version() == before.version()) {
         return new RestorePoint(
-            ts, before.hasFirst() ? ts : firstTs, new TreeSet<>(before.furtherGroups()));
+            ts, before.hasFirst() ? ts : firstTs, new TreeSet<>(before.additionalGroups()));
       }
-      scheduler.pause(MOVING_NANOS, "while keys were moved");
+      scheduler.pause(MOVING_NANOS, "while moving keys");
     }
   }
 
@@ -416,7 +417,7 @@ public final class Sharding {
 
   static InvalidArgumentException retired(String group) {
     return new InvalidArgumentException(
-        "group " + group + " was retired, and its name is not used again; choose another name");
+        "group " + group + " was retired, and its name cannot be reused; choose another name");
   }
 
   /** See {@link io.kvorum.raft.KvGroups#split}. */

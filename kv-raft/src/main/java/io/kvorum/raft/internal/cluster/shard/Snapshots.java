@@ -273,7 +273,8 @@ final class Snapshots {
         return nodes == null ? paused() : throughNode(nodes);
       }
       return CompletableFuture.failedFuture(
-          new UnavailableException("the keys have changed during each attempt to read them", null));
+          new UnavailableException(
+              "the keys changed during every attempt to read them; try again", null));
     }
 
     /* Twice the time, because each node that is asked gets half of it. */

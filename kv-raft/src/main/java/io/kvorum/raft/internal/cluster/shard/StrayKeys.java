@@ -33,7 +33,7 @@ final class StrayKeys {
         refuseAny(
             shard,
             part.range(),
-            "these routes give it to group "
+            "these routes assign it to group "
                 + part.group()
                 + "; delete it, or route it to its own group and move it afterwards",
             deadline);
@@ -71,7 +71,7 @@ final class StrayKeys {
       if (deadline.hasPassed()) {
         throw new UnavailableException("group " + shard.name() + " is busy with other moves", null);
       }
-      shard.scheduler().pause(PAUSE_NANOS, "while keys were moved");
+      shard.scheduler().pause(PAUSE_NANOS, "while moving keys");
     }
   }
 

@@ -81,7 +81,8 @@ record TableRouting(Shards shards, RouteTable table) implements Routing {
       List<KeyRange> ranges, ReadOptions options, Deadline deadline) {
     KeySet keys = KeySet.of(ranges);
     if (keys.isEmpty()) {
-      throw new InvalidArgumentException("a timestamp of several ranges needs some keys");
+      throw new InvalidArgumentException(
+          "cannot choose a read timestamp: the given key ranges are empty");
     }
     return shards.snapshots().ofAll(table, keys, options, deadline);
   }

@@ -268,14 +268,15 @@ final class TwoPhaseCommit {
       return new OverloadedException(
           "group "
               + shard.name()
-              + " has "
+              + " has reached its limit of "
               + InterpreterLimits.PREPARED_TRANSACTIONS
-              + " transactions over several groups under way, the limit; nothing was written",
+              + " concurrent cross-group transactions; nothing was written",
           RETRY_AFTER);
     }
     try {
       Commit commit = WriteResults.commit(reply.position(), outcome);
-      return new KvException("a part was committed before it was prepared: " + commit);
+      return new KvException(
+          "a group committed its part of a transaction before preparing it: " + commit);
     } catch (RuntimeException e) {
       return e;
     }
@@ -347,7 +348,7 @@ final class TwoPhaseCommit {
   private synchronized CompletableFuture<Reply> sendDecision() {
     if (givenUp) {
       return CompletableFuture.failedFuture(
-          new UnavailableException("nobody waits for the transaction any more", null));
+          new UnavailableException("the caller is no longer waiting for the transaction", null));
     }
     try {
       Request request =
@@ -465,7 +466,8 @@ final class TwoPhaseCommit {
 
   private KvException unconfirmed(Throwable error) {
     return giveUp(
-        "the write is decided, but a group has not confirmed its part in time",
+        "the write is decided and will take effect, but one of its groups did not confirm"
+            + " it in time",
         CompletionCause.of(error));
   }
 

@@ -142,8 +142,8 @@ public final class BlobBacklog {
     heldIndex = Math.max(heldIndex, passIndex);
     if (lost.size() > reportedLost) {
       LOG.warn(
-          "{}: {} parts of large values are lost: no member holds them. Their values cannot be"
-              + " read; write them again, or delete them",
+          "{}: {} blobs of large values are lost: no member has them. The affected values"
+              + " cannot be read; write them again, or delete them",
           replica,
           lost.size());
     }

@@ -66,12 +66,13 @@ public final class BlobBudget {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new UnavailableException("interrupted while other large values were written", e);
+      throw new UnavailableException(
+          "interrupted while waiting for other writes of large values", e);
     }
     throw new OverloadedException(
-        "other large values took all room for "
+        "too many large values are being written: this node writes at most "
             + blobs
-            + " parts of values that this node writes at once; nothing was written",
+            + " blobs at a time; nothing was written",
         RETRY_AFTER);
   }
 }

@@ -56,7 +56,7 @@ public record BlobHolders(Peers peers) {
                         new UnavailableException(
                             "no majority of "
                                 + all
-                                + " holds all bytes of large values yet: "
+                                + " has all blobs of large values yet: "
                                 + failures,
                             null)));
     return end;

@@ -182,7 +182,7 @@ public final class BlobRepair implements AutoCloseable {
         user.backlog().settle(blob, user.fetch(blob, scheduler.deadline(FETCH_TIMEOUT)));
         failures = 0;
       } catch (TryLaterException e) {
-        LOG.debug("a part of a large value is fetched later", e);
+        LOG.debug("fetching a blob failed and will be retried", e);
         failures++;
       }
       // The repair leaves half of the disk and of the network to others, unless the replica is
@@ -232,7 +232,7 @@ public final class BlobRepair implements AutoCloseable {
       closedBefore = closed;
       if (!closed.isEmpty()) {
         LOG.info(
-            "no bytes of large values are deleted while {}, with data on this node, is not open",
+            "unused blobs will not be deleted until {}, which has data on this node, is open",
             closed);
       }
     }

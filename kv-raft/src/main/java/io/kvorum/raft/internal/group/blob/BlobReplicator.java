@@ -85,7 +85,7 @@ public final class BlobReplicator {
         if (deadline.remainingNanos() <= PAUSE_NANOS) {
           throw e;
         }
-        deadline.ticker().pause(PAUSE_NANOS, "while the voters fetched a value");
+        deadline.ticker().pause(PAUSE_NANOS, "while waiting for the voters to fetch a large value");
       }
     }
   }
@@ -117,7 +117,8 @@ public final class BlobReplicator {
       spread(held, content, share, deadline);
       if (node.activity().isBusy() || others.isBusy()) {
         long rest = REST * (node.scheduler().nanos() - begin);
-        node.scheduler().pause(Math.min(rest, MAX_REST_NANOS), "while others were served");
+        node.scheduler()
+            .pause(Math.min(rest, MAX_REST_NANOS), "while throttling the write of a large value");
       }
       return held;
     } finally {
@@ -138,7 +139,7 @@ public final class BlobReplicator {
     byte[] content = node.store().read(held.blob());
     if (content == null) {
       throw new UnavailableException(
-          "a part of the value is not here any more; the value was not written", null);
+          "a blob of the value is no longer on this node; the value was not written", null);
     }
     BlobBudget.Share share = node.budget().take(deadline);
     try {
@@ -168,13 +169,13 @@ public final class BlobReplicator {
         return;
       } else if (deadline.remainingNanos() <= PAUSE_NANOS) {
         throw new UnavailableException(
-            "a part of the value is stored on "
+            "a blob of the value is stored only on "
                 + new TreeSet<>(held.holders())
                 + " and not on a majority; the value was not written: "
                 + failures,
             null);
       }
-      deadline.ticker().pause(PAUSE_NANOS, "while a part of a value was stored");
+      deadline.ticker().pause(PAUSE_NANOS, "while storing a blob");
     }
   }
 

@@ -58,7 +58,9 @@ public final class BlobSource {
 
     UnavailableException failure() {
       return new UnavailableException(
-          "a part of a large value is not on this node, and the others did not give it: " + why,
+          "a blob of a large value is not on this node and could not be fetched from the"
+              + " others: "
+              + why,
           null);
     }
   }
@@ -85,7 +87,7 @@ public final class BlobSource {
       try {
         node.store().store(blob, ByteBuffer.wrap(content));
       } catch (StoreFailedException e) { // perhaps the reason why it is not here
-        LOG.warn("a part of a large value was read elsewhere, and not stored here", e);
+        LOG.warn("a blob fetched from another node could not be stored locally", e);
       }
     }
     return content;
@@ -160,7 +162,7 @@ public final class BlobSource {
         if (found == null) {
           failures.put(member, response.why());
         } else if (found.content().isEmpty()) {
-          failures.put(member, "the part is not here");
+          failures.put(member, "the blob is not on this node");
           without++;
         } else {
           byte[] content = found.content().toByteArray();

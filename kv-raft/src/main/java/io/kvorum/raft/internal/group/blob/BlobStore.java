@@ -108,7 +108,7 @@ public final class BlobStore implements LocalBlobs {
       syncNames();
     } catch (IOException e) {
       throw new StoreFailedException(
-          "a part of a large value was not written to " + directory + ": " + DiskError.reason(e),
+          "could not write a blob of a large value to " + directory + ": " + DiskError.reason(e),
           e);
     }
   }
@@ -181,13 +181,13 @@ public final class BlobStore implements LocalBlobs {
         damaged.remove(sha256);
         return content;
       }
-      LOG.warn("{} is damaged: its bytes are not those that its name says", file);
+      LOG.warn("{} is damaged: its SHA-256 does not match its file name", file);
     } catch (NoSuchFileException e) {
       return null;
     } catch (IOException e) {
       if (DiskFailure.isOfOpening(e)) {
         throw new UnavailableException(
-            "a part of a large value cannot be opened now: " + DiskError.reason(e), e);
+            "a blob of a large value cannot be opened now: " + DiskError.reason(e), e);
       }
       LOG.warn("{} cannot be read: {}", file, DiskError.reason(e));
     }

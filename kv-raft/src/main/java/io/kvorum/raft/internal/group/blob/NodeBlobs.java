@@ -100,7 +100,7 @@ public record NodeBlobs(
   /* Bytes from the network are verified against the blob's hash before they count. */
   static void compare(Blob blob, ByteBuffer content) {
     if (!content.hasRemaining() || !Blob.of(content).equals(blob)) {
-      throw new StoreCorruptException("a part of a large value has arrived damaged", null);
+      throw new StoreCorruptException("a blob of a large value was damaged in transit", null);
     }
   }
 

@@ -121,9 +121,9 @@ public final class GroupClock {
       logAhead = new Reading(millis, now, 0);
       if (log == null) {
         LOG.warn(
-            "{}: the time of the log is {} s ahead of the clocks, one of which was wrong before."
-                + " It passes at half speed until they have caught up: what is to live for a"
-                + " second lives for two",
+            "{}: the time of the log is {} s ahead of the clocks because a host's clock"
+                + " was wrong earlier. Log time runs at half speed until the clocks catch up,"
+                + " so values and locks take twice as long to expire",
             self,
             (millis - time) / 1_000);
       }
@@ -173,15 +173,15 @@ public final class GroupClock {
     if (isOff && !wasOff) {
       offSince = now;
       LOG.warn(
-          "{}: the clock of this host is {} s {} {}. Until it is right, the time of the log, by"
-              + " which values and locks expire, goes by {}. Have the clock set, as by NTP",
+          "{}: the clock of this host is {} s {} {}. Until it is corrected, the expiry of"
+              + " values and locks follows {}. Synchronize the clock, for example with NTP",
           self,
           Math.abs(ahead) / 1_000,
           ahead > 0 ? "ahead of" : "behind",
-          isAlone ? "where it should be since it was last read" : "those of the other replicas",
-          isAlone ? "this process's own count, for 10 s at most" : "theirs");
+          isAlone ? "the time expected from its previous reading" : "those of the other replicas",
+          isAlone ? "this process's monotonic clock, for at most 10 s" : "theirs");
     } else if (wasOff && !isOff) {
-      LOG.info("{}: the clock of this host agrees again with what the log goes by", self);
+      LOG.info("{}: the clock of this host is back in sync", self);
     }
   }
 

@@ -235,8 +235,7 @@ public final class DiskHealth {
       pause = DiskWaits.TIMEOUT / 2;
       nextPause = DiskWaits.TIMEOUT;
     } else {
-      LOG.info(
-          "{}: leadership was not handed over: {}", group.self(), CompletionCause.reason(error));
+      LOG.info("{}: leadership transfer failed: {}", group.self(), CompletionCause.reason(error));
       pause = nextPause;
       nextPause = Math.min(2 * nextPause, MAX_PAUSE_TICKS);
     }

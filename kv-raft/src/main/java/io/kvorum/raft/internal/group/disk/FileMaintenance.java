@@ -91,16 +91,18 @@ public final class FileMaintenance implements Scrubber.Owner, AutoCloseable {
     this.repair = repair;
     this.scrubber = scrubber;
     this.advance = advance;
-    this.mending = new Job("damaged files are not repaired yet", this::mend);
-    this.reclaiming = new Job("space is not given back yet", this::reclaim);
-    this.releasing = new Job("checkpoints keep replaced files", this::release);
-    this.purging = new Job("scans still step over tombstones", files::compactSkipped);
+    this.mending = new Job("could not repair damaged files yet", this::mend);
+    this.reclaiming = new Job("could not reclaim disk space yet", this::reclaim);
+    this.releasing =
+        new Job("could not yet release obsolete files held by checkpoints", this::release);
+    this.purging =
+        new Job("could not yet compact the tombstones that slow down scans", files::compactSkipped);
   }
 
   /** Starts the upkeep; call once. */
   public synchronized void start(Scheduler scheduler) {
     if (Files.exists(repair.scratch())) {
-      new Job("the remains of a repair stay", repair::clear).begin();
+      new Job("could not delete the temporary files of a repair", repair::clear).begin();
     }
     scrubber.add(this);
     scheduler.every(POLL_NANOS, this::poll);

@@ -56,7 +56,8 @@ public record StoreRepair(
    */
   void run(Cancellation closing) throws IOException {
     if (reserve.freeBytes() - reserve.reserveBytes() < store.fileBytes()) {
-      throw new IOException("the disk has no room for a second store; free space");
+      throw new IOException(
+          "the disk has no room for a second copy of the store; free some disk space");
     }
     Map<String, String> failures = new TreeMap<>();
     for (String other : server.others()) {
@@ -72,7 +73,7 @@ public record StoreRepair(
     throw new IOException(
         failures.isEmpty()
             ? "there is no other replica; restore a backup"
-            : "no other replica has given a copy: " + failures);
+            : "could not get a copy from any other replica: " + failures);
   }
 
   /** Deletes the remains of a repair. */
@@ -115,7 +116,8 @@ public record StoreRepair(
       } else if (behind >= 0) {
         return;
       } else if (deadline.hasPassed()) {
-        throw new IOException("this replica is " + -behind + " entries behind the copy");
+        throw new IOException(
+            "this replica is " + -behind + " log entries behind the copy fetched for the repair");
       } else {
         ticker.pause(POLL_NANOS, "during a repair");
       }
@@ -124,7 +126,7 @@ public record StoreRepair(
 
   private static void check(Cancellation cancel) {
     if (cancel.isCancelled()) {
-      throw new CancelledException("the repair was broken off");
+      throw new CancelledException("the repair was aborted");
     }
   }
 }

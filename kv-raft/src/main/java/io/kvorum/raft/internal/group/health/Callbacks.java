@@ -49,8 +49,8 @@ public final class Callbacks implements AutoCloseable {
   /**
    * @param node its name in the log
    * @param failure why the replica has stopped, if it has
-   * @param groups returns the further groups that have failed, with the causes
-   * @param groupLeaders returns the known leader of each further group
+   * @param groups returns the additional groups that have failed, with the causes
+   * @param groupLeaders returns the known leader of each additional group
    */
   public Callbacks(
       String node,
@@ -155,6 +155,6 @@ public final class Callbacks implements AutoCloseable {
   }
 
   private static void tell(ApplicationCode.Call call) {
-    ApplicationCode.run(LOG, "a listener of this replica threw", call);
+    ApplicationCode.run(LOG, "a listener of this replica threw an exception", call);
   }
 }

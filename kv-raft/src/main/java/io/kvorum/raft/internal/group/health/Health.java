@@ -27,12 +27,12 @@ public final class Health {
   private final ProgressCheck progress;
   private final Supplier<Optional<String>> brokenLink;
   private final Lifecycle lifecycle;
-  private final Supplier<Optional<FurtherGroups>> further;
+  private final Supplier<Optional<AdditionalGroups>> additional;
   private final Supplier<Optional<String>> unready;
 
   /**
    * @param brokenLink describes the leader, if this replica cannot call it
-   * @param further returns the other groups of the node, if this replica reports for them
+   * @param additional returns the other groups of the node, if this replica reports for them
    * @param unready returns a reason of the node against being ready
    */
   public Health(
@@ -43,10 +43,10 @@ public final class Health {
       ProgressCheck progress,
       Supplier<Optional<String>> brokenLink,
       Lifecycle lifecycle,
-      Supplier<Optional<FurtherGroups>> further,
+      Supplier<Optional<AdditionalGroups>> additional,
       Supplier<Optional<String>> unready) {
     this.unready = unready;
-    this.further = further;
+    this.additional = additional;
     this.server = server;
     this.links = links;
     this.caughtUp = caughtUp;
@@ -89,7 +89,7 @@ public final class Health {
   /** The status that this replica reports to the others. Never blocks. */
   public PeerAnswer.NodeStatus nodeStatus() {
     NodeStatusProto.Builder status = NodeStatusProto.newBuilder();
-    further.get().ifPresent(groups -> groups.describe(status));
+    additional.get().ifPresent(groups -> groups.describe(status));
     groupsBehind().ifPresent(status::setGroupsBehind);
     ended().or(this::cutOff).or(caughtUp::behind).ifPresent(status::setBehind);
     fitness.unfit().ifPresent(status::setUnfit);
@@ -124,7 +124,7 @@ public final class Health {
   }
 
   private Optional<String> groupsBehind() {
-    return further.get().flatMap(FurtherGroups::behind);
+    return additional.get().flatMap(AdditionalGroups::behind);
   }
 
   private String lowSpace() {

@@ -31,7 +31,7 @@ public final class LostLeases {
     String reason =
         switch (loss) {
           case NOT_RENEWED -> "no renewal was confirmed in time";
-          case EXPIRED -> "the group had ended it";
+          case EXPIRED -> "the group had already ended the lease";
           case REVOKED -> "its release was forced, or its key was overwritten";
         };
     count(loss);
@@ -42,8 +42,8 @@ public final class LostLeases {
   public void expired(String replica, ExpiredLease lease) {
     count(Loss.EXPIRED);
     LOG.warn(
-        "{}: a lease of {} has expired, because no renewal came for {} ms; it had {} locks, waiting"
-            + " claims and announcements",
+        "{}: a lease of {} has expired because it was not renewed for {} ms; it owned {}"
+            + " locks, lock requests and registrations",
         replica,
         plain(lease.owner()),
         lease.timeToLiveMillis(),

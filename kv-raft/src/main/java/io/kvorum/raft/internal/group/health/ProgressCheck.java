@@ -153,7 +153,7 @@ public final class ProgressCheck {
     Set<Work> standing = group.sample();
     if (current == null || !standing.contains(current.work)) {
       if (current != null && current.isCertain()) {
-        LOG.warn("{}: the replica makes progress again", name);
+        LOG.warn("{}: the replica is making progress again", name);
       }
       stall = standing.isEmpty() ? null : new Stall(standing.iterator().next());
     } else if (isPunctual) {
@@ -182,7 +182,8 @@ public final class ProgressCheck {
       group.stepDown();
     }
     if (current.overtakings.get() >= OVERTAKINGS) {
-      scheduler.fail(new IllegalStateException(name + ": " + current.reason() + " and commits"));
+      scheduler.fail(
+          new IllegalStateException(name + ": " + current.reason() + " and commits entries"));
     } else if (ticks % PROBE_TICKS == 0 && current.work != Work.LOG) {
       group.probe(current.work);
       if (current.isCertain()) {

@@ -144,7 +144,7 @@ public final class TimeObservers {
 
   private void tell(TimeObserver observer, Consumer<TimeObserver> what) {
     if (!ApplicationCode.run(
-        LOG, "a TimeObserver failed and is removed", () -> what.accept(observer))) {
+        LOG, "a TimeObserver threw an exception and was removed", () -> what.accept(observer))) {
       remove(observer);
     }
   }

@@ -77,7 +77,7 @@ public final class RaftLogTail {
       return true;
     } catch (IOException e) {
       throw new StoreFailedException(
-          "the Raft log in " + directory + " cannot be cut: " + e.getMessage(), e);
+          "the Raft log in " + directory + " cannot be truncated: " + e.getMessage(), e);
     }
   }
 
@@ -143,7 +143,9 @@ public final class RaftLogTail {
       Segment segment = segments.get(i);
       if (before.isOpen() || segment.start() != before.end() + 1) {
         throw damaged(
-            segment.file(), 0, "it does not go on where " + before.file().getFileName() + " ends");
+            segment.file(),
+            0,
+            "it does not continue from the end of " + before.file().getFileName());
       }
     }
   }
@@ -156,23 +158,23 @@ public final class RaftLogTail {
       throw new InvalidArgumentException(
           "the Raft log file "
               + segment.file()
-              + " holds an entry, at offset "
+              + " has an entry at offset "
               + verdict.offset()
-              + ", that is longer than the "
+              + " that is longer than the "
               + maxEntryBytes
-              + " bytes that maxValueBytes of this replica allows; start it with the maxValueBytes"
-              + " it had, and lower that when a checkpoint has passed the entry");
+              + " bytes allowed by this replica's maxValueBytes; start it with the"
+              + " maxValueBytes it had before, and lower the setting after the next checkpoint");
     }
     if (!segment.isOpen()) {
       if (verdict.end() != SegmentScan.End.CLEAN) {
-        throw damaged(segment.file(), verdict.offset(), "a record does not verify");
+        throw damaged(segment.file(), verdict.offset(), "a record fails verification");
       }
       long expected = segment.end() - segment.start() + 1;
       if (verdict.records() != expected) {
         throw damaged(
             segment.file(),
             verdict.offset(),
-            "it holds " + verdict.records() + " entries, its name says " + expected);
+            "it holds " + verdict.records() + " entries, but its file name indicates " + expected);
       }
       return new Result(new LogRange(segment.start(), segment.end()), 0);
     }
@@ -180,7 +182,7 @@ public final class RaftLogTail {
       throw damaged(
           segment.file(),
           verdict.offset(),
-          "a record does not verify, and it is no write that was interrupted");
+          "a record fails verification, and an interrupted write is not the cause");
     }
     long cut = verdict.end() == SegmentScan.End.TORN ? bytes.length - (long) verdict.offset() : 0;
     if (settles) {
@@ -199,8 +201,8 @@ public final class RaftLogTail {
     }
     if (cut > 0) {
       LOG.warn(
-          "{}: cut off {} bytes at offset {} behind {} good entries: the last write was"
-              + " interrupted",
+          "{}: truncated {} bytes at offset {}, after {} valid entries, because the last"
+              + " write was interrupted",
           file,
           cut,
           verdict.offset(),

@@ -84,9 +84,9 @@ public final class StoredMembers {
   private static StoreCorruptException damaged(Path file, @Nullable Exception cause) {
     return new StoreCorruptException(
         file
-            + " is damaged: it does not name the members of the group; move the data directory away"
-            + " and start the replica again: it gets a copy from the other replicas. If the replica"
-            + " has always been alone, delete only this file",
+            + " is damaged: it does not list the members of the group; move the data directory"
+            + " away and start the replica again: it gets a copy from the other replicas. If"
+            + " the replica has always been alone, delete only this file",
         cause);
   }
 

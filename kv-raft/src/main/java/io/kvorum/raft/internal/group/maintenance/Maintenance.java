@@ -248,7 +248,7 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
         .handle(
             (reply, error) -> {
               if (error != null) {
-                LOG.debug("{} was not carried out", request, error);
+                LOG.debug("maintenance request {} failed", request, error);
               }
               return reply;
             });

@@ -66,7 +66,8 @@ public final class OutageGate {
   public CompletableFuture<Reply> propose(ProposalGate command) {
     return isHeldBack()
         ? CompletableFuture.failedFuture(
-            new NotLeaderHereException("the leader renews the sessions after an outage"))
+            new NotLeaderHereException(
+                "the leader is renewing sessions after an outage; try again"))
         : log.apply(command);
   }
 

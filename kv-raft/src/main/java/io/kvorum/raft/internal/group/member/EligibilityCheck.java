@@ -91,7 +91,7 @@ public final class EligibilityCheck implements AutoCloseable {
   private final BooleanSupplier leads;
   private final Scheduler scheduler;
   private final Set<String> beingGreeted = ConcurrentHashMap.newKeySet(); // beside the rounds
-  private final Set<EligibilityCheck> furtherGroups = ConcurrentHashMap.newKeySet();
+  private final Set<EligibilityCheck> additionalGroups = ConcurrentHashMap.newKeySet();
 
   // guarded by this
   private @Nullable Worker rounds; // while they go on
@@ -158,11 +158,11 @@ public final class EligibilityCheck implements AutoCloseable {
     this.leads = leads;
   }
 
-  /** A further group distrusts its folder if the first group of its node does. */
+  /** An additional group distrusts its folder if the first group of its node does. */
   void dependOn(EligibilityCheck first) {
     if (claimsMemory()) {
       ofNode = first;
-      first.furtherGroups.add(this);
+      first.additionalGroups.add(this);
     }
   }
 
@@ -313,7 +313,7 @@ public final class EligibilityCheck implements AutoCloseable {
                   beingGreeted.remove(peer);
                   if (error != null) {
                     LOG.debug(
-                        "{}: {} has not answered the greeting: {}",
+                        "{}: {} did not answer the handshake: {}",
                         self,
                         peer,
                         CompletionCause.reason(error));
@@ -351,9 +351,10 @@ public final class EligibilityCheck implements AutoCloseable {
     return new StoreFailedException(
         "the data directory of replica "
             + self
-            + " is an older copy, from a time when the replica was the only voter: "
+            + " is an older copy from when the replica was the only voter: "
             + peer
-            + " has seen a later start. Move the directory away and start the replica again",
+            + " has seen a more recent run of this replica. Move the directory away and restart"
+            + " the replica",
         null);
   }
 
@@ -367,8 +368,8 @@ public final class EligibilityCheck implements AutoCloseable {
         memory.earlierStarts().stream().map(Incarnation::toString).toList());
   }
 
-  /* Whether this peer finds the directory outdated. A further group must know that before it trusts
-   * this peer's answer. Any thread. */
+  /* Whether this peer finds the directory outdated. An additional group must know that before it
+   * trusts this peer's answer. Any thread. */
   private CompletableFuture<Boolean> isOutdatedFor(String peer, String where) {
     if (hasForgotten || eligibility.hasAnswered(peer)) {
       return CompletableFuture.completedFuture(hasForgotten);
@@ -454,17 +455,17 @@ public final class EligibilityCheck implements AutoCloseable {
       memory.forget(scheduler);
       isOutdated = false;
     }
-    furtherGroups.forEach(EligibilityCheck::followNode);
+    additionalGroups.forEach(EligibilityCheck::followNode);
     LOG.warn(
-        "{}: the data directory is an older copy of this replica's; it votes again when it holds"
-            + " what the group has committed meanwhile",
+        "{}: the data directory is an older copy of this replica's data; it votes again"
+            + " only after it has caught up",
         self);
     if (leads.getAsBoolean()) { // peers that did not know better have elected it
       throw new StoreFailedException(
           "the data directory of replica "
               + self
-              + " is an older copy, as another replica found out only now; start the replica"
-              + " again: it then catches up before it votes",
+              + " is an older copy, which another replica has just detected; restart the"
+              + " replica, and it will catch up before it votes",
           null);
     }
   }
@@ -478,7 +479,7 @@ public final class EligibilityCheck implements AutoCloseable {
   private void leaveNode() {
     EligibilityCheck first = ofNode;
     if (first != null) {
-      first.furtherGroups.remove(this);
+      first.additionalGroups.remove(this);
       ofNode = null;
     }
   }
@@ -547,7 +548,9 @@ public final class EligibilityCheck implements AutoCloseable {
   }
 
   private void learn(Worker worker) {
-    LOG.info("{}: the data directory is new, the group is not: catching up before voting", self);
+    LOG.info(
+        "{}: the data directory is new, but the group already exists: catching up before voting",
+        self);
     while (!worker.isStopping()) {
       try {
         LogPosition passed =
@@ -592,7 +595,7 @@ public final class EligibilityCheck implements AutoCloseable {
         response.orThrow(
             refused ->
                 new UnavailableException(
-                    leader + " does not tell its term: " + refused.why(), null));
+                    "could not get the current term from " + leader + ": " + refused.why(), null));
     joinBehind(worker, known.term(), index);
   }
 
@@ -615,22 +618,22 @@ public final class EligibilityCheck implements AutoCloseable {
       Map<String, String> reasons = new TreeMap<>();
       silent.forEach((peer, error) -> reasons.put(peer, CompletionCause.reason(error)));
       if (objection.isPresent()) {
-        LOG.warn("{}: the members are empty, and form no new cluster: {}", self, objection.get());
+        LOG.warn(
+            "{}: no member has data; refusing to found a new cluster: {}", self, objection.get());
         return;
       } else if (memory.isAfterRemoval()) {
         LOG.warn(
-            "{}: this node has deleted what it held of the group. The group goes on when enough"
-                + " others have its data, and begins anew when all say that they have none. {} have"
-                + " data, and these do not answer: {}",
+            "{}: this node deleted its data of the group and is waiting for the other"
+                + " members. The group resumes if enough of them have data, or restarts empty"
+                + " if none has. Members with data: {}; unreachable: {}",
             self,
             new TreeSet<>(remembering()),
             reasons);
         return;
       }
       LOG.warn(
-          "{}: the data directory is new. If this group has run before, this replica may have"
-              + " acknowledged writes that it does not hold, so it waits for more of the others:"
-              + " {}",
+          "{}: the data directory is new, so this replica may have lost acknowledged"
+              + " writes; waiting for more members before voting: {}",
           self,
           reasons);
     }

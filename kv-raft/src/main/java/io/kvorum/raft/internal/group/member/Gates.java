@@ -93,22 +93,22 @@ public final class Gates {
     UUID own = history(group);
     if (!recipient.equals(self)) {
       warnings.say(
-          "messages of replica "
+          "messages from replica "
               + sender
-              + " are refused: they are meant for "
+              + " are refused: they are addressed to "
               + recipient
-              + ", and this is "
+              + ", but this replica is "
               + self);
       return null;
     } else if (own == null || history == null || own.equals(history)) {
       return gates.get(group);
     }
     warnings.say(
-        "messages of replica "
+        "messages from replica "
             + sender
             + " are refused: it has history "
             + history
-            + ", this replica has "
+            + ", but this replica has history "
             + own);
     return null;
   }

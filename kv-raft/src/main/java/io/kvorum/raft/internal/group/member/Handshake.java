@@ -160,7 +160,9 @@ public final class Handshake {
     return tellsTermTo(asker)
         ? new PeerAnswer.Term(term(), promiseMillis)
         : new PeerAnswer.Refused(
-            Refusal.NOT_LEADER, "this replica does not know yet what it has promised");
+            Refusal.NOT_LEADER,
+            "this replica cannot confirm a leader until it has completed the"
+                + " handshake with its group");
   }
 
   /** The term that this replica would answer to this leader; empty if it would refuse. */

@@ -36,7 +36,7 @@ public final class Identities {
   private volatile @Nullable RefusedCandidate candidate;
 
   /**
-   * @param isNode whether a sender is a node of the cluster, which may join any further group
+   * @param isNode whether a sender is a node of the cluster, which may join any additional group
    */
   public Identities(KnownMembers members, Predicate<PeerIdentity> isNode, Ticker ticker) {
     this.ticker = ticker;
@@ -55,7 +55,7 @@ public final class Identities {
       return false;
     }
     String why =
-        name + " asks for votes with " + sender + ", which allowJoin of this node does not name";
+        name + " requested a vote using " + sender + ", which this node's allowJoin does not list";
     candidate = new RefusedCandidate(why, ticker.deadline(REFUSAL_SHOWN));
     return true;
   }
@@ -96,7 +96,8 @@ public final class Identities {
     return Optional.of(
         "the holder of "
             + sender
-            + " is no member, and the access rule does not allow this request; the members are "
+            + " is not a member, and the access rule does not allow this request; the members"
+            + " are "
             + members.addresses());
   }
 
@@ -140,9 +141,9 @@ public final class Identities {
       return Optional.empty();
     }
     return refused(
-        "who has "
+        "a peer with "
             + sender
-            + " may not be replica "
+            + " may not act as replica "
             + greeting.asker()
             + " at "
             + greeting.address()
@@ -155,16 +156,16 @@ public final class Identities {
       return Optional.empty();
     }
     return refused(
-        "who has "
+        "a peer with "
             + sender
-            + " is not replica "
+            + " cannot be authenticated as replica "
             + member
-            + (address == null ? ", which is no member" : " at " + address));
+            + (address == null ? ", which is not a member" : " at " + address));
   }
 
   private Optional<String> refused(String why) {
     members.askOthers();
-    warnings.say("a message is refused: " + why);
+    warnings.say("refused a message: " + why);
     return Optional.of(why);
   }
 }

@@ -6,8 +6,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects the checks of a node's groups. The folders of further groups lie in the directory of the
- * first, so they are an older copy if that directory is. Thread-safe.
+ * Connects the checks of a node's groups. The folders of additional groups lie in the directory of
+ * the first, so they are an older copy if that directory is. Thread-safe.
  */
 public final class NodeChecks {
 

@@ -250,11 +250,14 @@ public final class VoteGate {
   private Vote send(VoteRequest request, Line line) throws IOException {
     String peer = request.voter();
     if (!takesPartIn(request)) {
-      throw new IOException("this replica may not stand for election before it is admitted");
+      throw new IOException(
+          "this replica cannot start an election until it is admitted to the group");
     } else if (request.isPreVote() && eligibility.standsBack()) {
-      throw new IOException("this replica is unfit to lead, and lets the others stand first");
+      throw new IOException(
+          "this replica is unfit to lead and is delaying its election in favor of the others");
     } else if (!eligibility.isAnsweredBy(peer, Stream::empty)) {
-      throw new IOException("replica " + peer + " has not said yet that it knows this one");
+      throw new IOException(
+          "replica " + peer + " has not yet completed the handshake with this replica");
     }
     voter.syncTermAndVote();
     if (request.isPreVote()) {

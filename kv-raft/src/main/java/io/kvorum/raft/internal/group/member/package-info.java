@@ -62,9 +62,9 @@
  * the same number; each replica reports its last 32 starts for this purpose. A replica gives a peer
  * no vote, acknowledgement or term, and takes no vote from it, before that peer has answered,
  * however long this takes. So a majority in which the older copy meets a replica that knows better
- * detects the copy. Detection is impossible while all replicas that saw the later start are away. A
- * further group also asks each peer about the node's first group, and distrusts its directory when
- * the first group does: a peer may have met the later start in the first group only.
+ * detects the copy. Detection is impossible while all replicas that saw the later start are away.
+ * An additional group also asks each peer about the node's first group, and distrusts its directory
+ * when the first group does: a peer may have met the later start in the first group only.
  *
  * <p>{@link io.kvorum.raft.internal.group.member.VoteGate} applies these rules to each vote,
  * candidacy and new term, and states its invariants.

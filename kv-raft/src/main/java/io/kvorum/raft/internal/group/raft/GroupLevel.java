@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: (1) a group rises by itself only to a level that each member {@link #allowed
  * allows}. Leaders of 0.2 and 0.3 obey that too: they take the answer for the member's release. (2)
- * A replica of a further group allows the level that its node's first group has reached, so no
+ * A replica of an additional group allows the level that its node's first group has reached, so no
  * group rises above the first.
  */
 public final class GroupLevel {
@@ -79,7 +79,7 @@ public final class GroupLevel {
     /** The limit of the first group: the operator's setting. */
     record Hold(int level) implements Limit {}
 
-    /** The limit of a further group: the level of the first group. */
+    /** The limit of an additional group: the level of the first group. */
     record Follow(GroupLevel first) implements Limit {
       @Override
       public int level() {
@@ -204,7 +204,7 @@ public final class GroupLevel {
       }
       Deadline end = deadline.anew().atMost(rise.remainingMillis());
       while (!has(level) && !end.hasPassed()) {
-        scheduler.pause(POLL_NANOS, "while the feature level was raised");
+        scheduler.pause(POLL_NANOS, "while raising the feature level");
       }
     }
     return has(level);
@@ -254,7 +254,7 @@ public final class GroupLevel {
         if (old.isEmpty() && deadline.hasPassed()) {
           throw unconfirmed(level);
         }
-        scheduler.pause(POLL_NANOS, "while the feature level was raised");
+        scheduler.pause(POLL_NANOS, "while raising the feature level");
       }
     }
   }
@@ -267,7 +267,7 @@ public final class GroupLevel {
         null);
   }
 
-  /* A further group waits for the first group before it waits for its own members. */
+  /* An additional group waits for the first group before it waits for its own members. */
   private SortedMap<String, Offer> below(int level) {
     if (limit instanceof Limit.Follow follow && !follow.first().has(level)) {
       return follow.first().below(level);
@@ -287,17 +287,17 @@ public final class GroupLevel {
   private static KvException refusal(SortedMap<String, Offer> members) {
     if (members.isEmpty()) {
       return new UnavailableException(
-          "the group has not agreed yet on what all its replicas can do, because no leader was"
-              + " there for long enough; nothing was written",
+          "the group has not agreed on a feature level yet because it has had no stable"
+              + " leader; nothing was written",
           null);
     }
     boolean isHeld = members.values().stream().allMatch(offer -> offer.allowed() < offer.known());
     return new UpgradeIncompleteException(
         isHeld
-            ? "this needs a higher feature level: "
+            ? "this operation needs a higher feature level: "
                 + describe(members)
                 + "; raise the level. Nothing was written"
-            : "not all replicas of the group know this feature: "
+            : "not all replicas of the group support this feature: "
                 + describe(members)
                 + "; upgrade or remove them. Nothing was written",
         List.copyOf(members.keySet()));

@@ -99,10 +99,10 @@ public final class GroupMembers {
     if (!Collections.disjoint(before.keySet(), to.keySet())
         || !Collections.disjoint(learners.keySet(), from.keySet())) {
       return CompletableFuture.failedFuture(
-          new IOException("the learners have changed meanwhile: they are " + before));
+          new IOException("the learners were changed concurrently and are now " + before));
     } else if (!now.voters().equals(from)) {
       return CompletableFuture.failedFuture(
-          new IOException("the members have changed meanwhile: they are " + now.voters()));
+          new IOException("the members were changed concurrently and are now " + now.voters()));
     }
     SortedMap<String, String> added = union(List.of(to, learners));
     added.keySet().removeAll(from.keySet());

@@ -63,7 +63,7 @@ public record MembersChange(
                 response
                     .answer()
                     .flatMap(reply -> reply.behind().or(reply::groupsBehind))
-                    .map(why -> member.id() + " is taken in, but " + why));
+                    .map(why -> member.id() + " was added, but " + why));
   }
 
   /* Ends with the reason why the leader has not made the change yet, or with nothing. */
@@ -90,7 +90,8 @@ public record MembersChange(
       throw new InvalidArgumentException(
           "replica "
               + id
-              + " does not replace itself: start it, on an empty directory if its own is lost");
+              + " does not replace itself: just restart it, on an empty directory if its data"
+              + " is lost");
     }
     Deadline deadline = ticker.deadline(timeout);
     add(id, address, timeout);
@@ -120,11 +121,11 @@ public record MembersChange(
         }
         ticker.pause(
             TimeUnit.MILLISECONDS.toNanos(Math.min(PAUSE_MILLIS, left)),
-            "while the members were changed");
+            "while changing the members");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new UnavailableException("interrupted while the members were changed", e);
+      throw new UnavailableException("interrupted while changing the members", e);
     }
   }
 

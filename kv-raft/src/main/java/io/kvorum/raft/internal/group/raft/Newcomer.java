@@ -63,7 +63,7 @@ public record Newcomer(String id, String address) {
       Response<PeerAnswer.Members> response) {
     PeerAnswer.Members reply = response.answer().orElse(null);
     if (response.isInvalid()) {
-      throw refused("runs version 0.1, which joins no group: upgrade it first");
+      throw refused("runs version 0.1, which cannot join a group: upgrade it first");
     } else if (reply == null) {
       throw new UnavailableException(
           "replica " + id + " does not answer at " + address + " yet: " + response.why(),
@@ -71,7 +71,8 @@ public record Newcomer(String id, String address) {
     } else if (!reply.self().equals(id)) {
       throw refused("is named " + reply.self());
     } else if (!reply.group().equals(group)) {
-      throw refused("is of another cluster: check the name that it was given with cluster(...)");
+      throw refused(
+          "belongs to another cluster: check the name that it was given with cluster(...)");
     } else if (Collections.disjoint(reply.addresses().entrySet(), members.entrySet())
         && !hasGreeted.test(id, reply.start())) {
       if (willGreet
@@ -94,6 +95,6 @@ public record Newcomer(String id, String address) {
 
   private InvalidArgumentException refused(String why) {
     return new InvalidArgumentException(
-        "the replica at " + address + ", to join as " + id + ", " + why);
+        "the replica at " + address + " cannot join as " + id + ": it " + why);
   }
 }

@@ -66,7 +66,7 @@ public interface RaftGroup {
   }
 
   /** Why a second change of the members is refused. */
-  String CHANGE_UNDER_WAY = "another change of the members is under way";
+  String CHANGE_UNDER_WAY = "another membership change is under way";
 
   // ---- role ----------------------------------------------------------------------------------
 

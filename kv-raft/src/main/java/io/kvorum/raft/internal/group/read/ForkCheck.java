@@ -54,7 +54,7 @@ public final class ForkCheck {
                 + ts
                 + " is of another history: the store was restored or recovered to timestamp "
                 + history.parentTs()
-                + " and goes on from "
+                + " and continues from "
                 + history.beginTs(),
             history.beginTs());
       }

@@ -53,7 +53,7 @@ final class QuorumRounds {
     long term = server.term();
     if (!server.isReadyLeader()) {
       return CompletableFuture.failedFuture(
-          new NotConfirmedException("this replica does not lead"));
+          new NotConfirmedException("this replica is not the leader"));
     }
     Round round = new Round(term, server.self(), server.voters());
     Probes probes = new Probes(round, lastMajority, peers, scheduler, roundNanos);

@@ -81,7 +81,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
     CompletableFuture<Long> answer = oracle.ask();
     if (answer == null) {
       demand.answered();
-      fail(new NotConfirmedException("this replica does not lead"));
+      fail(new NotConfirmedException("this replica is not the leader"));
       return;
     }
     CompletableFuture<Void> unused =

@@ -146,7 +146,7 @@ public final class ReadIndexes {
     long term = server.term();
     if (!server.isReadyLeader()) {
       return CompletableFuture.failedFuture(
-          new NotConfirmedException("this replica does not lead, or has just begun to"));
+          new NotConfirmedException("this replica is not the leader, or was only just elected"));
     }
     long index = server.commitIndex();
     return rounds
@@ -154,7 +154,7 @@ public final class ReadIndexes {
         .thenApply(
             confirmed -> {
               if (confirmed != term || server.term() != term || !server.isElected()) {
-                throw new NotConfirmedException("the leader changed meanwhile");
+                throw new NotConfirmedException("the leader changed during the read");
               }
               return index;
             });
@@ -205,7 +205,7 @@ public final class ReadIndexes {
   public void followLeader() {
     for (Question asked : questions) {
       if (isSuperseded(asked)) {
-        asked.answer().completeExceptionally(new KvException("another replica leads now"));
+        asked.answer().completeExceptionally(new KvException("another replica is now the leader"));
       }
     }
   }

@@ -71,7 +71,7 @@ final class Round {
 
   void answered(String peer, long peerTerm, long peerPromiseMillis) {
     if (peerTerm > term) {
-      fail(peer + " is in term " + peerTerm + ", this replica led term " + term);
+      fail(peer + " is in term " + peerTerm + ", but this replica was the leader of term " + term);
     } else {
       // A peer in a lower term has not voted in a later term either.
       synchronized (this) {
@@ -94,7 +94,7 @@ final class Round {
       }
       all = silent.toString();
     }
-    fail("no majority confirms that this replica leads: " + all);
+    fail("no majority confirmed that this replica is still the leader: " + all);
   }
 
   void fail(String why) {

@@ -186,7 +186,7 @@ final class EventReader implements CommitReader {
     byte[] value = store.getAt(key, commitTs);
     if (value == null) {
       throw new StoreCorruptException(
-          "a commit record names a value at timestamp " + commitTs + " that is not there", null);
+          "a commit record refers to a missing value at timestamp " + commitTs, null);
     }
     return value;
   }

@@ -229,7 +229,8 @@ public final class IdleWatches {
       List<Watch> toWake = new ArrayList<>();
       for (Added one : added) {
         if (one.afterTs() > newest) {
-          throw new UnavailableException("the replica is behind timestamp " + one.afterTs(), null);
+          throw new UnavailableException(
+              "the replica has not reached timestamp " + one.afterTs() + " yet", null);
         }
         Watch watch = new OfClient(one);
         try {

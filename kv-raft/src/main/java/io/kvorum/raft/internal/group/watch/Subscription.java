@@ -110,7 +110,9 @@ final class Subscription implements Flow.Subscription, Runnable {
   public void request(long n) {
     StackReserve.checkStep();
     if (n <= 0) {
-      end(new IllegalArgumentException("request(" + n + "): ask for 1 or more (rule 3.9)"));
+      end(
+          new IllegalArgumentException(
+              "request(" + n + "): the demand must be at least 1 (Reactive Streams rule 3.9)"));
       return;
     }
     demand.getAndAccumulate(n, (a, b) -> a + b < 0 ? Long.MAX_VALUE : a + b);
@@ -204,7 +206,7 @@ final class Subscription implements Flow.Subscription, Runnable {
           return true;
         }
       } catch (
-          IllegalStateException e) { // of a further group's store, which closes before this one
+          IllegalStateException e) { // of an additional group's store, which closes before this one
         error.compareAndSet(null, new UnavailableException(String.valueOf(e.getMessage()), e));
       } catch (Throwable e) {
         error.compareAndSet(null, e);
@@ -303,7 +305,8 @@ final class Subscription implements Flow.Subscription, Runnable {
    * lost.
    */
   private void signal(ApplicationCode.Call call) {
-    if (!ApplicationCode.run(LOG, "a watch was cancelled, because its subscriber threw", call)) {
+    if (!ApplicationCode.run(
+        LOG, "a watch was cancelled because its subscriber threw an exception", call)) {
       cancelled = true;
     }
   }

@@ -80,7 +80,7 @@ public class Subscriptions {
       LongFunction<Walk> walkAfter,
       ProgressTimer progress) {
     StackReserve.check();
-    if (subscriber instanceof SpreadingWatch watch) {
+    if (subscriber instanceof ShardingWatch watch) {
       subscribe(watch.subscriber(), afterTs, watch.walks(walkAfter, progress), progress);
     } else if (afterTs == 0) {
       OldestReader reader = new OldestReader(walkAfter, progress);

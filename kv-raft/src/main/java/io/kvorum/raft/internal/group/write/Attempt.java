@@ -100,8 +100,7 @@ final class Attempt implements ProposalBatcher.Member {
 
   @Override
   public void lost(@Nullable Throwable why) {
-    owner.lost(
-        this, "the leader gave the write up after it was proposed; it may still commit", why);
+    owner.lost(this, "the leader abandoned the write after proposing it; it may still commit", why);
   }
 
   @Override
@@ -159,7 +158,9 @@ final class Attempt implements ProposalBatcher.Member {
       notSent(String.valueOf(cause.getMessage()));
     } else {
       owner.lost(
-          this, "the connection to the leader " + leader + " broke; the write may commit", cause);
+          this,
+          "the connection to the leader " + leader + " broke; the write may still commit",
+          cause);
     }
   }
 

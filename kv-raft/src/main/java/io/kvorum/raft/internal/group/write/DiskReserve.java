@@ -69,7 +69,8 @@ public final class DiskReserve {
               + free
               + " bytes left, "
               + reserveBytes
-              + " are kept in reserve; free space: it takes writes again by itself",
+              + " are kept in reserve; free some disk space, and writes will resume"
+              + " automatically",
           RETRY_AFTER);
     }
   }
@@ -90,10 +91,10 @@ public final class DiskReserve {
               + free
               + " bytes left, "
               + (spare < 0
-                  ? "too few even for deletes; free space"
+                  ? "too few even for deletes; free some disk space"
                   : "and this delete needs about "
                       + bytes
-                      + " until the retention has passed; delete fewer keys at a time"),
+                      + " bytes until the retention period ends; delete fewer keys at a time"),
           RETRY_AFTER);
     }
   }
@@ -126,7 +127,7 @@ public final class DiskReserve {
           found,
           reserveBytes);
     } else if (wasLow && !low) {
-      LOG.info("{}: {} bytes are left on the disk: writes are taken again", node, found);
+      LOG.info("{}: {} bytes are left on the disk: writes are accepted again", node, found);
     }
   }
 

@@ -189,7 +189,7 @@ final class Forwarder {
     List<Attempt> sent = new ArrayList<>(message.attempts().size());
     for (Attempt attempt : message.attempts()) {
       if (message.timeoutMillis() == 0) {
-        attempt.notSent("too little time was left to ask the leader " + leader);
+        attempt.notSent("too little time was left to forward the write to the leader " + leader);
       } else if (attempt.take()) {
         sent.add(attempt);
       }

@@ -57,11 +57,11 @@ final class InFlight {
             total.requests
                 + " writes of "
                 + total.bytes
-                + " bytes are in flight on this node, allowed are "
+                + " bytes in total are in flight on this node, and maxInFlight allows "
                 + total.maxRequests
-                + " of "
+                + " writes or "
                 + total.maxBytes
-                + " bytes",
+                + " bytes; try again later",
             RETRY_AFTER);
       }
       count(1, size);

@@ -144,7 +144,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     } else if (kind.isForwarded()) {
       refuse(
           new NotLeaderHereException(
-              "this replica does not lead; "
+              "this replica is not the leader; "
                   + leader.map(id -> id + " does").orElse("no leader is known")));
     } else if (leader.isEmpty() || leader.get().equals(route.self())) {
       tryLater("no leader is known");
@@ -281,7 +281,8 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
         || cause instanceof InvalidArgumentException) { // the access rule
       refuse((RuntimeException) cause);
     } else {
-      tryLater(cause == null ? "no session could be opened" : String.valueOf(cause.getMessage()));
+      tryLater(
+          cause == null ? "could not open a write session" : String.valueOf(cause.getMessage()));
     }
   }
 
@@ -295,7 +296,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     if (progress.forgetNumber(attempt)) {
       attempt();
     } else {
-      unknown("the session expired before the outcome was known", null);
+      unknown("the write session expired before the write's outcome was known", null);
     }
   }
 
@@ -322,7 +323,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     if (kind == Kind.NUMBERED && outcome instanceof Outcome.SessionUnknown) {
       expired(attempt);
     } else if (kind == Kind.NUMBERED && outcome instanceof Outcome.SequenceForgotten) {
-      unknown("the session does not remember the write any more", null);
+      unknown("the outcome of the write is no longer recorded in its session", null);
     } else if (progress.settle()) {
       entry = attempt.entry();
       settle(
@@ -365,7 +366,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   /** Ends the call because the node has stopped. */
   void stop(KvException reason) {
-    KvException unused = end(reason, "the node stopped while the write ran", reason);
+    KvException unused = end(reason, "the node stopped while the write was in progress", reason);
   }
 
   @Override

@@ -99,7 +99,7 @@ final class SubmissionState {
     }
     doubt |= begun;
     end();
-    problem = attempt.leader().get() + " was asked, and does not lead any more";
+    problem = "the write was sent to " + attempt.leader().get() + ", which is no longer the leader";
     return true;
   }
 

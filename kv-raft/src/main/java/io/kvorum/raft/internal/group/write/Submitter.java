@@ -152,9 +152,9 @@ public final class Submitter {
       throw new InvalidArgumentException(
           "the write is "
               + commandBytes
-              + " bytes long as a log entry, allowed are "
+              + " bytes long as a log entry, but the longest entries allowed are "
               + maxCommandBytes
-              + "; split it, or raise maxValueBytes on every replica");
+              + " bytes; split it, or raise maxValueBytes on every replica");
     }
   }
 

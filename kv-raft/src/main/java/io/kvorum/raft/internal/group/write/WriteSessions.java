@@ -291,7 +291,7 @@ public final class WriteSessions {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("a session was not closed, and will expire", e);
+      LOG.debug("could not close a write session; it will expire on its own", e);
     }
   }
 

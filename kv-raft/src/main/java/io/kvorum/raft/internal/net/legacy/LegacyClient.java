@@ -107,7 +107,8 @@ public final class LegacyClient {
       return CompletableFuture.completedFuture(
           new PeerAnswer.Refused(
               Refusal.INVALID,
-              "the leader runs version 0.1, which changes no members: upgrade it first"));
+              "the leader runs version 0.1, which does not support membership changes:"
+                  + " upgrade it first"));
     }
     return CompletableFuture.completedFuture(refused);
   }
@@ -194,7 +195,7 @@ public final class LegacyClient {
     ByteString body = call.message();
     int kind = body.byteAt(0);
     if (group == null && kind >= Calls.FIND && kind <= Calls.TIME) {
-      return tooOld(); // only its further groups answer these
+      return tooOld(); // only its additional groups answer these
     }
     return exchange(
         PeerGrammar.call(body),
@@ -237,7 +238,7 @@ public final class LegacyClient {
             answer instanceof PeerAnswer.Result result ? second.apply(result.result()) : first);
   }
 
-  // ---- a further group -----------------------------------------------------------------------
+  // ---- an additional group ----------------------------------------------------------------------
 
   private CompletableFuture<PeerAnswer> find(ReadProto read) {
     if (read.getScope() == Scope.ALL_SHARDS) {

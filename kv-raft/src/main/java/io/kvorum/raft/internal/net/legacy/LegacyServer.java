@@ -121,7 +121,8 @@ public final class LegacyServer {
     if (answer instanceof PeerAnswer.Result result) {
       if (result.result().getSpread() && (kind == Calls.GET || kind == Calls.ENTRIES)) {
         return refuse(
-            "the keys are spread over several groups; use the kv command of 0.3 or later");
+            "the store is sharded: its keys are spread over several groups; use the kv"
+                + " command of 0.3 or later");
       }
       return PeerGrammar.result(adapted.result().apply(result.result()));
     }
@@ -220,7 +221,7 @@ public final class LegacyServer {
     return ByteString.copyFromUtf8(lines.toString());
   }
 
-  // ---- the calls to a further group, and to the node -----------------------------------------
+  // ---- the calls to an additional group, and to the node ----------------------------------------
 
   private static Adapted ofNode(int kind, Parts.Reader in) throws IOException {
     CallProto.Builder call = CallProto.newBuilder();
@@ -330,6 +331,6 @@ public final class LegacyServer {
   }
 
   private static IOException unknown(int kind) {
-    return new IOException("a call of kind " + kind + ", which this release does not know");
+    return new IOException("this release does not support calls of kind " + kind);
   }
 }

@@ -70,7 +70,7 @@ final class MemberLines {
       return new PeerAnswer.Members(
           UUID.fromString(group[0]), group[1], Integer.parseInt(group[2]), members);
     } catch (IllegalArgumentException e) {
-      throw new IOException("members that are not written as they should be", e);
+      throw new IOException("malformed member list", e);
     }
   }
 
@@ -84,7 +84,7 @@ final class MemberLines {
   private static String[] fields(String line, int count) throws IOException {
     String[] fields = line.split("\t", -1);
     if (fields.length != count) {
-      throw new IOException("a line about members with " + fields.length + " fields");
+      throw new IOException("malformed member list: a line has " + fields.length + " fields");
     }
     return fields;
   }

@@ -65,7 +65,7 @@ final class Parts {
         step.run();
         return this;
       } catch (IOException e) {
-        throw new UncheckedIOException("writing to an array", e);
+        throw new UncheckedIOException("could not encode the routes", e);
       }
     }
   }
@@ -98,7 +98,7 @@ final class Parts {
     byte @Nullable [] bytes() throws IOException {
       int length = in.readInt();
       if (length > in.available()) {
-        throw new IOException("a part of a message is longer than the message");
+        throw new IOException("malformed message: a field extends past its end");
       }
       return length < 0 ? null : in.readNBytes(length);
     }
@@ -110,7 +110,7 @@ final class Parts {
     byte[] present() throws IOException {
       byte[] bytes = bytes();
       if (bytes == null) {
-        throw new IOException("a part of a message is missing");
+        throw new IOException("malformed message: a field is missing");
       }
       return bytes;
     }

@@ -307,7 +307,7 @@ final class PeerGrammar {
         ByteBuffer body = longsOf(bytes, 2);
         yield new PeerRequest.HoldsBlobs(body.getLong(), body.getLong());
       }
-      default -> throw new IOException("a request of the unknown kind " + kind);
+      default -> throw new IOException("received a request of unknown kind " + kind);
     };
   }
 
@@ -332,7 +332,7 @@ final class PeerGrammar {
       case HEARTBEAT_REPLIES -> new PeerAnswer.Heartbeats(listOf(bytes));
       case PART_IS -> new PeerAnswer.BlobIs(bytes.substring(HEAD_BYTES));
       case PART_STORED -> storedOf(bytes);
-      default -> throw new IOException("an answer of the unknown kind " + kind);
+      default -> throw new IOException("received a response of unknown kind " + kind);
     };
   }
 
@@ -341,7 +341,7 @@ final class PeerGrammar {
         bytes.substring(Math.min(HEAD_BYTES + 1, bytes.size())).toString(StandardCharsets.UTF_8);
     String[] parts = text.split(" ", -1);
     if (parts.length != 4 || text.chars().anyMatch(Character::isISOControl)) {
-      throw new IOException("a greeting that does not say whose it is");
+      throw new IOException("malformed handshake: the sender's id is missing");
     }
     return new PeerRequest.HandshakeRequest(
         parts[1],
@@ -354,7 +354,7 @@ final class PeerGrammar {
   private static String[] memberOf(String text) throws IOException {
     String[] idAndAddress = text.split("=", -1);
     if (idAndAddress.length != 2) {
-      throw new IOException("a member that is not written id=address");
+      throw new IOException("malformed member entry: expected id=address");
     }
     return idAndAddress;
   }
@@ -366,7 +366,7 @@ final class PeerGrammar {
   private static PeerAnswer acquaintedOf(ByteString bytes) throws IOException {
     long term = longOf(bytes, HEAD_BYTES + Long.BYTES);
     if (bytes.size() <= HEAD_BYTES + 2 * Long.BYTES) {
-      throw new IOException("an answer to a greeting of " + bytes.size() + " bytes is cut");
+      throw new IOException("truncated handshake response of " + bytes.size() + " bytes");
     }
     byte flags = bytes.byteAt(HEAD_BYTES + 2 * Long.BYTES);
     return new PeerAnswer.HandshakeResponse(
@@ -412,7 +412,7 @@ final class PeerGrammar {
       int length =
           begin > bytes.size() ? -1 : bytes.substring(at, begin).asReadOnlyByteBuffer().getInt();
       if (length < 0 || length > bytes.size() - begin) {
-        throw new IOException("a message of " + bytes.size() + " bytes is cut");
+        throw new IOException("truncated message of " + bytes.size() + " bytes");
       }
       at = begin + length;
       elements.add(bytes.substring(begin, at));
@@ -423,7 +423,7 @@ final class PeerGrammar {
   /* A body of the given count of numbers, and nothing else. */
   private static ByteBuffer longsOf(ByteString bytes, int count) throws IOException {
     if (bytes.size() != HEAD_BYTES + count * Long.BYTES) {
-      throw new IOException("a message of " + bytes.size() + " bytes is cut or too long");
+      throw new IOException("malformed message: unexpected length of " + bytes.size() + " bytes");
     }
     return bytes.substring(HEAD_BYTES).asReadOnlyByteBuffer();
   }
@@ -444,7 +444,7 @@ final class PeerGrammar {
   private static PeerAnswer storedOf(ByteString bytes) throws IOException {
     int busy = bytes.size() == HEAD_BYTES + 1 ? bytes.byteAt(HEAD_BYTES) : -1;
     if (busy != 0 && busy != 1) {
-      throw new IOException("an answer about a stored part that is neither yes nor no");
+      throw new IOException("malformed response to a request to store a blob");
     }
     return new PeerAnswer.BlobStored(busy == 1);
   }
@@ -452,7 +452,7 @@ final class PeerGrammar {
   private static PeerAnswer refusedOf(ByteString bytes) throws IOException {
     int code = bytes.size() > HEAD_BYTES ? bytes.byteAt(HEAD_BYTES) : -1;
     if (code < 0 || code >= REFUSALS.size()) {
-      throw new IOException("a refusal of the unknown kind " + code);
+      throw new IOException("received a refusal of unknown kind " + code);
     }
     Refusal refusal = REFUSALS.get(code);
     return new PeerAnswer.Refused(
@@ -461,11 +461,10 @@ final class PeerGrammar {
 
   private static byte kindOf(ByteString bytes) throws IOException {
     if (bytes.size() < HEAD_BYTES) {
-      throw new IOException("a message of only " + bytes.size() + " bytes");
+      throw new IOException("message too short: " + bytes.size() + " bytes");
     }
     if (bytes.byteAt(0) != VERSION) {
-      throw new IOException(
-          "a message of version " + bytes.byteAt(0) + ", which this replica does not know");
+      throw new IOException("unsupported message version " + bytes.byteAt(0));
     }
     return bytes.byteAt(1);
   }
@@ -473,7 +472,7 @@ final class PeerGrammar {
   /* The number behind the head; it ends where the message, or its fixed part, must end. */
   private static long longOf(ByteString bytes, int end) throws IOException {
     if (end != HEAD_BYTES + Long.BYTES || bytes.size() < end) {
-      throw new IOException("a message of " + bytes.size() + " bytes is cut or too long");
+      throw new IOException("malformed message: unexpected length of " + bytes.size() + " bytes");
     }
     return bytes.substring(HEAD_BYTES, end).asReadOnlyByteBuffer().getLong();
   }

@@ -81,7 +81,7 @@
  * something that the replica keeps open for the caller: a cursor, or a checkpoint. The resource is
  * closed when the caller says so, or has not used it for a minute.
  *
- * <p>The calls to a further group, and to the node:
+ * <p>The calls to an additional group, and to the node:
  *
  * <pre>
  *   call 32  find     millis(8) options(1) number(8) all(1) bytes bytes  ->  timestamp(8)

@@ -215,7 +215,7 @@ public sealed interface PeerAnswer {
       return status.hasBehind() ? Optional.of(status.getBehind()) : Optional.empty();
     }
 
-    /** Why its node has not caught up in a further group; reported by the first group alone. */
+    /** Why its node has not caught up in an additional group; reported by the first group alone. */
     public Optional<String> groupsBehind() {
       return status.hasGroupsBehind() ? Optional.of(status.getGroupsBehind()) : Optional.empty();
     }

@@ -85,7 +85,7 @@ public final class Protos {
       case STALE -> ReadOptions.stale(Duration.ofMillis(read.getValue()));
       case APPLIED, APPLIED_OR_TIMEOUT, UNRECOGNIZED ->
           throw new InvalidArgumentException(
-              "there is no kind of read " + read.getConsistencyValue());
+              "unknown read consistency " + read.getConsistencyValue());
     };
   }
 
@@ -159,7 +159,9 @@ public final class Protos {
       case PREFIX_DELETED -> new Change.DeletePrefix(key, proto.hasValue() ? value : null);
       case UNRECOGNIZED ->
           throw new KvException(
-              "a change of kind " + proto.getKindValue() + " needs a newer release");
+              "this release does not support changes of kind "
+                  + proto.getKindValue()
+                  + "; upgrade to a newer release");
     };
   }
 }

@@ -46,7 +46,7 @@ public final class Response<A extends PeerAnswer> {
     }
     return answer instanceof Refused refused
         ? new Response<>(null, refused, null)
-        : new Response<>(null, null, new KvException("it has answered " + answer));
+        : new Response<>(null, null, new KvException("unexpected response " + answer));
   }
 
   /** Empty after a refusal or a failure. */

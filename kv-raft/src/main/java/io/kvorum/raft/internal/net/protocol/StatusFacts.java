@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  * <pre>
  * behind, unfit, groups-behind, disk-wait, cluster, replicas   as the fields of NodeStatusProto
  * activity     present if the node leads the first group
- * group.NAME   log index ' ' id '=' address { ',' id '=' address }: the voters of a further group
+ * group.NAME   log index ' ' id '=' address { ',' id '=' address }: voters of an additional group
  * state.NAME   "leads" or "follows"; absent unless the replica has caught up
  * moving.NAME  present if the replica is moving
  * </pre>

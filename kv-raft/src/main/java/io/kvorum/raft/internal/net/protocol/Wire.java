@@ -211,13 +211,14 @@ public final class Wire {
       case HEARTBEATS -> new PeerRequest.Heartbeats(proto.getHeartbeats().getMessagesList());
       case CALL -> new PeerRequest.Call(proto.getCall());
       case KIND_NOT_SET ->
-          throw new IOException("a request of a kind that this release does not know");
+          throw new IOException("received a request of a kind that this release does not know");
     };
   }
 
   private static PeerRequest submitAll(SubmitAllProto all, long millis) throws IOException {
     if (all.getCommandsCount() > PeerRequest.SubmitAll.MOST) {
-      throw new IOException("a request with " + all.getCommandsCount() + " commands");
+      throw new IOException(
+          "malformed request: unexpected number of commands (" + all.getCommandsCount() + ")");
     }
     return new PeerRequest.SubmitAll(all.getCommandsList(), millis, all.getMayForward());
   }
@@ -250,7 +251,7 @@ public final class Wire {
   private static String name(String text) throws IOException {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) == ' ' || Character.isISOControl(text.charAt(i))) {
-        throw new IOException("a name with a space or a control character");
+        throw new IOException("malformed message: a name with a space or a control character");
       }
     }
     return text;
@@ -262,7 +263,7 @@ public final class Wire {
         return new PeerRequest.Turn(step, turn.getNumber(), turn.getKey(), turn.getAgeNanos());
       }
     }
-    throw new IOException("a request about a turn without a known step");
+    throw new IOException("malformed request: unknown operation on the wait queue of a key");
   }
 
   private static Blob blob(ByteString encoded) throws IOException {
@@ -425,7 +426,7 @@ public final class Wire {
       case OTHER_HISTORY -> new PeerAnswer.OtherHistory();
       case OTHER_NODE -> new PeerAnswer.OtherNode(name(proto.getOtherNode()));
       case KIND_NOT_SET ->
-          throw new IOException("an answer of a kind that this release does not know");
+          throw new IOException("received an answer of a kind that this release does not know");
     };
   }
 
@@ -461,7 +462,7 @@ public final class Wire {
     }
     UUID group = id(proto.getGroup());
     if (group == null) {
-      throw new IOException("members of no group");
+      throw new IOException("malformed member list: the group id is missing");
     }
     return new PeerAnswer.Members(
         group, name(proto.getSelf()), proto.getLevel(), members, name(proto.getIncarnation()));
@@ -485,14 +486,14 @@ public final class Wire {
         out.writeUInt32NoTag(payload.size());
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to an array", e);
+      throw new UncheckedIOException("could not encode the routes", e);
     }
     return Protos.bytes(head).concat(payload);
   }
 
   private static <T> T parse(Parser<T> parser, ByteString message) throws IOException {
     if (!isCurrent(message)) {
-      throw new IOException("a message that is not of version " + VERSION);
+      throw new IOException("unsupported message version: expected " + VERSION);
     }
     CodedInputStream in = message.substring(1).newCodedInput();
     in.enableAliasing(true);
@@ -513,7 +514,8 @@ public final class Wire {
     if (bytes.isEmpty()) {
       return null;
     } else if (bytes.size() != ID_BYTES) {
-      throw new IOException("an id of " + bytes.size() + " bytes");
+      throw new IOException(
+          "malformed message: an id of " + bytes.size() + " bytes has the wrong length");
     }
     ByteBuffer id = bytes.asReadOnlyByteBuffer();
     return new UUID(id.getLong(), id.getLong());

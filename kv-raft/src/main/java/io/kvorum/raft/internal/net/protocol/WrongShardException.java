@@ -14,14 +14,14 @@ public final class WrongShardException extends KvException {
   private static final long serialVersionUID = 1L;
 
   WrongShardException() {
-    super("the keys are in another group, or on the way there");
+    super("the keys belong to another group, or are being moved there");
   }
 
   /** For a caller who asked the group alone. */
   public static UnavailableException forCaller() {
     return new UnavailableException(
-        "the group does not hold these keys: it holds a part of a store over several groups; use"
-            + " KvGroups.sharded()",
+        "the group does not hold these keys because the store is sharded over several"
+            + " groups; use KvNode.kv() or KvGroups.sharded()",
         new WrongShardException());
   }
 

@@ -56,7 +56,7 @@ public final class HostNames extends NameResolverProvider {
     try {
       return new URI(SCHEME, "", "/" + address, null).toString();
     } catch (URISyntaxException e) {
-      throw new IllegalArgumentException("no address: " + address, e);
+      throw new IllegalArgumentException("invalid address: " + address, e);
     }
   }
 

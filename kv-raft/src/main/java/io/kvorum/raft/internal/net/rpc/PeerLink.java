@@ -54,7 +54,8 @@ final class PeerLink {
   private static final long PROOF_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final String WAY_BACK =
-      "; stop the side that is not wanted, move its data directories away, and let it join";
+      "; stop the nodes of the unwanted cluster, move their data directories away, and"
+          + " restart them so that they join";
 
   private final String peer;
   private final String address;
@@ -295,7 +296,7 @@ final class PeerLink {
 
     String stranger =
         answer instanceof PeerAnswer.OtherNode other
-            ? "node " + other.id() + " answers at its address " + address
+            ? "a different node, " + other.id() + ", answers at its address " + address
             : answer instanceof PeerAnswer.OtherHistory ? otherHistory() : null;
     noteError(stranger);
     if (stranger != null) {
@@ -310,7 +311,7 @@ final class PeerLink {
 
   /* Only a replica probes for the term, and has a data directory. */
   private String otherHistory() {
-    return "it has another history, because it was founded or restored apart"
+    return "it has another history, because it was founded or restored separately"
         + (probe instanceof PeerRequest.TermProbe ? WAY_BACK : "");
   }
 
@@ -375,7 +376,7 @@ final class PeerLink {
     } else if (find(error, NotSslRecordException.class) != null) {
       return "it does not speak TLS";
     } else if (find(error, SSLHandshakeException.class) != null) {
-      return "it refuses the certificate of this replica, and its log says why";
+      return "it refuses the certificate of this replica; see its log for the reason";
     } else if (find(error, StatusRuntimeException.class) != null
         || find(error, StatusException.class) != null) {
       return "connection lost";

@@ -215,7 +215,7 @@ public final class PeerLinks implements Peers, AutoCloseable {
     }
     if (link == null) {
       return CompletableFuture.failedFuture(
-          new NeverSentException(peer + " is no other replica of this group", null));
+          new NeverSentException(peer + " is not a peer of this replica in the group", null));
     }
     return link.ask(history.get(), group, request);
   }

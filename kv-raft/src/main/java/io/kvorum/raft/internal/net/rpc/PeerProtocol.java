@@ -71,7 +71,7 @@ final class PeerProtocol {
       }
       if (all.size() < Long.BYTES) {
         throw Status.INVALID_ARGUMENT
-            .withDescription("an envelope of only " + all.size() + " bytes")
+            .withDescription("message envelope too short: " + all.size() + " bytes")
             .asRuntimeException();
       }
       long number = all.substring(0, Long.BYTES).asReadOnlyByteBuffer().getLong();

@@ -41,7 +41,8 @@ public final class AccessRule {
         throw new InvalidArgumentException(
             "\""
                 + host
-                + "\" is no host: write a name or an IP address without a port, *.domain, or *");
+                + "\" is not a valid host: use a name or an IP address without a port,"
+                + " *.domain, or *");
       }
       all.add(host);
     }

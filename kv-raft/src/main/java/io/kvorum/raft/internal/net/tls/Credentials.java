@@ -119,9 +119,10 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
 
   private static String insteadOfCertificate(String label) {
     if (label.endsWith("CERTIFICATE REQUEST")) {
-      return "is a request for a certificate; name the one that the authority has issued for it";
+      return "is a certificate signing request; specify the certificate that the authority"
+          + " issued for it";
     } else if (label.equals("PKCS7")) {
-      return "is a PKCS#7 bundle; openssl pkcs7 -print_certs converts it";
+      return "is a PKCS#7 bundle; convert it with openssl pkcs7 -print_certs";
     }
     return "holds no certificate but a "
         + label
@@ -174,7 +175,7 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
       factory.init(store, PASSWORD);
       return (X509ExtendedKeyManager) factory.getKeyManagers()[0];
     } catch (GeneralSecurityException e) {
-      throw new InvalidArgumentException("this Java cannot use the key: " + e.getMessage());
+      throw new InvalidArgumentException("this JVM cannot use the key: " + e.getMessage());
     }
   }
 
@@ -189,7 +190,8 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
       factory.init(store);
       return (X509TrustManager) factory.getTrustManagers()[0];
     } catch (GeneralSecurityException e) {
-      throw new InvalidArgumentException("this Java cannot use the authorities: " + e.getMessage());
+      throw new InvalidArgumentException(
+          "this JVM cannot use the CA certificates: " + e.getMessage());
     }
   }
 

@@ -38,7 +38,7 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
   private static final int HANDSHAKE = 22; // the first byte of TLS; HTTP/2 begins with a letter
 
   private static final String PLAIN =
-      "it did not begin with TLS, which this replica asks for; give all members tls(...)";
+      "it did not use TLS, which this replica requires; configure tls(...) on all members";
 
   private final PortNegotiator port;
   private final GrpcHttp2ConnectionHandler grpc;
@@ -82,7 +82,10 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
     place = context;
     if (newcomers.incrementAndGet() > port.limits().connections()) {
       // Not at once: gRPC is not done with the beginning of the connection.
-      String why = "there are " + port.limits().connections() + " such connections already";
+      String why =
+          "the limit of "
+              + port.limits().connections()
+              + " unidentified connections has been reached";
       context.executor().execute(() -> refuse(context, why));
       return;
     }
@@ -93,7 +96,7 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
 
   private void endSilence(ChannelHandlerContext context) {
     if (!context.isRemoved() && !calls) {
-      refuse(context, "nothing was asked for " + port.limits().millis() + " ms");
+      refuse(context, "it sent no request for " + port.limits().millis() + " ms");
     }
   }
 
@@ -116,7 +119,7 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
     received += bytes.readableBytes();
     if (received > port.limits().bytes()) {
       bytes.release();
-      refuse(context, "it has sent " + received + " bytes and is not known to be a member's");
+      refuse(context, "it sent " + received + " bytes without identifying itself as a member");
       return;
     }
     if (!begun && bytes.isReadable()) {
@@ -144,7 +147,9 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
   private void watch(ChannelHandlerContext context) {
     SslHandler tls = context.pipeline().get(SslHandler.class);
     if (tls == null) {
-      port.complain(context.channel().remoteAddress(), "it wants TLS, and this replica has none");
+      port.complain(
+          context.channel().remoteAddress(),
+          "it uses TLS, but TLS is not configured on this replica");
       return;
     }
     var unused =
@@ -165,10 +170,10 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
   private static String reason(SSLHandshakeException failure) {
     String message = String.valueOf(failure.getMessage());
     if (message.startsWith("Empty client certificate chain")) {
-      return "it has shown no certificate";
+      return "it presented no certificate";
     }
     return message.startsWith("Received fatal alert")
-        ? "it refuses the certificate of this replica, and its log says why"
+        ? "it refuses the certificate of this replica; see its log for the reason"
         : message;
   }
 

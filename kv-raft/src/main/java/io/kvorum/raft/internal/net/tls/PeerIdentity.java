@@ -49,7 +49,8 @@ public record PeerIdentity(@Nullable CertificateNames hosts, Set<Right> rights, 
       return new PeerIdentity(
           hosts, Objects.requireNonNull(connection.get(RULE)).rightsOf(hosts), address);
     } catch (SSLPeerUnverifiedException e) {
-      throw new IllegalStateException("the handshake has asked for a certificate", e);
+      throw new IllegalStateException(
+          "the TLS handshake completed without the required peer certificate", e);
     }
   }
 

@@ -87,8 +87,8 @@ final class Pem {
     }
     boolean binary = bytes[0] == 0x30 || bytes[0] == (byte) 0xfe;
     return binary
-        ? "is a key store or a binary certificate, not PEM; openssl pkcs12 or openssl x509 -inform"
-            + " der converts it"
+        ? "is a key store or a binary certificate, not PEM; convert it with openssl"
+            + " pkcs12 or openssl x509 -inform der"
         : "is not PEM: it has no line -----BEGIN ...-----";
   }
 

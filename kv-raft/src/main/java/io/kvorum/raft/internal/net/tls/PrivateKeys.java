@@ -56,8 +56,8 @@ final class PrivateKeys {
           WHAT
               + " "
               + file
-              + " has a password; write it without one, readable for this process alone: openssl"
-              + " pkey -in "
+              + " has a password; save an unencrypted copy that only this process can read:"
+              + " openssl pkey -in "
               + file.getFileName()
               + " -out plain.pem");
     }
@@ -85,8 +85,8 @@ final class PrivateKeys {
             + file
             + " holds a "
             + part.label()
-            + " that is damaged, or of a kind that this Java does not know; RSA, EC and Ed25519 are"
-            + " known");
+            + " that is damaged, or of a kind that this JVM does not support; RSA, EC and"
+            + " Ed25519 are supported");
   }
 
   /* The identifier of the curve: the field of the key with the tag PARAMETERS. */

@@ -80,7 +80,8 @@ public final class Tls {
               builder.trustManager(trust).sessionTimeout(SESSION_SECONDS), SslProvider.JDK)
           .build();
     } catch (SSLException e) {
-      throw new InvalidArgumentException("this Java has no TLS as needed: " + e.getMessage());
+      throw new InvalidArgumentException(
+          "this JVM lacks the required TLS support: " + e.getMessage());
     }
   }
 
@@ -127,8 +128,8 @@ public final class Tls {
       now.ifPresent(
           why ->
               LOG.warn(
-                  "the new TLS files are not in use: {}; the former certificate stays in force, it"
-                      + " expires on {}",
+                  "could not load the new TLS files: {}; still using the previous"
+                      + " certificate, which expires on {}",
                   why,
                   expires()));
     }

@@ -56,9 +56,9 @@ public record Transport(
     PortNegotiator.install(server, tls, takesPlainText, longestMessage);
     if (tls != null && !rule.isSet()) {
       LOG.warn(
-          "TLS has no access rule: every certificate of the trusted authorities may join this"
-              + " group, and then read, write and remove members; name the hosts that may, with"
-              + " TlsOptions.allowJoin or the property allow-join");
+          "TLS has no access rule: anyone with a certificate from a trusted authority can"
+              + " join this group, read and write data, and remove members; list the permitted"
+              + " hosts with TlsOptions.allowJoin or the property allow-join");
     }
     return (wiretap == null ? server : server.intercept(wiretap.incoming()))
         .addTransportFilter(

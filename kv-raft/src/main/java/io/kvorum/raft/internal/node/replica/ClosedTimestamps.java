@@ -70,7 +70,7 @@ final class ClosedTimestamps {
     long term = server.term();
     if (term != openTerm && !opens(term)) {
       return CompletableFuture.failedFuture(
-          new NotLeaderHereException("this replica has just begun to lead"));
+          new NotLeaderHereException("this replica was only just elected leader; try again"));
     }
     proposals.incrementAndGet();
     try {
@@ -110,10 +110,13 @@ final class ClosedTimestamps {
   CompletableFuture<PeerAnswer> answer() {
     if (!server.isReadyLeader() || handOvers.get() > 0) {
       return CompletableFuture.failedFuture(
-          new NotLeaderHereException("this replica does not lead"));
+          new NotLeaderHereException("this replica is not the leader"));
     } else if (FeatureLevel.of(state.store()) < Request.FOLLOW_LEVEL) {
       return CompletableFuture.failedFuture(
-          new UnavailableException("a member of the group knows no ceiling", null));
+          new UnavailableException(
+              "the group's feature level is too low for this read; upgrade all members"
+                  + " and raise the level",
+              null));
     }
     return raiseIfPassed().thenApply(raised -> close());
   }
@@ -148,9 +151,12 @@ final class ClosedTimestamps {
     Commit applied = state.applied().last();
     Ceiling ceiling = StateReads.ceiling(state.store());
     if (!isQuiet || applied.position().index() < lastIndex) {
-      return new PeerAnswer.Refused(Refusal.UNAVAILABLE, "entries are under way");
+      return new PeerAnswer.Refused(
+          Refusal.UNAVAILABLE,
+          "cannot choose a read timestamp while log entries are still being committed; try again");
     } else if (ceiling.term() != term || !server.isElected() || server.term() != term) {
-      return new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this replica has no ceiling");
+      return new PeerAnswer.Refused(
+          Refusal.UNAVAILABLE, "the leader has not reserved a range of timestamps yet; try again");
     }
     long expiry = state.store().nextGarbageTs(applied.timestamp()).orElse(Long.MAX_VALUE);
     return new PeerAnswer.Closed(

@@ -168,7 +168,9 @@ final class DivergenceCheck {
   PeerAnswer answer(PeerRequest.Checksums request) {
     UUID id = history.get();
     if (id == null) {
-      return new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this replica has no history yet");
+      return new PeerAnswer.Refused(
+          Refusal.UNAVAILABLE,
+          "this replica has not been initialized with its group's history yet");
     }
     List<Mark> marks = new ArrayList<>(checksums.upTo(request.upTo()));
     long ownUpTo = checksums.ownUpTo();
@@ -224,7 +226,7 @@ final class DivergenceCheck {
     } catch (IOException e) {
       failure.addSuppressed(e);
     }
-    LOG.error("{}: stopped for good", self, failure);
+    LOG.error("{}: stopped permanently", self, failure);
   }
 
   private final class Round {
@@ -342,9 +344,10 @@ final class DivergenceCheck {
         scheduler.start("kvorum-" + self + "-diverged", () -> stop(finding));
       } else if (differences.putIfAbsent(peer, index) == null) {
         LOG.warn(
-            "{}: the replica in {} and that of {} have applied different log entries, at or before"
-                + " index {}. The one that differs from the majority stops when enough voters can"
-                + " decide. Replace no replica until then; see kv status",
+            "{}: the replica in {} and that of {} have applied different log entries, at"
+                + " or before index {}. The replica that differs from the majority will stop"
+                + " once enough voters are reachable. Do not replace any replica until then;"
+                + " see kv status",
             self,
             note.directory(),
             peer,

@@ -50,7 +50,7 @@ public final class FoundingGate implements AutoCloseable {
     return isOpen
         ? Optional.empty()
         : Optional.of(
-            "the new cluster takes no writes until it has "
+            "the new cluster accepts no writes until it has "
                 + wanted
                 + " voters; start all seeds, and see kv status");
   }

@@ -108,7 +108,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Blobs {
     }
     int wanted = backlog.wanted();
     return Optional.of(
-        wanted == 0 ? "it looks for missing parts of large values" : toFetch(wanted));
+        wanted == 0 ? "it is checking for missing blobs of large values" : toFetch(wanted));
   }
 
   /* Most groups have no large values, and need not wait for the keeper. */
@@ -123,15 +123,15 @@ final class GroupBlobs implements BlobUser, CaughtUp.Blobs {
   private String toFetch(int blobs) {
     return blobs
         + " parts of large values are still to be fetched"
-        + (isStalled ? ", and no member that answers has given them" : "");
+        + (isStalled ? ", and no reachable member has supplied them" : "");
   }
 
   /* A silent member may hold the only copy, so only the operator can give that copy up. */
   private String advice(Set<Blob> missing) {
     return ". They belong to the keys "
         + KeyList.shown(BlobReads.keys(store, missing))
-        + ". Start the silent members. If a disk is gone for good, start its member on an empty"
-        + " directory: parts that no member holds then count as lost";
+        + ". Start the unreachable members. If a disk is permanently lost, start its member"
+        + " on an empty directory: blobs that no member holds then count as lost";
   }
 
   /** Tells another replica, or this one, whether nothing is missing here. */

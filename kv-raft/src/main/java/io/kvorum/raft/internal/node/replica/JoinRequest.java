@@ -85,7 +85,8 @@ final class JoinRequest {
         why = String.valueOf(e.getMessage());
       }
     }
-    throw new UnavailableException("replica " + server.self() + " is no member yet: " + why, null);
+    throw new UnavailableException(
+        "replica " + server.self() + " is not a member yet: " + why, null);
   }
 
   /**
@@ -98,7 +99,7 @@ final class JoinRequest {
         try {
           findCommitted(peer, committedBefore);
         } catch (UnavailableException e) {
-          LOG.debug("{}: {} has not told what is committed", server.self(), peer, e);
+          LOG.debug("{}: could not get the commit index from {}", server.self(), peer, e);
         }
       }
     }
@@ -149,7 +150,7 @@ final class JoinRequest {
         .orThrow(
             refused ->
                 new UnavailableException(
-                    leader + " does not say what is committed: " + refused.why(), null))
+                    "could not get the commit index from " + leader + ": " + refused.why(), null))
         .index();
   }
 

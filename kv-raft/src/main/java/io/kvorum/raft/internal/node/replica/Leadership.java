@@ -114,7 +114,8 @@ public final class Leadership {
               deadline,
               scheduler.leaderNews().next(seen, poll),
               (late, cause) ->
-                  new UnavailableException("interrupted while leadership moved to " + to, cause));
+                  new UnavailableException(
+                      "interrupted while transferring leadership to " + to, cause));
       poll = Math.min(2 * poll, MAX_POLL_NANOS);
     }
     throw new UnavailableException(
@@ -366,7 +367,7 @@ public final class Leadership {
       if (leader.equals(server.self())) {
         Void unused =
             Waiting.until(deadline, transferHere(to, deadline), UnavailableException::new);
-        return "the leader agreed, but the new one was not heard of";
+        return "the leader accepted the transfer, but the new leader has not taken over";
       }
       PeerAnswer answer =
           Waiting.until(

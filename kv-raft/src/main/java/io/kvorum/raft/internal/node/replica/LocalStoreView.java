@@ -93,7 +93,7 @@ public final class LocalStoreView extends StoreView {
   KvException refused(String method) {
     return new KvException(
         method
-            + " is for the replicated key space; nothing replays it here: use the direct methods,"
-            + " such as applyMutations");
+            + " is only for the replicated store; the local store has no log, so nothing"
+            + " replays it here: use the direct methods, such as applyMutations");
   }
 }

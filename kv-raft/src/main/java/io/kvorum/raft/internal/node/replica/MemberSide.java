@@ -163,7 +163,7 @@ final class MemberSide {
     } catch (KvException e) {
       // Then the others elect one when they miss this one.
       LOG.info(
-          "{}: leadership was not handed over before closing: {}", server.self(), e.getMessage());
+          "{}: could not transfer leadership before closing: {}", server.self(), e.getMessage());
     }
   }
 

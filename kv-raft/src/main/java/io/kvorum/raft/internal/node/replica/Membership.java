@@ -184,7 +184,7 @@ public final class Membership {
    */
   public CompletableFuture<Void> changeHere(PeerRequest request, @Nullable PeerIdentity sender) {
     if (!server.isReadyLeader()) {
-      return refused("this replica does not lead");
+      return refused("this replica is not the leader");
     }
     if (request instanceof PeerRequest.AddMember add) {
       return addHere(
@@ -213,14 +213,14 @@ public final class Membership {
         });
   }
 
-  /** As the leader, takes the vote from a member. Its node keeps its further groups. */
+  /** As the leader, takes the vote from a member. Its node keeps its additional groups. */
   public CompletableFuture<Void> demote(String id, Duration timeout) {
     return server.isReadyLeader()
         ? removeHere(
             new PeerRequest.RemoveMember(id, timeout.toMillis()),
             remove -> CompletableFuture.completedFuture(null),
             AuditEvent.of("remove-member", new Origin(Origin.PLACEMENT, null)).with("member", id))
-        : refused("this replica does not lead");
+        : refused("this replica is not the leader");
   }
 
   /*
@@ -301,7 +301,10 @@ public final class Membership {
       }
       scheduler.later(0, this::abandonDeadNewcomer);
       return refused(
-          RaftGroup.CHANGE_UNDER_WAY + ": " + addition.learner().id() + " is being taken in");
+          RaftGroup.CHANGE_UNDER_WAY
+              + ": "
+              + addition.learner().id()
+              + " is being taken in as a new member");
     }
     CompletableFuture<Void> end;
     if (asLearner) {
@@ -363,7 +366,8 @@ public final class Membership {
     SortedMap<String, String> to = new TreeMap<>(from);
     if (to.remove(remove.id()) == null) {
       return memberView.seen().containsKey(remove.id())
-          ? refused(remove.id() + " is just being taken in")
+          ? refused(
+              remove.id() + " is just being taken in as a new member; try again when it has joined")
           : CompletableFuture.completedFuture(null);
     } else if (to.isEmpty()) {
       return CompletableFuture.failedFuture(
@@ -375,11 +379,11 @@ public final class Membership {
     left.removeAll(server.silentSince(2L * server.electionMaxMillis()));
     if (left.size() <= to.size() / 2) {
       return refused(
-          "without "
+          "removing "
               + remove.id()
-              + " no majority would be left: of "
+              + " would leave no majority: of "
               + to.keySet()
-              + " only "
+              + ", only "
               + left
               + " can be reached");
     }
@@ -402,7 +406,7 @@ public final class Membership {
         .exceptionallyCompose(
             error ->
                 CompletionCause.of(error) instanceof TimeoutException
-                    ? refused("the members that stay have not caught up, or do not answer")
+                    ? refused("the remaining members have not caught up, or are unreachable")
                     : CompletableFuture.failedFuture(error));
   }
 
@@ -410,7 +414,8 @@ public final class Membership {
   private CompletableFuture<Void> handOver() {
     return leadership
         .handOver(scheduler.deadline(HAND_OVER))
-        .thenCompose(moved -> refused("the leader that is to leave has handed over"));
+        .thenCompose(
+            moved -> refused("the leader being removed has transferred its leadership; try again"));
   }
 
   /* Up to the newest commit, without the grace of a replica that keeps up. */
@@ -447,9 +452,9 @@ public final class Membership {
     GroupMember learner = memberView.seen().get(id);
     throw new UnavailableException(
         learner == null
-            ? id + " could not be taken in before the time was over"
+            ? "timed out adding " + id + " to the group"
             : id
-                + " still gets the data"
+                + " is still receiving the data"
                 + (learner.entriesBehind().isPresent()
                     ? ", and is " + learner.entriesBehind().getAsLong() + " log entries behind"
                     : "")

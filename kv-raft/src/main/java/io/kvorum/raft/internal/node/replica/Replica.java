@@ -223,7 +223,7 @@ public final class Replica implements Watchdog.Part {
             progress,
             memberSide.detector::brokenLink,
             lifecycle,
-            owner::furtherGroups,
+            owner::additionalGroups,
             () -> owner.unready().or(writeSide.founding::obstacle));
     this.statistics = newStatistics();
 
@@ -324,7 +324,7 @@ public final class Replica implements Watchdog.Part {
     state.lifecycle().check();
     if (getsData()) { // if it asked others, nodes could ask each other in a circle
       throw new UnavailableException(
-          "replica " + context.id() + " of " + context.group().cluster() + " cannot answer yet",
+          "replica " + context.id() + " of " + context.group().cluster() + " is not ready yet",
           null);
     }
     return scope == ReadProto.Scope.GROUP ? readSide.readTimestamps : owner.timestamps(scope);
@@ -602,8 +602,9 @@ public final class Replica implements Watchdog.Part {
         .orElseGet(
             () ->
                 new StoreFailedException(
-                    "Raft has closed the replica after a failure that the logger org.apache.ratis names, such as an OutOfMemoryError;"
-                        + " restart the node, and keep its data directory",
+                    "Raft closed the replica after a failure such as an OutOfMemoryError"
+                        + " (see the logger org.apache.ratis); restart the node, and keep its"
+                        + " data directory",
                     null));
   }
 
@@ -669,7 +670,7 @@ public final class Replica implements Watchdog.Part {
     try {
       if (!readSide.watches.awaitEnd(TimeUnit.SECONDS.toMillis(SUBSCRIBER_SECONDS))) {
         LOG.warn(
-            "{}: a subscriber still held its watch {} s after closing",
+            "{}: a watch subscriber was still running {} s after closing",
             context.id(),
             SUBSCRIBER_SECONDS);
       }

@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.node.replica;
 
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.group.health.FurtherGroups;
+import io.kvorum.raft.internal.group.health.AdditionalGroups;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
@@ -18,7 +18,7 @@ public interface ReplicaOwner {
 
   /** Finds the timestamps of a client that reads the group as a part of a larger store. */
   default TimestampSource timestamps(ReadProto.Scope scope) {
-    throw new UnavailableException("this node serves no store over several groups", null);
+    throw new UnavailableException("this node does not serve a sharded store", null);
   }
 
   /** Adds the node's news for clients to the result of a call. */
@@ -32,7 +32,7 @@ public interface ReplicaOwner {
   }
 
   /** The other groups of the node, if this replica reports for them. */
-  default Optional<FurtherGroups> furtherGroups() {
+  default Optional<AdditionalGroups> additionalGroups() {
     return Optional.empty();
   }
 

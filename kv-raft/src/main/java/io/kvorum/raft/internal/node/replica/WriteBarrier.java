@@ -109,7 +109,7 @@ public final class WriteBarrier {
   private CompletableFuture<PeerAnswer> begin(Duration silence) {
     if (!server.isReadyLeader()) {
       return CompletableFuture.failedFuture(
-          new NotLeaderHereException("this replica does not lead, or has just begun to"));
+          new NotLeaderHereException("this replica is not the leader, or was only just elected"));
     }
     Pausing pausing = new Pausing(last.incrementAndGet(), silence);
     boolean atOnce;
@@ -202,7 +202,9 @@ public final class WriteBarrier {
 
   private static UnavailableException wasTooLong() {
     return new UnavailableException(
-        "the writes of the group have gone on, or its leader has changed", null);
+        "the group resumed writes or changed its leader before a consistent snapshot was"
+            + " taken; try again",
+        null);
   }
 
   /* Ends a pause later if nothing more is heard; returns the pause's term, or empty if the pause

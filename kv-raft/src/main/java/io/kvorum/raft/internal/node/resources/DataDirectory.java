@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.node.resources;
 
 import io.kvorum.api.DiskError;
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.group.Audit;
 import io.kvorum.raft.internal.group.log.RaftLogTail;
@@ -101,7 +100,8 @@ public final class DataDirectory implements AutoCloseable {
         }
       }
       LOG.warn(
-          "{}: the copy from the other replicas begins anew; delete {} when the replica is ready",
+          "{}: restarting the copy of the data from the other replicas; delete {} when the"
+              + " replica is ready",
           identity.replica(),
           aside);
     }

@@ -29,9 +29,9 @@ public final class Founding {
   private static final Logger LOG = LoggerFactory.getLogger(Founding.class);
   private static final Duration READ_EVERY = Duration.ofSeconds(2);
   private static final String OFF =
-      "founding is off. If the cluster has lost its data, run kv recover on a remaining directory,"
-          + " or kv restore. To begin an empty cluster, run kv init for one seed, or start once with"
-          + " founding(true), in Spring Boot kvorum.founding=true";
+      "founding is off. If the cluster has lost its data, run kv recover on a remaining"
+          + " directory, or kv restore. To start an empty cluster, run kv init for one seed, or"
+          + " start once with founding(true) (in Spring Boot: kvorum.founding=true)";
 
   /**
    * The result of reading the backup folder.
@@ -102,7 +102,9 @@ public final class Founding {
       if (found.hasBackups()) {
         throw new UnavailableException(refusal + found.objection().orElseThrow(), null);
       }
-      found.objection().ifPresent(why -> LOG.warn("{} starts empty, although {}", dataDir, why));
+      found
+          .objection()
+          .ifPresent(why -> LOG.warn("{} is starting without data, although {}", dataDir, why));
     }
   }
 
@@ -121,8 +123,9 @@ public final class Founding {
             true,
             Optional.of(
                 folder
-                    + " holds the backups of an earlier cluster. To get its data back, run kv restore for one node."
-                    + " To begin an empty cluster, move the backups away or choose another folder"));
+                    + " holds the backups of an earlier cluster. To get its data back, run kv"
+                    + " restore for one node. To start an empty cluster, move the backups away or"
+                    + " choose another folder"));
       }
       return new Finding(false, Optional.empty());
     } catch (NoSuchFileException e) {

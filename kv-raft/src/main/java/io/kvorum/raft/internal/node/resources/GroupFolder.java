@@ -42,7 +42,7 @@ public record GroupFolder(String name, Path path) {
   private static final String GROUPS = "groups";
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9._-]{0,63}");
 
-  /** Refuses a name that no further group can have. */
+  /** Refuses a name that no additional group can have. */
   public static void checkName(String name) {
     ArgumentChecks.notNull(name, "name");
     if (!NAME.matcher(name).matches()) {
@@ -50,7 +50,7 @@ public record GroupFolder(String name, Path path) {
           "group name \""
               + name
               + "\" is invalid: 1 to 64 lower-case letters, digits, '-', '_' and '.' are allowed,"
-              + " and the first is a letter or a digit");
+              + " and the first character must be a letter or a digit");
     }
   }
 
@@ -85,7 +85,7 @@ public record GroupFolder(String name, Path path) {
 
   /**
    * The clusters whose data a node holds, open or not: that of its first group, and one for each
-   * further group.
+   * additional group.
    */
   static Set<String> withStore(DataDirectory node, String cluster) {
     Set<String> found = new TreeSet<>(Set.of(cluster));

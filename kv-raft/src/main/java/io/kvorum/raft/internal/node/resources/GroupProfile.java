@@ -40,10 +40,10 @@ public record GroupProfile(
   }
 
   /**
-   * The profile of a further group. Most further groups are idle, and should take little memory and
-   * disk.
+   * The profile of an additional group. Most additional groups are idle, and should take little
+   * memory and disk.
    */
-  static GroupProfile further(String name) {
+  static GroupProfile additional(String name) {
     return new GroupProfile(
         name,
         SMALL_ENTRY_VALUE_BYTES,

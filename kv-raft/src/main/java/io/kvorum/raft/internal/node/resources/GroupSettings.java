@@ -18,7 +18,7 @@ import java.util.UUID;
  *
  * @param node the settings that all groups of the node share
  * @param dataDir the directory of this replica; that of the first group contains the others
- * @param cluster the name of the cluster; see {@link #clusterOf} for a further group
+ * @param cluster the name of the cluster; see {@link #clusterOf} for an additional group
  * @param members every replica of the group that is known at the start, this one included
  * @param join the seeds, or addresses of a running group; empty if the members are named
  * @param founders how many empty seeds have formed the cluster in this start; otherwise 0
@@ -100,7 +100,7 @@ public record GroupSettings(
     return idOf(clusterOf(cluster, name));
   }
 
-  /** The name of the cluster as which a further group of a node appears. */
+  /** The name of the cluster as which an additional group of a node appears. */
   public static String clusterOf(String node, String group) {
     return node + "/" + group;
   }
@@ -127,7 +127,7 @@ public record GroupSettings(
     return node.replicas() > 0 && profile.name() == null;
   }
 
-  /** See {@link Founding#objection}. It does not apply to further groups. */
+  /** See {@link Founding#objection}. It does not apply to additional groups. */
   public Optional<String> foundingObjection() {
     return profile.name() == null ? node.startup().founding().objection() : Optional.empty();
   }
@@ -138,8 +138,8 @@ public record GroupSettings(
   }
 
   /**
-   * The settings of a further group, derived from those of the first. Its directory looks like that
-   * of a cluster with a name of its own.
+   * The settings of an additional group, derived from those of the first. Its directory looks like
+   * that of a cluster with a name of its own.
    *
    * @param itsMembers may be empty if the node joins it
    * @param toJoin addresses of nodes of which some have the group; empty: it is a member already
@@ -153,7 +153,7 @@ public record GroupSettings(
         List.copyOf(itsMembers),
         toJoin,
         Bootstrap.NAMED,
-        GroupProfile.further(name),
+        GroupProfile.additional(name),
         0);
   }
 

@@ -36,7 +36,7 @@ public final class ListenAddress {
             + member.address()
             + ": "
             + cause.getMessage()
-            + "; stop what listens there, or choose another address",
+            + "; stop the process that uses the port, or choose another address",
         cause);
   }
 }

@@ -95,7 +95,7 @@ public record Member(String id, String host, int port) {
               + address.substring(colon + 1)
               + "\" of peer "
               + id
-              + " is invalid, allowed are 1 to "
+              + " is invalid: it must be between 1 and "
               + MAX_PORT);
     }
     return port;

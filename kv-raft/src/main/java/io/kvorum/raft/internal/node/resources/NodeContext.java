@@ -114,8 +114,8 @@ public record NodeContext(
   }
 
   /**
-   * The context of a further group: a directory and a share of the timer of its own, and everything
-   * else in common with the first group.
+   * The context of an additional group: a directory and a share of the timer of its own, and
+   * everything else in common with the first group.
    */
   public NodeContext forGroup(GroupSettings ofGroup, Closer opened) {
     DataDirectory itsDirectory = opened.add(DataDirectory.open(ofGroup));

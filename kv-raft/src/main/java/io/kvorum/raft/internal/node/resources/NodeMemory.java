@@ -67,9 +67,9 @@ public record NodeMemory(
     return new InvalidArgumentException(
         "memoryBudget is "
             + budget
-            + ", at least "
+            + ", but at least "
             + needed
-            + " are needed for maxInFlight "
+            + " bytes are needed for maxInFlight "
             + settings.node().maxBytes()
             + " bytes, entries of "
             + settings.maxEntryBytes()
@@ -77,6 +77,6 @@ public record NodeMemory(
             + settings.node().storeOptions().maxValueBytes()
             + " and "
             + settings.members().size()
-            + " members; raise the one or lower the others");
+            + " members; raise memoryBudget or lower those limits");
   }
 }

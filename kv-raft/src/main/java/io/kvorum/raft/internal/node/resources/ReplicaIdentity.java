@@ -128,15 +128,15 @@ public final class ReplicaIdentity implements AdmissionState {
           && replica.equals(properties.getProperty(MEMBERS))) {
         throw new InvalidArgumentException(
             directory
-                + " holds the data of a group of one, which does not join another group; leave join"
-                + " out, or move the directory away");
+                + " holds the data of a standalone replica, which does not join another group;"
+                + " remove the join setting, or move the directory away");
       }
       checkParts(directory, log, properties, settings.profile().hasLocalStore());
     } else if (lock.isMarked()) {
       throw new StoreCorruptException(
           file
-              + " is missing, and the directory has been in use; move the directory away and start"
-              + " the replica again: it gets a copy from the other replicas",
+              + " is missing, although the directory has been used before; move the directory away"
+              + " and start the replica again: it gets a copy from the other replicas",
           null);
     } else {
       properties.setProperty(CLUSTER, settings.cluster());
@@ -211,9 +211,9 @@ public final class ReplicaIdentity implements AdmissionState {
       if (!Files.exists(part)) {
         throw new StoreCorruptException(
             part
-                + " is missing, and the directory has been in use; put it back, or move the whole"
-                + " data directory away and start the replica again: it gets a copy from the other"
-                + " replicas, without what the node-local store held",
+                + " is missing, although the directory has been used before; put it back, or move"
+                + " the whole data directory away and start the replica again: it gets a copy from"
+                + " the other replicas, but loses its node-local store",
             null);
       }
     }
@@ -260,7 +260,8 @@ public final class ReplicaIdentity implements AdmissionState {
       throw new InvalidArgumentException(
           "the recovery of the replica in "
               + directory
-              + " was interrupted; do it again before the replica starts. The directory holds "
+              + " was interrupted; repeat the recovery before starting the replica. The directory"
+              + " holds "
               + words(cluster(), replica()));
     }
     compare(directory, settings);
@@ -317,11 +318,12 @@ public final class ReplicaIdentity implements AdmissionState {
     if (history != null) {
       throw new StoreCorruptException(
           file
-              + " is of history "
+              + " belongs to history "
               + history
-              + ", and the store beside it of history "
+              + ", but the store belongs to history "
               + id
-              + ": the directory holds files of two groups. Move it away and start the replica again: it gets a copy from the other replicas",
+              + ": the directory holds files of two groups. Move it away and start the replica"
+              + " again: it gets a copy from the other replicas",
           null);
     }
     properties.setProperty(HISTORY, id.toString());
@@ -376,11 +378,13 @@ public final class ReplicaIdentity implements AdmissionState {
     return new StoreFailedException(
         "replica "
             + replica()
-            + " has served as a group of one, and replica "
+            + " has run standalone, but replica "
             + caller
-            + " counts it as a member of another group. The writes that it has acknowledged alone are kept in "
+            + " lists it as a member of another group. The writes that it acknowledged while"
+            + " standalone are kept in "
             + file.getParent()
-            + ", and kv export --dir reads them. To join the other group, move the directory away and start the replica again. To keep it as a group of its own, run kv recover",
+            + ", and kv export --dir reads them. To join the other group, move the directory away"
+            + " and start the replica again. To keep it as a group of its own, run kv recover",
         null);
   }
 
@@ -570,7 +574,7 @@ public final class ReplicaIdentity implements AdmissionState {
           directory
               + " holds the data of "
               + words(cluster(), replica())
-              + "; this is "
+              + ", but this node is configured as "
               + words(settings.cluster(), settings.self().id())
               + ": check dataDir, peer and cluster"
               + (isOfCluster && settings.bootstrap() == Bootstrap.SEEDS
@@ -581,7 +585,7 @@ public final class ReplicaIdentity implements AdmissionState {
 
   private String adviceOnId(GroupSettings settings) {
     return settings.node().startup().hostId() == null && (host() != null || holdsGroupOfOne())
-        ? ". To go on with this directory, leave the id out, or set it to " + replica()
+        ? ". To keep using this directory, leave the id out, or set it to " + replica()
         : ". If this is that replica, perhaps under a new host name, set the id to "
             + replica()
             + ". If the directory is a copy, move it away";
@@ -601,11 +605,11 @@ public final class ReplicaIdentity implements AdmissionState {
               + directory
               + " belongs to the group of "
               + known.replace(" ", ", ")
-              + ", and this start names "
+              + ", but is now configured with "
               + text(members).replace(" ", ", ")
-              + ". A start does not change the members of a group: start this replica as before,"
-              + " and each new one with join(\"host:port\"), the address of a member. The usual way is"
-              + " to give all replicas the same seeds and replicas(3)");
+              + ". A restart cannot change the members of a group: start this replica as before,"
+              + " and each new one with join(\"host:port\"), the address of a member. The usual"
+              + " way is to give all replicas the same seeds and replicas(3)");
     }
   }
 
@@ -645,8 +649,9 @@ public final class ReplicaIdentity implements AdmissionState {
   private static StoreCorruptException unreadable(Path file, @Nullable Throwable cause) {
     return new StoreCorruptException(
         file
-            + " does not say whose data this is: it was cut, changed or lost; move the directory away and start the replica"
-            + " again: it gets a copy from the other replicas",
+            + " does not identify the replica: the file is truncated, modified or missing; move"
+            + " the directory away and start the replica again: it gets a copy from the other"
+            + " replicas",
         cause);
   }
 }

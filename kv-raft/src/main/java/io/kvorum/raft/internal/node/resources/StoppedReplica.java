@@ -48,7 +48,7 @@ public record StoppedReplica(
               + identity.replica()
               + " in "
               + dir
-              + " was still getting its copy of the data: recover from another replica");
+              + " was still receiving its copy of the data: recover from another replica");
     }
     // An interrupted recovery leaves the old log, the new one, or none.
     Path log =

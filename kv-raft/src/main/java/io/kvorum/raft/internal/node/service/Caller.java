@@ -96,9 +96,9 @@ public final class Caller implements Connection, Owner {
     if (reserved.getAndAdd(bytes) >= REQUEST_BYTES) {
       free(bytes);
       throw new OverloadedException(
-          "the open calls and watches of this client take "
+          "this client's open calls and watches have reached the limit of "
               + (REQUEST_BYTES >> 20)
-              + " MiB on the member, which is the limit; wait for some of them",
+              + " MiB on the node; wait for some of them to finish",
           RETRY_AFTER);
     }
   }
@@ -158,7 +158,9 @@ public final class Caller implements Connection, Owner {
       if (node.unsent.get() >= Callers.UNSENT_BYTES
           && result.getSerializedSize() > SHORT_ANSWER_BYTES) {
         throw new UnavailableException(
-            "the member holds too many answers that its clients have not taken yet", null);
+            "the node is buffering too many responses that its clients have not read yet;"
+                + " try again later",
+            null);
       }
       read.result().complete(result);
     } catch (RuntimeException | Error e) {

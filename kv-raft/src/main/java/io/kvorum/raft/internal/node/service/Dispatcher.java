@@ -133,7 +133,8 @@ public final class Dispatcher {
     }
     var handler = handlers.get(request.getClass());
     if (handler == null) {
-      throw new InvalidArgumentException("no group answers " + request.getClass().getSimpleName());
+      throw new InvalidArgumentException(
+          "no group on this node handles requests of type " + request.getClass().getSimpleName());
     }
     return handler.answer(request, caller, granted);
   }
@@ -164,7 +165,8 @@ public final class Dispatcher {
               .orElse(0);
       if (size > 0 && bytes > 0 && bytes + size > REPLY_BYTES) {
         each.add(
-            new PeerAnswer.Refused(Refusal.OUTCOME_UNKNOWN, "the outcome did not fit the answer"));
+            new PeerAnswer.Refused(
+                Refusal.OUTCOME_UNKNOWN, "the write's outcome was too large for the response"));
       } else {
         each.add(answer);
         bytes += size;
@@ -177,7 +179,7 @@ public final class Dispatcher {
     var handler = calls.get(call.getKindCase());
     if (handler == null) {
       throw new InvalidArgumentException(
-          "this group answers no call of the kind " + call.getKindCase());
+          "this group does not support calls of the kind " + call.getKindCase());
     }
     return handler
         .apply(call, caller)

@@ -111,9 +111,9 @@ public final class FeedCalls implements AutoCloseable {
       synchronized (this) {
         if (read.getFeed().getNumber() != ++polls) {
           throw new InvalidArgumentException(
-              "poll "
+              "a watch request arrived out of order: got number "
                   + read.getFeed().getNumber()
-                  + " of a feed has come in the place of "
+                  + ", expected "
                   + polls);
         }
         superseded = lastEnd;

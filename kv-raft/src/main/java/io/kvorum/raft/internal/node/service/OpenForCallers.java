@@ -50,7 +50,7 @@ final class OpenForCallers implements AutoCloseable {
           resource.close();
         }
       } catch (Exception e) {
-        throw new IllegalStateException("closing what a caller had open", e);
+        throw new IllegalStateException("could not close a resource that a client left open", e);
       } finally {
         lock.unlock();
       }
@@ -84,10 +84,10 @@ final class OpenForCallers implements AutoCloseable {
   /** Keeps a resource open, and returns its number. */
   long add(Caller caller, Supplier<? extends AutoCloseable> opening) {
     if (items.size() >= limits.ofAll()) {
-      throw full(limits.ofAll(), "its callers");
+      throw full(limits.ofAll(), "all clients");
     } else if (items.values().stream().filter(one -> one.caller == caller).count()
         >= limits.ofCaller()) {
-      throw full(limits.ofCaller(), "this caller");
+      throw full(limits.ofCaller(), "this client");
     }
     long number = last.incrementAndGet();
     Item item = new Item(caller, opening.get());
@@ -98,7 +98,7 @@ final class OpenForCallers implements AutoCloseable {
 
   private OverloadedException full(int most, String whom) {
     return new OverloadedException(
-        "this replica keeps " + most + " " + limits.kind() + " open for " + whom + " already",
+        "this replica has reached its limit of " + most + " open " + limits.kind() + " for " + whom,
         RETRY_AFTER);
   }
 
@@ -137,9 +137,10 @@ final class OpenForCallers implements AutoCloseable {
 
   private static InvalidArgumentException gone(long number) {
     return new InvalidArgumentException(
-        "number "
+        "cursor or stream "
             + number
-            + " is not open: it was not used for too long, or its connection has ended; begin again");
+            + " is not open: it was idle for too long, or its connection was closed; open it"
+            + " again");
   }
 
   /** Closes a resource, if it is the caller's. May block. */

@@ -37,7 +37,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 public final class OperatorCalls implements AutoCloseable {
 
   private static final OpenForCallers.Limits COPIES =
-      new OpenForCallers.Limits("copies and holds on the log", 16, 64);
+      new OpenForCallers.Limits("backup transfers and log readers", 16, 64);
 
   private static final int PAGE_BYTES = 1 << 20;
 
@@ -116,7 +116,7 @@ public final class OperatorCalls implements AutoCloseable {
     if (requests.size() != 1
         || !(requests.get(0) instanceof Request.Write write)
         || !write.updates().isEmpty()) {
-      throw new InvalidArgumentException("the command is not one write");
+      throw new InvalidArgumentException("the request must contain exactly one write");
     }
     Commit commit = kv.write(write.mutations());
     return ResultProto.newBuilder()
@@ -157,7 +157,8 @@ public final class OperatorCalls implements AutoCloseable {
                 .setContent(
                     ByteString.readFrom(backups.open(Blob.decode(step.getBlob().toByteArray()))));
         case KIND_NOT_SET ->
-            throw new InvalidArgumentException("this step of a backup needs a newer release");
+            throw new InvalidArgumentException(
+                "this node does not support the backup operation; upgrade it to a newer release");
       };
     } catch (IOException e) {
       throw new KvException("the log cannot be read: " + DiskError.reason(e), e);

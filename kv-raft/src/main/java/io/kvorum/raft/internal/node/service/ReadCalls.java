@@ -152,7 +152,8 @@ public final class ReadCalls implements AutoCloseable {
                   () -> {
                     if (deadline.hasPassed()) { // the client has asked another member by now
                       throw new UnavailableException(
-                          "the read has waited too long behind the other reads of its client",
+                          "the read was queued for too long behind other reads from the"
+                              + " same client",
                           null);
                     }
                     return reading.apply(read, ts).build();
@@ -202,9 +203,9 @@ public final class ReadCalls implements AutoCloseable {
             reached -> {
               if (reached < ts && read.getConsistency() == ReadProto.Consistency.APPLIED) {
                 throw new UnavailableException(
-                    "the replica is behind: it has come to timestamp "
+                    "the replica is behind: it has reached timestamp "
                         + applied.lastCommitTs()
-                        + ", not to "
+                        + ", but the read needs "
                         + ts,
                     null);
               }

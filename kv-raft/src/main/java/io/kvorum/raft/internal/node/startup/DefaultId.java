@@ -85,9 +85,9 @@ public final class DefaultId {
     if (Files.exists(note)) {
       throw new InvalidArgumentException(
           settings.dataDir()
-              + " has run alone, and an earlier start met another cluster at the seeds. Move the"
-              + " directory away, and the node joins that cluster. If this directory is to be the"
-              + " cluster instead, set the id to "
+              + " belongs to a standalone node, but an earlier start met another cluster at the"
+              + " seeds. To join that cluster, move the directory away. To build the cluster"
+              + " from this directory instead, set the id to "
               + id);
     }
     try {
@@ -130,14 +130,15 @@ public final class DefaultId {
               if (isRival.test(seed)) {
                 throw new InvalidArgumentException(
                     settings.dataDir()
-                        + " holds the data of replica "
+                        + " holds the data of standalone replica "
                         + settings.self().id()
-                        + ", which has run alone, and replica "
+                        + ", but replica "
                         + seed.self()
                         + " at "
                         + address
-                        + " has a cluster already. Only one directory can grow into the cluster:"
-                        + " move the others away, and their replicas join");
+                        + " already has a cluster. Only one directory can grow into the"
+                        + " cluster: move the other data directories away so that their nodes"
+                        + " join it");
               }
             });
   }

@@ -181,7 +181,7 @@ public final class DeferredFork {
     } else if (StateReads.hasUncountedLeases(store)) {
       throw new InvalidArgumentException(
           root
-              + " was restored by release 0.2, which has damaged the leases of this newer backup;"
+              + " was restored from a newer backup by release 0.2, which damaged its leases;"
               + " restore it again with this release, into an empty directory");
     }
     return OptionalLong.of(Math.max(history.beginTs(), lastChange(store)));

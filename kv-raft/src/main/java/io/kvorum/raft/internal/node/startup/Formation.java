@@ -125,7 +125,7 @@ final class Formation {
           throw new UnavailableException(
               "replica "
                   + settings.self().id()
-                  + " has neither found nor formed its cluster within "
+                  + " could not find or form its cluster within "
                   + settings.node().startup().timeout()
                   + ": "
                   + obstacle,
@@ -139,7 +139,7 @@ final class Formation {
             .scheduler()
             .pause(
                 settings.node().scheduler().backoffNanos(PAUSES, rounds),
-                "while the cluster was looked for");
+                "while discovering the cluster");
       }
     } finally {
       port.close();
@@ -200,8 +200,9 @@ final class Formation {
               + known
               + "; "
               + others
-              + ". If the voters have lost their data, run kv recover on a remaining directory, or kv restore."
-              + " To begin an empty cluster, stop all nodes and move all their data directories away");
+              + ". If the voters have lost their data, run kv recover on a remaining directory,"
+              + " or kv restore. To start an empty cluster, stop all nodes and move all their"
+              + " data directories away");
     }
     objection =
         settings
@@ -226,9 +227,12 @@ final class Formation {
       return without("no member answers, and a new cluster needs all seeds: " + others);
     } else if (empty.size() < needed) {
       return without(
-          "a new cluster needs " + needed + " instances, and the seeds lead to " + empty.keySet());
+          "a new cluster needs "
+              + needed
+              + " instances, but the seeds resolve only to "
+              + empty.keySet());
     } else if (!hasListened) {
-      return without("it still listens for a cluster that exists");
+      return without("it is still checking for an existing cluster");
     }
     return founds(empty) ? Map.of() : null;
   }
@@ -244,7 +248,7 @@ final class Formation {
     view = own;
     emptySeeds = seeds.size();
     if (!seeds.firstKey().equals(settings.self().id())) {
-      obstacle = "replica " + seeds.firstKey() + " is to found it";
+      obstacle = "replica " + seeds.firstKey() + " is expected to found the cluster";
       return false;
     }
     List<String> differing =
@@ -303,7 +307,7 @@ final class Formation {
   private PeerAnswer nodeStatus() {
     String known = veto;
     if (known != null) {
-      return new PeerAnswer.Refused(Refusal.NOT_LEADER, "it waits for its cluster: " + known);
+      return new PeerAnswer.Refused(Refusal.NOT_LEADER, "it is waiting for its cluster: " + known);
     }
     String why = "the replica is starting"; // for a group that asks for its member's status
     return new PeerAnswer.NodeStatus(

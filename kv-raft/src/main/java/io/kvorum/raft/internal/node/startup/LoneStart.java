@@ -69,7 +69,8 @@ public final class LoneStart {
       throw DataDirectory.unusable(settings.dataDir(), e);
     }
     LOG.warn(
-        "{}: {} counts this replica as a member, and nothing was written here: it joins that group at {}",
+        "{}: {} lists this replica as a member, and nothing was written locally; joining"
+            + " that group at {}",
         settings.self().id(),
         call.caller(),
         call.addresses());
@@ -87,9 +88,11 @@ public final class LoneStart {
           throw new UnavailableException(
               "replica "
                   + settings.self().id()
-                  + " has an empty directory, and replica "
+                  + " has an empty directory, but replica "
                   + caller
-                  + " counts it as a member of a group that exists; start it with seeds(\"host:port\"), the addresses of the members, and as a rule with replicas(3)",
+                  + " lists it as a member of an existing group; start it with"
+                  + " seeds(\"host:port\") set to the members' addresses, and normally with"
+                  + " replicas(3)",
               null);
         }
       }
@@ -111,7 +114,8 @@ public final class LoneStart {
     caller = by;
     if (!addresses.isEmpty() && members.complete(addresses)) {
       LOG.warn(
-          "{}: the data directory is empty, and {} counts this replica as a member: it joins that group at {}",
+          "{}: the data directory is empty, and {} lists this replica as a member;"
+              + " joining that group at {}",
           settings.self().id(),
           by,
           addresses);

@@ -56,26 +56,27 @@ public final class MemberDiscovery {
           }
         }
         // A replica that is no member may know only the members of long ago.
-        String why = members == null ? response.why() : "it is no member yet";
+        String why = members == null ? response.why() : "it is not a member yet";
         if (millis >= TELLING_MILLIS || !silent.containsKey(address)) {
           silent.put(address, why);
         }
       }
       if (deadline.hasPassed()) {
         throw new UnavailableException(
-            "no member of the group that replica "
+            "replica "
                 + settings.self().id()
-                + " is to join has answered within "
+                + " cannot join: no member of the group answered within "
                 + settings.node().requestTimeout()
                 + ": "
                 + silent
                 + (settings.bootstrap() == Bootstrap.SEEDS
-                    ? ". If the cluster is new, set replicas(3), in Spring Boot kvorum.replicas=3, and"
-                        + " start all seeds side by side: they form the cluster. Without replicas, kv init founds it"
+                    ? ". If the cluster is new, set replicas(3) (in Spring Boot:"
+                        + " kvorum.replicas=3) and start all seeds together to form it."
+                        + " Without that setting, create the cluster with kv init"
                     : ""),
             null);
       }
-      settings.node().scheduler().pause(PAUSE_NANOS, "while a group was joined");
+      settings.node().scheduler().pause(PAUSE_NANOS, "while joining a group");
     }
   }
 
@@ -90,7 +91,7 @@ public final class MemberDiscovery {
                         + settings.cluster()
                         + " exists already, at "
                         + address
-                        + "; start this replica without init, and it joins");
+                        + "; start this replica without init to join it");
               }
             });
   }
@@ -163,9 +164,9 @@ public final class MemberDiscovery {
     return new InvalidArgumentException(
         "the replica at "
             + address
-            + " is not of cluster "
+            + " does not belong to cluster "
             + settings.cluster()
-            + ": check join and cluster");
+            + ": check the join and cluster settings");
   }
 
   /** Two running nodes have one id. */
@@ -176,9 +177,9 @@ public final class MemberDiscovery {
       super(
           "the replica at "
               + address
-              + " is called "
+              + " also has the id "
               + id
-              + " too: give each replica an id of its own");
+              + ": give each replica an id of its own");
     }
   }
 }

@@ -94,10 +94,10 @@ public final class MemberNames {
         : Optional.of(
             "the name "
                 + bound.host()
-                + " is "
+                + " resolves to "
                 + address.getHostAddress()
-                + " on this host, so other hosts cannot reach the replica; correct /etc/hosts, or"
-                + " set bind to 0.0.0.0:"
+                + " on this host, so other hosts cannot reach the replica; correct /etc/hosts,"
+                + " or set bind to 0.0.0.0:"
                 + bound.port());
   }
 
@@ -113,11 +113,12 @@ public final class MemberNames {
       } catch (UnknownHostException e) {
         if (scheduler.nanos() - end >= 0) {
           throw new InvalidArgumentException(
-              what + " is not known" + (maxWait.isZero() ? "" : " after " + maxWait));
+              what + " cannot be resolved" + (maxWait.isZero() ? "" : " after " + maxWait));
         } else if (tries == 0) {
-          LOG.warn("{} is not known yet; waiting for up to {}", what, maxWait);
+          LOG.warn("{} cannot be resolved yet; waiting for up to {}", what, maxWait);
         }
-        scheduler.pause(scheduler.backoffNanos(PAUSES, tries), "while a host name was waited for");
+        scheduler.pause(
+            scheduler.backoffNanos(PAUSES, tries), "while waiting for a host name to resolve");
       }
     }
   }
@@ -161,7 +162,7 @@ public final class MemberNames {
       } else if (tries == 0) {
         LOG.warn("{}: {}; waiting for DNS to change", self, clash);
       }
-      scheduler.pause(scheduler.backoffNanos(PAUSES, tries), "while DNS was waited for");
+      scheduler.pause(scheduler.backoffNanos(PAUSES, tries), "while waiting for DNS");
     }
   }
 
@@ -216,8 +217,8 @@ public final class MemberNames {
             found.complete(names.lookUp(member.host()));
           } catch (UnknownHostException e) {
             LOG.warn(
-                "{}: the host name \"{}\" of peer {} is not known here; that replica cannot be"
-                    + " reached until it is",
+                "{}: cannot resolve the host name \"{}\" of peer {}; that replica is"
+                    + " unreachable until the name resolves",
                 self,
                 member.host(),
                 member.id());

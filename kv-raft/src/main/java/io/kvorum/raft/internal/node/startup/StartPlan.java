@@ -81,12 +81,14 @@ public record StartPlan(GroupSettings settings, boolean grows) {
   public static void init(GroupSettings settings) {
     if (!settings.mayFound()) {
       throw new InvalidArgumentException(
-          "a group is founded by one replica: give it seeds(...), and neither group nor join");
+          "founding a group requires seeds(...) and cannot be combined with group(...) or"
+              + " join(...)");
     }
     if (ReplicaIdentity.find(settings.dataDir()).isPresent()) {
       throw new InvalidArgumentException(
           settings.dataDir()
-              + " holds the data of a replica already; a group is founded once, not at each start");
+              + " already holds the data of a replica; a group is founded once, not at each"
+              + " start");
     }
     MemberDiscovery.checkNoGroup(settings);
     DataDirectory.open(settings).close();

@@ -64,7 +64,7 @@ final class WaitingPort {
     return new PeerAnswer.Refused(
         Refusal.NOT_LEADER,
         "this replica is starting"
-            + (obstacle.isEmpty() ? "" : ", and waits for its cluster: " + obstacle));
+            + (obstacle.isEmpty() ? "" : ", and is waiting for its cluster: " + obstacle));
   }
 
   private Environment.Listening open() {

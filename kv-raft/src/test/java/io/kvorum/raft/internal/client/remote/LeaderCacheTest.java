@@ -272,7 +272,7 @@ final class LeaderCacheTest {
     refuses("n2");
     assertThat(cache.leader()).isEmpty();
     assertThat(cache.errors())
-        .containsEntry(SEED, "it is of another cluster")
+        .containsEntry(SEED, "it belongs to another cluster")
         .containsEntry("n2", "connection refused");
   }
 }

@@ -128,8 +128,8 @@ final class LeaderBalanceTest {
     b.refused = "n2";
     assertThat(spread(a, b))
         .containsExactly(
-            "group a could not be led by n2: no answer",
-            "group b could not be led by n2: no answer");
+            "could not transfer leadership of group a to n2: no answer",
+            "could not transfer leadership of group b to n2: no answer");
   }
 
   @Test

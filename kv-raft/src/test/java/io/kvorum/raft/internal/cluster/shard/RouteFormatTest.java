@@ -94,19 +94,23 @@ final class RouteFormatTest {
     broken.put("holds no range", held());
     broken.put("first range begins at 6b", held(new Part("k", 0)));
     broken.put(
-        "border 6b is not above 6b", held(new Part("", 0), new Part("k", 0), new Part("k", 1)));
+        "boundary 6b is not greater than 6b",
+        held(new Part("", 0), new Part("k", 0), new Part("k", 1)));
     broken.put(
-        "border 63 is not above 6b", held(new Part("", 0), new Part("k", 0), new Part("c", 1)));
-    broken.put("border  is not above ", held(new Part("", 0), new Part("", 1)));
-    broken.put("names group 2 of 2", held(new Part("", 0), new Part("k", 2)));
-    broken.put("names group -1 of 2", held(new Part("", -1)));
+        "boundary 63 is not greater than 6b",
+        held(new Part("", 0), new Part("k", 0), new Part("c", 1)));
+    broken.put("boundary  is not greater than ", held(new Part("", 0), new Part("", 1)));
+    broken.put("group number 2, but has only 2", held(new Part("", 0), new Part("k", 2)));
+    broken.put("group number -1, but has only 2", held(new Part("", -1)));
     broken.put("at first: holds no range", first());
     broken.put("at first: first range begins at 6b", first(new Part("k", 0)));
-    broken.put("at first: names group 2 of 2", first(new Part("", 2)));
-    broken.put("group a is there twice", new Written(List.of("a", "a"), PARTS, PARTS, 1, 1, 1));
-    broken.put("former: names group 2 of 2", new Written(GROUPS, PARTS, PARTS, 2, 1, 1));
-    broken.put("wanted: names group 3 of 2", new Written(GROUPS, PARTS, PARTS, 1, 3, 1));
-    broken.put("piece: names group 4 of 2", new Written(GROUPS, PARTS, PARTS, 1, 1, 4));
+    broken.put("at first: group number 2, but has only 2", first(new Part("", 2)));
+    broken.put("group a is listed twice", new Written(List.of("a", "a"), PARTS, PARTS, 1, 1, 1));
+    broken.put(
+        "former: group number 2, but has only 2", new Written(GROUPS, PARTS, PARTS, 2, 1, 1));
+    broken.put(
+        "wanted: group number 3, but has only 2", new Written(GROUPS, PARTS, PARTS, 1, 3, 1));
+    broken.put("piece: group number 4, but has only 2", new Written(GROUPS, PARTS, PARTS, 1, 1, 4));
     return broken;
   }
 
@@ -164,6 +168,6 @@ final class RouteFormatTest {
     RouteTable table = RouteTable.first(Routes.all("a").from("k".getBytes(UTF_8), "b"));
     assertThatThrownBy(() -> table.withGroup("b"))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("group b is there twice");
+        .hasMessageContaining("group b is listed twice");
   }
 }

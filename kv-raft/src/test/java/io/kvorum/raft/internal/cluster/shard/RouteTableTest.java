@@ -180,7 +180,7 @@ final class RouteTableTest {
     bytes[bytes.length - 1] = '1';
     assertThatThrownBy(() -> RouteFormat.decode(1, bytes))
         .isInstanceOf(StoreCorruptException.class)
-        .hasMessageContaining("border 6b31 is not above 6b31");
+        .hasMessageContaining("boundary 6b31 is not greater than 6b31");
   }
 
   private static RouteTable stored(long version, RouteTable table) {

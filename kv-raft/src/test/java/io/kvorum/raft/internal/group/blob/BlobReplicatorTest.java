@@ -56,7 +56,7 @@ final class BlobReplicatorTest {
     nodes.gone.add("c");
     assertThatThrownBy(() -> store(2, Duration.ofSeconds(20)))
         .isInstanceOf(UnavailableException.class)
-        .hasMessageContaining("stored on [a] and not on a majority")
+        .hasMessageContaining("stored only on [a] and not on a majority")
         .hasMessageContaining("b=connection refused");
   }
 

@@ -72,7 +72,7 @@ final class BlobSourceTest {
     nodes.gone.add("c");
     assertThatThrownBy(this::read)
         .isInstanceOf(UnavailableException.class)
-        .hasMessageContaining("the part is not here")
+        .hasMessageContaining("the blob is not on this node")
         .hasMessageContaining("c=connection refused");
   }
 

@@ -290,7 +290,8 @@ final class VoteGateTest {
 
     assertThat(gate.answer(SenderFields.read(vote("n5", TERM + 1, 1)))).isNull();
     assertThat(gate.follows("n5", TERM + 1, Stream::empty)).isFalse();
-    assertThatThrownBy(() -> ask("n5", TERM)).hasMessageContaining("has not said yet");
+    assertThatThrownBy(() -> ask("n5", TERM))
+        .hasMessageContaining("has not yet completed the handshake");
     assertThat(gate.term()).isEqualTo(TERM);
   }
 

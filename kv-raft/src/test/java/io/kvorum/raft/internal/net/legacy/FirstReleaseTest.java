@@ -47,7 +47,8 @@ class FirstReleaseTest {
         .isCompletedWithValue(
             new PeerAnswer.Refused(
                 Refusal.INVALID,
-                "the leader runs version 0.1, which changes no members: upgrade it first"));
+                "the leader runs version 0.1, which does not support membership changes:"
+                    + " upgrade it first"));
   }
 
   @Test

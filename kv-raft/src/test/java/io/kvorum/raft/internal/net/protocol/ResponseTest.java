@@ -39,7 +39,7 @@ class ResponseTest {
 
     assertThat(response.answer()).isEmpty();
     assertThat(response.failure()).isPresent();
-    assertThat(response.why()).contains("it has answered Done");
+    assertThat(response.why()).contains("unexpected response Done");
   }
 
   @Test

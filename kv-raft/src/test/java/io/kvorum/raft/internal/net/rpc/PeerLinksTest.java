@@ -400,7 +400,7 @@ class PeerLinksTest {
     PeerLinks all = links(Duration.ofSeconds(30));
     assertThatThrownBy(() -> get(all.ask("a", PROBE)))
         .hasCauseInstanceOf(NeverSentException.class)
-        .hasMessageContaining("a is no other replica of this group");
+        .hasMessageContaining("a is not a peer of this replica");
   }
 
   private static CompletableFuture<PeerAnswer> atOnce(PeerRequest request) {

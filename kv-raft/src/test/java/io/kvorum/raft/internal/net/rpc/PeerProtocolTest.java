@@ -36,6 +36,6 @@ class PeerProtocolTest {
   void oneThatIsCutIsRefused(int length) {
     assertThatThrownBy(() -> BYTES.parse(new ByteArrayInputStream(new byte[length])))
         .isInstanceOf(StatusRuntimeException.class)
-        .hasMessageContaining("an envelope of only " + length + " bytes");
+        .hasMessageContaining("envelope too short: " + length + " bytes");
   }
 }

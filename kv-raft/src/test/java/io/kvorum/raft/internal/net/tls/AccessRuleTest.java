@@ -43,7 +43,7 @@ class AccessRuleTest {
   void otherTextIsRefused(String host) {
     assertThatThrownBy(() -> AccessRule.UNSET.allowing(Right.JOIN, host))
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("is no host");
+        .hasMessageContaining("is not a valid host");
   }
 
   @Test

@@ -54,11 +54,11 @@ class OpenForCallersTest {
     }
     assertThatThrownBy(() -> add(one))
         .isInstanceOf(OverloadedException.class)
-        .hasMessageContaining("64 cursors open for this caller");
+        .hasMessageContaining("64 open cursors for this client");
     assertThat(add(other)).isPositive();
     assertThatThrownBy(() -> add(other))
         .isInstanceOf(OverloadedException.class)
-        .hasMessageContaining("65 cursors open for its callers");
+        .hasMessageContaining("65 open cursors for all clients");
     open.close();
     assertThat(closed).hasValue(65);
   }

@@ -164,7 +164,7 @@ class FormationTest {
         .hasMessageContaining("an id of its own");
     assertThatThrownBy(() -> form(instance("b", own, seed).cluster("other")))
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("not of cluster other");
+        .hasMessageContaining("does not belong to cluster other");
   }
 
   @Test
@@ -201,7 +201,7 @@ class FormationTest {
     MemberNames.Lookup<InetAddress[]> late =
         () -> lookUp(tries.incrementAndGet() < 4 ? "late.test" : "localhost");
     assertThatThrownBy(() -> MemberNames.await("late.test", Duration.ZERO, late, Scheduler.SYSTEM))
-        .hasMessage("late.test is not known");
+        .hasMessage("late.test cannot be resolved");
     assertThat(MemberNames.await("late.test", PATIENCE, late, Scheduler.SYSTEM)).isNotEmpty();
   }
 

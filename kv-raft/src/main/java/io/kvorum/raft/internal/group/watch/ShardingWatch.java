@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A subscriber of the first group whose watch goes on over all groups once that group has routes.
  * Its subscription reads through {@link #walks}.
  */
-public record SpreadingWatch(
+public record ShardingWatch(
     Flow.Subscriber<? super CommitEvent> subscriber, KeyRange range, Routes routes)
     implements Flow.Subscriber<CommitEvent> {
 
@@ -22,15 +22,15 @@ public record SpreadingWatch(
   public interface Routes {
 
     /** False only if the group was the whole store in all that was read, up to a timestamp. */
-    boolean isSpread(long seenTs);
+    boolean isSharded(long seenTs);
 
     /** Completes a wait early, when the group gets routes. */
-    void wakeWhenSpread(CompletableFuture<Long> wait);
+    void wakeWhenSharded(CompletableFuture<Long> wait);
 
     /**
      * Once the group has routes: the group alone has all commits up to this timestamp. May wait.
      */
-    long spreadAt();
+    long shardedAt();
 
     /** Once the group has routes: the groups of a range. May wait. */
     WatchedGroups groups(KeyRange range);
@@ -95,12 +95,12 @@ public record SpreadingWatch(
       long quietUpTo = position;
       try {
         CommitEvent event = alone.next(wanted);
-        if (!routes.isSpread(alone.position())) {
+        if (!routes.isSharded(alone.position())) {
           return event;
         }
         quietUpTo = event == null ? alone.position() : event.commitTs() - 1;
       } catch (ReadTimestampCompactedException e) { // the start may be a timestamp of another group
-        if (!routes.isSpread(0)) {
+        if (!routes.isSharded(0)) {
           throw e;
         }
       }
@@ -111,7 +111,7 @@ public record SpreadingWatch(
           new MergedReader(
               routes.groups(range),
               range,
-              Math.max(position, Math.min(quietUpTo, routes.spreadAt())));
+              Math.max(position, Math.min(quietUpTo, routes.shardedAt())));
       merged = all;
       return all.next(wanted);
     }
@@ -123,7 +123,7 @@ public record SpreadingWatch(
         return all.whenMore(progress.nanosUntilDue(ts));
       }
       CompletableFuture<Long> wait = whenAloneReached.apply(ts);
-      routes.wakeWhenSpread(wait);
+      routes.wakeWhenSharded(wait);
       return wait;
     }
 

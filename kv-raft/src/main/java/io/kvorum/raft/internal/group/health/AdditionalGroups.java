@@ -4,10 +4,10 @@ package io.kvorum.raft.internal.group.health;
 import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
 import java.util.Optional;
 
-/** The further groups of a node, as its first group sees them. No method blocks. */
-public interface FurtherGroups {
+/** The additional groups of a node, as its first group sees them. No method blocks. */
+public interface AdditionalGroups {
 
-  /** Why the node has not caught up in all further groups; empty if it has. */
+  /** Why the node has not caught up in all additional groups; empty if it has. */
   Optional<String> behind();
 
   /** Adds the fields about the node and its replicas to a status. */

@@ -34,10 +34,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The moments that a folder of all groups notes. The package specifies the bytes. One thread. */
-final class Moments {
+/**
+ * The restore points that a folder of all groups records. The package specifies the bytes. One
+ * thread.
+ */
+final class RestorePoints {
 
-  /** Release 0.4 knows no pages, and would prune the backups that their moments need. */
+  /** Release 0.4 knows no pages, and would prune the backups that their restore points need. */
   static final int PAGES_LEVEL = 4;
 
   private static final int PAGE_LINES = 30;
@@ -50,16 +53,16 @@ final class Moments {
   private final Path folder;
   private final List<RestorePoint> all = new ArrayList<>();
 
-  /** Each damage, by the number of sound moments before it. */
+  /** Each damage, by the number of sound restore points before it. */
   private final SortedMap<Integer, String> damage = new TreeMap<>();
 
-  /** The pages, the oldest first, each with the number of moments up to its end. */
+  /** The pages, the oldest first, each with the number of restore points up to its end. */
   private final Map<Path, Integer> pages = new LinkedHashMap<>();
 
   private String omitted = "";
 
   /** Reads them. The note comes first: a writer replaces it last. */
-  Moments(Path folder) throws IOException {
+  RestorePoints(Path folder) throws IOException {
     this.folder = folder;
     List<Newest> noted = List.of();
     String noteDamage = null;
@@ -92,7 +95,10 @@ final class Moments {
       omitted = newest.omitted();
       if (all.stream().allMatch(moment -> moment.ts() < newest.ts())) {
         damage.putIfAbsent(
-            all.size(), file + " was cut or lost: it went up to " + CommitTimes.time(newest.ts()));
+            all.size(),
+            file
+                + " was truncated or lost: it had restore points up to "
+                + CommitTimes.time(newest.ts()));
       }
     }
   }
@@ -107,7 +113,7 @@ final class Moments {
         .toList();
   }
 
-  /* Each file begins with a moment of the one before, so a lost page shows. */
+  /* Each file begins with a restore point of the one before, so a lost page shows. */
   private void parse(Path file, String text, Set<RestorePoint> seen) {
     boolean mustRepeat = !all.isEmpty();
     int wholeBytes = text.lastIndexOf('\n') + 1; // in a line without an end its writer was stopped
@@ -125,7 +131,8 @@ final class Moments {
                         : List.of(line.group(4).split(","))));
         if (seen.add(moment)) {
           if (mustRepeat) {
-            damage.putIfAbsent(all.size(), "the moments before those in " + file + " are lost");
+            damage.putIfAbsent(
+                all.size(), "the restore points before those in " + file + " are lost");
           }
           all.add(moment);
         }
@@ -144,7 +151,7 @@ final class Moments {
     return new NoteFile(folder.resolve("NEWEST"), "kvorum-newest 1");
   }
 
-  /** The timestamp of the last moment that was noted; 0 if there is none. */
+  /** The timestamp of the last restore point that was recorded; 0 if there is none. */
   static long newestTimestamp(Path folder) throws IOException {
     return note(folder).read(Newest::decode).stream().mapToLong(Newest::ts).max().orElse(0);
   }
@@ -153,7 +160,9 @@ final class Moments {
     return new NoteFile(folder.resolve("UNSHARDED"), "kvorum-unsharded 1");
   }
 
-  /** Whether the folder was given back to a store of one group, and has got no moment since. */
+  /**
+   * Whether the folder was given back to a store of one group, and has got no restore point since.
+   */
   static boolean areSetAside(Path folder) throws IOException {
     List<Long> noted = asideNote(folder).read(Long::valueOf);
     return !noted.isEmpty() && newestTimestamp(folder) <= noted.get(0);
@@ -167,7 +176,7 @@ final class Moments {
     }
   }
 
-  /** Deletes moments that are set aside, with their groups. The note goes last. */
+  /** Deletes restore points that are set aside, with their groups. The note goes last. */
   static void deleteSetAside(Path folder) throws IOException {
     for (Path path :
         List.of(
@@ -204,7 +213,9 @@ final class Moments {
     return damage.values();
   }
 
-  /** The names of the groups without routes at the newest moment, with commas between them. */
+  /**
+   * The names of the groups without routes at the newest restore point, with commas between them.
+   */
   String omitted() {
     return omitted;
   }
@@ -221,20 +232,20 @@ final class Moments {
       throw new StoreCorruptException(
           damage.get(count) + ". kv check prints the times that can be restored", null);
     } else if (all.isEmpty()) {
-      throw new InvalidArgumentException("no moment of all groups is kept in " + folder + " yet");
+      throw new InvalidArgumentException(folder + " contains no restore point yet");
     } else if (count == 0) {
       throw new InvalidArgumentException(
-          "the oldest moment of all groups that is kept in "
+          "the oldest restore point in "
               + folder
               + " is "
               + CommitTimes.time(all.get(0).ts())
-              + "; an earlier one cannot be restored");
+              + "; an earlier time cannot be restored");
     }
     return all.get(count - 1);
   }
 
   /**
-   * Adds a moment, durably on return.
+   * Adds a restore point, durably on return.
    *
    * @param mayPage whether the store has reached {@link #PAGES_LEVEL}
    */
@@ -302,10 +313,12 @@ final class Moments {
     }
   }
 
-  /** Drops the moments that need not stay, durably on return. A page goes only as a whole. */
+  /**
+   * Drops the restore points that need not stay, durably on return. A page goes only as a whole.
+   */
   static void retain(Path folder, Predicate<RestorePoint> stays, Ticker ticker) throws IOException {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
-      Moments moments = new Moments(folder);
+      RestorePoints moments = new RestorePoints(folder);
       long given = moments.all.stream().takeWhile(stays.negate()).count();
       for (Map.Entry<Path, Integer> page : moments.pages.entrySet()) {
         if (page.getValue() > given) {
@@ -314,7 +327,7 @@ final class Moments {
         BackupStorage.of(folder).deleteFiles(List.of(page.getKey()));
       }
       String lines =
-          moments.all.stream().filter(stays).map(Moments::line).collect(Collectors.joining());
+          moments.all.stream().filter(stays).map(RestorePoints::line).collect(Collectors.joining());
       BackupStorage.of(folder).replace(file(folder), (HEAD + lines).getBytes(US_ASCII));
     }
   }
