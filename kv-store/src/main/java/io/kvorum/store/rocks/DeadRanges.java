@@ -201,7 +201,7 @@ final class DeadRanges {
     }
   }
 
-  private static byte[] start(KeyRange range) {
+  static byte[] start(KeyRange range) {
     return Objects.requireNonNullElse(range.start(), new byte[0]);
   }
 

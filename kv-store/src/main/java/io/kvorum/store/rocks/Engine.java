@@ -20,10 +20,12 @@ import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.Durability;
 import io.kvorum.store.rocks.db.FailStop;
 import io.kvorum.store.rocks.db.RecordIterator;
+import io.kvorum.store.rocks.db.RecordReader;
 import io.kvorum.store.rocks.db.WalTail;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
@@ -49,6 +51,7 @@ final class Engine implements AutoCloseable {
   private final NewestCache newest;
   private final NewestCache recentRecords = new NewestCache(RECENT_RECORDS_BYTES);
   private final DeadRanges dead = new DeadRanges();
+  private final RangeSummaries summaries = new RangeSummaries();
 
   /** Only in nowal mode. */
   private final @Nullable Flusher flusher;
@@ -208,16 +211,19 @@ final class Engine implements AutoCloseable {
     }
   }
 
-  /** The version that a read at {@code ts} finds live; null when it finds none. */
-  byte @Nullable [] liveAt(byte[] key, long ts) {
+  /**
+   * The version that a read at {@code ts} finds live; null when it finds none.
+   *
+   * @param fillsCache whether the key is likely to be read again, as when a transaction commits
+   */
+  byte @Nullable [] liveAt(byte[] key, long ts, boolean fillsCache) {
     checkReadable(ts);
     PrefixDeletes.Standing standing = prefixDeletes.standing();
     List<PrefixDelete> deletes = standing.deletes();
-    byte[] cached = cachedAt(key, ts);
-    byte[] version = cached != null ? cached : versionAt(null, key, ts);
+    byte[] version = versionAt(db, key, newestFor(key, ts, fillsCache), ts);
     if (!prefixDeletes.haveStood(standing)) {
       try (View view = view()) {
-        version = versionAt(view, key, ts);
+        version = versionAt(view, key, stored(view, key), ts);
         deletes = view.prefixDeletes();
       }
     }
@@ -231,9 +237,11 @@ final class Engine implements AutoCloseable {
   /** As {@link #liveAt}, but also null when only the database can tell. */
   byte @Nullable [] cachedLiveAt(byte[] key, long ts) {
     PrefixDeletes.Standing standing = prefixDeletes.standing();
-    byte[] version = cachedAt(key, ts);
+    byte[] version = cachedFor(new HashedKey(key), ts);
     checkReadable(ts);
     return version != null
+            && version.length > 0
+            && VersionBytes.commitTs(version) <= ts
             && prefixDeletes.haveStood(standing)
             && !Overlay.hides(standing.deletes(), key, version, ts)
             && VersionBytes.isLiveAt(version, ts)
@@ -242,22 +250,37 @@ final class Engine implements AutoCloseable {
   }
 
   /**
-   * The version that decides a read, if the cache has it. A write reaches the database, then the
+   * The newest version for a read, if the cache has it. A write reaches the database, then the
    * cache, then the timestamps: so the cache is complete up to the last commit, and no further.
    */
-  private byte @Nullable [] cachedAt(byte[] key, long ts) {
-    byte[] version = ts <= timestamps.lastCommitTs() ? newest.peek(new HashedKey(key)) : null;
-    return version != null && VersionBytes.commitTs(version) <= ts ? version : null;
+  private byte @Nullable [] cachedFor(HashedKey key, long ts) {
+    return ts <= timestamps.lastCommitTs() ? newest.get(key) : null;
   }
 
-  /** The version that decides a read, at a view or now. */
-  private byte @Nullable [] versionAt(@Nullable View view, byte[] key, long ts) {
-    byte[] newestKey = StoreKeys.newest(key);
-    byte[] version = view == null ? db.get(newestKey) : view.get(newestKey);
-    if (version == null || VersionBytes.commitTs(version) <= ts) {
-      return version;
+  private byte[] newestFor(byte[] key, long ts, boolean fillsCache) {
+    HashedKey hashed = new HashedKey(key);
+    byte[] cached = cachedFor(hashed, ts);
+    if (cached != null && (cached.length == 0 || VersionBytes.commitTs(cached) <= ts)) {
+      return cached;
     }
-    return new OlderVersions(view == null ? db : view, key, version).at(ts);
+    return fillsCache && cached == null
+        ? newest.load(hashed, () -> stored(db, key))
+        : stored(db, key);
+  }
+
+  private static byte[] stored(RecordReader records, byte[] key) {
+    return Objects.requireNonNullElse(records.get(StoreKeys.newest(key)), NewestCache.NO_VERSION);
+  }
+
+  /** The version that decides a read, given the newest one. */
+  private static byte @Nullable [] versionAt(
+      RecordReader records, byte[] key, byte[] newest, long ts) {
+    if (newest.length == 0) {
+      return null;
+    }
+    return VersionBytes.commitTs(newest) <= ts
+        ? newest
+        : new OlderVersions(records, key, newest).at(ts);
   }
 
   OptionalLong latestCommitTs(byte[] key) {
@@ -318,7 +341,7 @@ final class Engine implements AutoCloseable {
     newest.allocate();
     recentRecords.allocate();
     PendingRecords records = new PendingRecords(db, recentRecords);
-    return new PendingBatch(db, newest, records, dead, prefixDeletes, timestamps);
+    return new PendingBatch(db, newest, records, dead, summaries, prefixDeletes, timestamps);
   }
 
   /** Writes the batch, fsynced on return, and all tombstones of its prefix deletes. */

@@ -3,6 +3,7 @@ package io.kvorum.store.rocks;
 
 import java.util.Arrays;
 import java.util.concurrent.locks.StampedLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -20,14 +21,14 @@ import org.jspecify.annotations.Nullable;
  * it: the cost here is misses of the processor's cache, and this way an entry of another key is
  * hardly ever looked at.
  *
- * Readers take no lock, so none can hold the writer up. They read beside the writer, and throw
- * their result away if the writer has changed anything meanwhile.
+ * A lookup takes no lock, and discards its result if anything has changed meanwhile. A reader that
+ * adds a record never waits for the lock.
  */
 
 /**
  * A cache of the database's records for the keys that were touched last, within a fixed memory: the
  * newest versions of user keys, or state records. Used by the thread that holds the write mutex;
- * any thread may {@link #peek}.
+ * any thread may {@link #get} and {@link #load}.
  *
  * <p>Invariant: between two writes, the cached record of a key equals the database's record. So a
  * write that changes or removes a key in the database updates the cache before it returns.
@@ -36,6 +37,9 @@ final class NewestCache {
 
   /** Longer entries are not held: they would displace many entries for the sake of one look-up. */
   static final int MAX_ENTRY = 4096;
+
+  /** Cached for a user key that has no version. A real version is never empty. */
+  static final byte[] NO_VERSION = {};
 
   private static final int HEADER = 3 * Short.BYTES;
   private static final int SPARE = 16;
@@ -58,6 +62,7 @@ final class NewestCache {
   private long[] table = {}; // bits of the hash and a position plus one, or 0
 
   private long end;
+  private boolean refusesLoads;
 
   /**
    * @param bytes of memory; with less than the longest entry, nothing is held
@@ -91,8 +96,7 @@ final class NewestCache {
     table = new long[0];
   }
 
-  /** The newest version of the key, as a copy; null when it is not held. */
-  byte @Nullable [] get(HashedKey key) {
+  private byte @Nullable [] copy(HashedKey key) {
     int slot = find(key);
     if (slot < 0) {
       return null;
@@ -102,11 +106,11 @@ final class NewestCache {
     return Arrays.copyOfRange(ring, start, start + shortAt(at + Short.BYTES));
   }
 
-  /** As {@link #get}, for any thread; also null when the writer is just changing something. */
-  byte @Nullable [] peek(HashedKey key) {
+  /** A copy of the key's record; null if it is not held, or the cache is just being changed. */
+  byte @Nullable [] get(HashedKey key) {
     long stamp = changes.tryOptimisticRead();
     try {
-      byte[] version = get(key);
+      byte[] version = copy(key);
       return changes.validate(stamp) ? version : null;
     } catch (IndexOutOfBoundsException e) {
       if (changes.validate(stamp)) {
@@ -116,43 +120,64 @@ final class NewestCache {
     }
   }
 
-  /** Now the database holds this as the newest version of the key; null: none. */
-  void put(HashedKey key, byte @Nullable [] version) {
-    if (version == null || OVERHEAD + key.bytes().length + version.length > MAX_ENTRY) {
-      forget(key);
-    } else if (ring.length > 0) {
-      int slot = find(key);
-      long stamp = changes.writeLock();
+  /** Reads a record from the database, and keeps it unless a write may have replaced it since. */
+  byte[] load(HashedKey key, Supplier<byte[]> fromDatabase) {
+    long before = changes.tryOptimisticRead();
+    byte[] version = fromDatabase.get();
+    long stamp = changes.tryConvertToWriteLock(before);
+    if (stamp != 0) {
       try {
-        if (slot >= 0 && version.length <= room(offset(position(slot)))) {
-          set(offset(position(slot)), key.bytes().length, version);
-        } else {
-          long position = append(key.bytes(), version);
-          table[slot >= 0 ? slot : oldest(key)] = mark(key) | (position + 1);
+        if (!refusesLoads) {
+          store(key, version);
         }
       } finally {
         changes.unlockWrite(stamp);
       }
     }
+    return version;
+  }
+
+  /** Makes {@link #load} keep nothing, or ends that. */
+  void refuseLoads(boolean refuses) {
+    long stamp = changes.writeLock();
+    refusesLoads = refuses;
+    changes.unlockWrite(stamp);
+  }
+
+  /** Now the database holds this as the newest version of the key; null: none. */
+  void put(HashedKey key, byte @Nullable [] version) {
+    long stamp = changes.writeLock(); // also if nothing is held: it cancels the loads under way
+    try {
+      store(key, version);
+    } finally {
+      changes.unlockWrite(stamp);
+    }
+  }
+
+  private void store(HashedKey key, byte @Nullable [] version) {
+    int slot = find(key);
+    if (version == null || OVERHEAD + key.bytes().length + version.length > MAX_ENTRY) {
+      if (slot >= 0) {
+        table[slot] = 0;
+      }
+    } else if (slot >= 0 && version.length <= room(offset(position(slot)))) {
+      set(offset(position(slot)), key.bytes().length, version);
+    } else if (ring.length > 0) {
+      long position = append(key.bytes(), version);
+      table[slot >= 0 ? slot : oldest(key)] = mark(key) | (position + 1);
+    }
   }
 
   /** The database's record of the key is not known any more. */
   void forget(HashedKey key) {
-    int slot = find(key);
-    if (slot >= 0) {
-      clear(slot, slot + 1);
-    }
+    put(key, null);
   }
 
   /** Nothing is known any more. */
   void forgetAll() {
-    clear(0, table.length);
-  }
-
-  private void clear(int fromSlot, int toSlot) {
     long stamp = changes.writeLock();
     try {
-      Arrays.fill(table, fromSlot, toSlot, 0);
+      Arrays.fill(table, 0);
     } finally {
       changes.unlockWrite(stamp);
     }

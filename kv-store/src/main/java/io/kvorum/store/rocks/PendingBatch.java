@@ -37,6 +37,7 @@ final class PendingBatch {
   private final Database db;
   private final NewestCache cache;
   private final DeadRanges dead;
+  private final RangeSummaries summaries;
   private final Map<HashedKey, PendingVersions> touched = new HashMap<>();
   private final NavigableMap<Long, List<byte[]>> garbage = new TreeMap<>();
   private final List<PrefixDelete> prefixDeletes = new ArrayList<>();
@@ -67,6 +68,7 @@ final class PendingBatch {
       NewestCache cache,
       PendingRecords records,
       DeadRanges dead,
+      RangeSummaries summaries,
       PrefixDeletes earlierDeletes,
       Timestamps timestamps) {
     this.earlierDeletes = earlierDeletes;
@@ -74,6 +76,7 @@ final class PendingBatch {
     this.db = db;
     this.cache = cache;
     this.dead = dead;
+    this.summaries = summaries;
     this.records = records;
     this.storedCommitTs = timestamps.lastCommitTs();
     this.lastCommitTs = timestamps.lastCommitTs();
@@ -137,7 +140,10 @@ final class PendingBatch {
       return versions;
     }
     byte[] cached = cache.get(hashed);
-    return admit(hashed, cached != null ? cached : db.get(StoreKeys.newest(key)));
+    if (cached == null) {
+      return admit(hashed, db.get(StoreKeys.newest(key)));
+    }
+    return admit(hashed, cached.length == 0 ? null : cached);
   }
 
   /** Takes in what the database holds as the newest version of a key that is not known yet. */
@@ -262,6 +268,23 @@ final class PendingBatch {
     }
   }
 
+  /** Whether memory alone proves that a {@link RangeCheck} would pass. */
+  boolean isKnownUnchanged(KeyRange range, long ts, long until, int maxKeys) {
+    if (!standing.isEmpty() || !prefixDeletes.isEmpty() || finishesStandingDeletes) {
+      return false;
+    }
+    if (!summaries.isUnchanged(range, ts, until, maxKeys)) {
+      summaries.missed(range, db, dead.known(), storedCommitTs);
+      return false;
+    }
+    for (PendingVersions versions : touched.values()) {
+      if (versions.newestIsNew() && range.contains(versions.key())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /**
    * Shows the newest version of each key of the range, in order, while the visitor wants more. Keys
    * that were dead at {@code ts} and are as they were may be left out.
@@ -317,6 +340,7 @@ final class PendingBatch {
   void writeTo(BatchRecords batch) {
     if (changesThePast) {
       // Readers would find some of its keys as they were in the cache, others new in the database.
+      cache.refuseLoads(true);
       touched.keySet().forEach(cache::forget);
     }
     records.writeTo(batch);
@@ -330,6 +354,7 @@ final class PendingBatch {
     for (PendingVersions versions : inOrder) {
       byte[] newest = versions.newest();
       if (versions.newestIsNew() && newest != null) {
+        summaries.writes(versions.key(), newest, lastCommitTs);
         if (VersionBytes.isTombstone(newest)) {
           dead.deletes(versions.key(), VersionBytes.commitTs(newest));
         } else {
@@ -348,5 +373,8 @@ final class PendingBatch {
   void wasWritten() {
     records.wasWritten();
     touched.forEach((key, versions) -> cache.put(key, versions.newest()));
+    if (changesThePast) {
+      cache.refuseLoads(false);
+    }
   }
 }

@@ -25,7 +25,7 @@ final class RangeCheck implements PendingBatch.NewestVisitor {
 
   static byte @Nullable [] firstKeyChanged(
       PendingBatch batch, KeyRange range, long ts, long until, int maxKeys) {
-    if (range.isEmpty()) {
+    if (range.isEmpty() || batch.isKnownUnchanged(range, ts, until, maxKeys)) {
       return null;
     }
     RangeCheck check = new RangeCheck(range, ts, until, maxKeys);

@@ -60,6 +60,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RocksMvccStore implements CheckpointableStore {
 
+  /** A read of more keys would only evict the hot ones from the cache. */
+  private static final int MAX_CACHED_KEYS = 128;
+
   // Immutable after construction.
   private final LiveEngine live;
   private final Generations generations;
@@ -227,11 +230,15 @@ public final class RocksMvccStore implements CheckpointableStore {
   }
 
   private byte @Nullable [] liveAt(byte[] key, long ts) {
+    return liveAt(key, ts, false);
+  }
+
+  private byte @Nullable [] liveAt(byte[] key, long ts, boolean fillsCache) {
     ArgumentChecks.readKey(key);
     ArgumentChecks.timestamp(ts, "ts");
     live.enter();
     try {
-      return live.get().liveAt(key, ts);
+      return live.get().liveAt(key, ts, fillsCache);
     } finally {
       live.exit();
     }
@@ -266,7 +273,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   public List<StoredEntry> entriesAt(List<byte[]> keys, long ts) {
     List<StoredEntry> found = new ArrayList<>(keys.size());
     for (byte[] key : keys) {
-      byte[] version = liveAt(key, ts);
+      byte[] version = liveAt(key, ts, keys.size() <= MAX_CACHED_KEYS);
       if (version != null) {
         KeyValue entry =
             VersionBytes.isLarge(version)

@@ -96,6 +96,25 @@ class CachedReadsTest {
   }
 
   @Test
+  void aTransactionsReadsStayCachedUntilTheyAreOverwritten() {
+    store.putAt(bytes(1), bytes(10), 1, 0);
+    close();
+    open();
+    store.putAt(bytes(0), bytes(0), 2, 0);
+    List<byte[]> keys = List.of(bytes(1), bytes(2));
+    assertThat(store.cachedAt(bytes(1), 2)).isNull();
+
+    assertThat(store.entriesAt(keys, 2)).hasSize(1);
+
+    assertThat(store.cachedAt(bytes(1), 2)).isEqualTo(bytes(10));
+    assertThat(store.cachedAt(bytes(2), 2)).isNull();
+    assertThat(store.getAt(bytes(2), 2)).isNull();
+    store.applyMutations(List.of(Mutation.put(bytes(2), bytes(20))), keys, 2, 3);
+    assertThat(store.entriesAt(keys, 2)).hasSize(1);
+    assertThat(store.entriesAt(keys, 3)).hasSize(2);
+  }
+
+  @Test
   void aReadAtTheLastCommitSeesNoHalfOfAWrite() {
     readBesideWrites(write -> write, store::lastCommitTs);
   }
@@ -119,7 +138,12 @@ class CachedReadsTest {
     Random random = new Random(1);
     int seen = 1;
     while (!writer.isDone()) {
-      byte[] value = store.getAt(bytes(random.nextInt(KEYS)), readTs.getAsLong());
+      byte[] key = bytes(random.nextInt(KEYS));
+      long ts = readTs.getAsLong();
+      byte[] value =
+          random.nextBoolean()
+              ? store.getAt(key, ts)
+              : store.entriesAt(List.of(key), ts).get(0).entry().value();
       int number = ByteBuffer.wrap(Objects.requireNonNull(value)).getInt();
       assertThat(number).isGreaterThanOrEqualTo(seen);
       seen = number;

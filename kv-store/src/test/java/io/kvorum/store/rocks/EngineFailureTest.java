@@ -170,8 +170,8 @@ class EngineFailureTest {
             generation, StoreOptions.defaults(), Durability.of(mode), new FailStop(generation));
     try {
       assertThat(reopened.applied()).isEqualTo(new LogPosition(1, 1));
-      assertThat(reopened.liveAt(key(1), MvccStore.LATEST)).isNotNull();
-      assertThat(reopened.liveAt(key(2), MvccStore.LATEST)).isNull();
+      assertThat(reopened.liveAt(key(1), MvccStore.LATEST, false)).isNotNull();
+      assertThat(reopened.liveAt(key(2), MvccStore.LATEST, false)).isNull();
     } finally {
       reopened.close();
     }

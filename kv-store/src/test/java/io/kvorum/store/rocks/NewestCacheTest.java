@@ -75,7 +75,7 @@ final class NewestCacheTest {
               }
             });
     for (int key = 0; !writer.isDone(); key = (key + 1) % keys) {
-      byte[] found = cache.peek(key(key));
+      byte[] found = cache.get(key(key));
       if (found != null) {
         assertThat(found[0] % keys).isEqualTo(key);
         assertThat(found).isEqualTo(filled(found[0]));
@@ -83,7 +83,40 @@ final class NewestCacheTest {
     }
     writer.join();
     cache.put(key(1), filled(1));
-    assertThat(cache.peek(key(1))).isEqualTo(filled(1));
+    assertThat(cache.get(key(1))).isEqualTo(filled(1));
+  }
+
+  @Test
+  void aLoadKeepsItsRecordUnlessAWriteMayHaveReplacedIt() {
+    NewestCache cache = cache(SMALL);
+
+    cache.load(key(1), () -> filled(1));
+    cache.load(
+        key(2),
+        () -> {
+          cache.put(key(2), filled(3));
+          return filled(2);
+        });
+    cache.load(
+        key(3),
+        () -> {
+          cache.forget(key(3));
+          return filled(3);
+        });
+    cache.refuseLoads(true);
+    cache.load(key(4), () -> filled(4));
+    cache.load(
+        key(5),
+        () -> {
+          cache.refuseLoads(false);
+          return filled(5);
+        });
+
+    assertThat(cache.get(key(1))).isEqualTo(filled(1));
+    assertThat(cache.get(key(2))).isEqualTo(filled(3));
+    assertThat(cache.get(key(3))).isNull();
+    assertThat(cache.get(key(4))).isNull();
+    assertThat(cache.get(key(5))).isNull();
   }
 
   private static byte[] filled(int content) {

@@ -108,7 +108,7 @@ class OlderVersionsTest {
             StoreKeys.undo(5, 0), UndoRecord.encode(List.of(new UndoRecord.Entry(KEY, newest))));
         filled.engine.database().writeRepeatable(batch);
       }
-      assertThatThrownBy(() -> filled.engine.liveAt(KEY, 3))
+      assertThatThrownBy(() -> filled.engine.liveAt(KEY, 3, false))
           .isInstanceOf(StoreCorruptException.class)
           .hasMessageContaining("not older");
     }
@@ -117,10 +117,10 @@ class OlderVersionsTest {
   @Test
   void aMissingUndoRecordIsDamageThatStopsTheStore() throws RocksDBException {
     try (Filled filled = new Filled(dir, 100)) {
-      assertThat(filled.engine.liveAt(KEY, 50)).isNotNull();
+      assertThat(filled.engine.liveAt(KEY, 50, false)).isNotNull();
       filled.deleteUndo();
-      assertThat(filled.engine.liveAt(KEY, MvccStore.LATEST)).isNotNull();
-      assertThatThrownBy(() -> filled.engine.liveAt(KEY, 50))
+      assertThat(filled.engine.liveAt(KEY, MvccStore.LATEST, false)).isNotNull();
+      assertThatThrownBy(() -> filled.engine.liveAt(KEY, 50, false))
           .isInstanceOf(StoreCorruptException.class)
           .hasMessageContaining("undo record")
           .hasMessageContaining("missing")

@@ -61,7 +61,7 @@ final class ServedStore implements StoreReader {
 
   @Override
   public List<KeyValue> getAllAt(List<byte[]> keys, long ts) {
-    return read(() -> store.getAllAt(keys, ts));
+    return StoredEntry.plain(entriesAt(keys, ts));
   }
 
   @Override
