@@ -12,7 +12,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON of a table's rows or a queue's payloads, for one version of their record type. */
-record RowCodec<R>(String name, Class<R> type, Binding.OfRecord binding) implements Codec<R> {
+record RowCodec<R>(String name, Class<R> type, Binding.OfRecord binding, ParsedRows parsed)
+    implements Codec<R> {
+
+  RowCodec(String name, Class<R> type, Binding.OfRecord binding) {
+    this(name, type, binding, new ParsedRows());
+  }
 
   @Override
   public byte[] encode(R row) {
@@ -26,8 +31,13 @@ record RowCodec<R>(String name, Class<R> type, Binding.OfRecord binding) impleme
 
   /**
    * The tree of a stored row; a {@link FieldValues} if the row has just the fields of this version.
+   * It must not be changed.
    */
   Map<String, Object> parse(byte[] bytes) {
+    return parsed.get(bytes, this::read);
+  }
+
+  private Map<String, Object> read(byte[] bytes) {
     try (JsonParser in = Json.parser(Codec.utf8().decode(bytes))) {
       in.nextToken();
       return binding.read(in) instanceof FieldValues row && in.nextToken() == null

@@ -221,21 +221,15 @@ final class RowStore {
     if (stored == null) {
       return null;
     }
-    Map<String, Object> tree;
     R old;
     try {
-      tree = codec.parse(stored);
-      old = codec.decode(tree);
+      old = codec.decode(stored);
     } catch (RuntimeException e) {
       throw new CodecException("value", rowKey(primaryKey), e);
     }
     R changed = change.apply(old); // may itself write the row
-    read(tx, primaryKey)
-        .write(
-            codec,
-            codec.tree(changed),
-            now -> Arrays.equals(now, stored) ? tree : codec.parse(now),
-            Expiry.KEPT);
+    read(tx, primaryKey).write(codec, codec.tree(changed), Expiry.KEPT);
+
     return changed;
   }
 
@@ -290,27 +284,27 @@ final class RowStore {
     }
   }
 
-  /* A damaged row keeps its entries, so that a lookup reports it. */
   static boolean confirms(
       Schema schema, Index index, byte[] entryKey, byte[] primaryKey, byte @Nullable [] row) {
-    if (row == null) {
-      return false;
-    }
-    Index.Entry entry = entryOf(schema, index, primaryKey, row);
+    return row != null && confirms(entryOf(schema, index, primaryKey, row), entryKey);
+  }
+
+  /* A damaged row keeps its entries, so that a lookup reports it. */
+  private static boolean confirms(Index.@Nullable Entry entry, byte[] entryKey) {
     return entry == null || Arrays.equals(entry.key(), entryKey);
   }
 
-  ListingIndex lookup(DeclaredIndex declared, @Nullable Transaction tx) {
+  ListingIndex lookup(DeclaredIndex declared, RowCodec<?> codec, @Nullable Transaction tx) {
     Index index =
         declared
             .readyIn(lastSeen)
             .or(() -> declared.readyIn(schema(tx == null ? kv.get(schemaKey) : tx.get(schemaKey))))
             .orElseThrow(() -> dropped(declared.name()));
-    return lookup(index, declared::encode);
+    return new Lookup(declared::encode, codec::parse, index);
   }
 
   ListingIndex lookup(Index index, ValueEncoder encoder) {
-    return new Lookup(encoder, index);
+    return new Lookup(encoder, Json::parse, index);
   }
 
   private SchemaException dropped(String index) {
@@ -352,15 +346,7 @@ final class RowStore {
 
     /** Writes the fields that a version of the application knows, and keeps the others. */
     void write(RowCodec<?> codec, Map<String, Object> known, Expiry expiry) {
-      write(codec, known, codec::parse, expiry);
-    }
-
-    private void write(
-        RowCodec<?> codec,
-        Map<String, Object> known,
-        Function<byte[], Map<String, Object>> parser,
-        Expiry expiry) {
-      write((shape, old) -> codec.rewrite(known, shape, old), parser, expiry);
+      write((shape, old) -> codec.rewrite(known, shape, old), codec::parse, expiry);
     }
 
     /** Returns false if the row needs no write. */
@@ -486,9 +472,11 @@ final class RowStore {
   /** Reads the entries, their rows and the state of the index in one snapshot. */
   private final class Lookup implements ListingIndex {
     private final ValueEncoder encoder;
+    private final Function<byte[], Map<String, Object>> parser;
     private final Index index;
 
-    Lookup(ValueEncoder encoder, Index index) {
+    Lookup(ValueEncoder encoder, Function<byte[], Map<String, Object>> parser, Index index) {
+      this.parser = parser;
       this.encoder = encoder;
       this.index = index;
     }
@@ -523,7 +511,11 @@ final class RowStore {
       for (KeyValue entry : entries) {
         byte[] key = rowKey(entry.value());
         byte[] row = found.get(key);
-        boolean counts = confirms(schema, index, entry.key(), entry.value(), row);
+        boolean counts =
+            row != null
+                && confirms(
+                    entryOf(schema, index, entry.value(), () -> parser.apply(requireNonNull(row))),
+                    entry.key());
         confirmed.add(counts ? new KeyValue(key, requireNonNull(row)) : null);
       }
       return confirmed;

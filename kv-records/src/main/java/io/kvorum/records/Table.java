@@ -162,7 +162,10 @@ public final class Table<K, R extends Record> {
    * @throws SchemaException if the index was dropped; a read of the listing may throw it, too
    */
   public KvListing<KvEntry<K, R>> entriesBy(String index) {
-    return bound(opened().rows.entriesBy(opened().store.lookup(declared(index), transaction)));
+    return bound(
+        opened()
+            .rows
+            .entriesBy(opened().store.lookup(declared(index), opened().codec, transaction)));
   }
 
   /**
