@@ -157,6 +157,32 @@ final class HotKeyTest {
         .isLessThan(CALLERS * CALLS);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRunThatACommitInFlightDefeatsTakesNoLogEntry(boolean sharded) {
+    ReplicatedKv kv = stores(sharded).get(0);
+    int saved = 0;
+    for (int round = 0; round < 40; round++) {
+      byte[] key = bytes("a/early" + round);
+      AtomicInteger runs = new AtomicInteger();
+      AtomicLong entriesApart = new AtomicLong();
+      Function<Transaction, Long> body =
+          tx -> {
+            runs.incrementAndGet();
+            long next = increment(tx, key);
+            tx.onCommit(
+                commit -> entriesApart.addAndGet((next == 1 ? -1 : 1) * commit.position().index()));
+            return next;
+          };
+
+      CompletableFuture<Long> first = kv.transactAsync(body);
+      assertThat(List.of(kv.transact(body), first.join())).containsExactlyInAnyOrder(1L, 2L);
+
+      saved += runs.get() == 3 && entriesApart.get() == 1 ? 1 : 0;
+    }
+    assertThat(saved).isGreaterThan(4);
+  }
+
   /* Plain puts take the key back, so pending writes often fail to come true. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

@@ -50,6 +50,7 @@ public final class GroupWrites {
   private final Lifecycle lifecycle;
   private final AtomicLong lastOwnCommitTs = new AtomicLong();
   private final BlobReplicator blobs;
+  private final CommitsInFlight inFlight = new CommitsInFlight();
 
   /**
    * @param now the approximate timestamp of a commit made now
@@ -307,6 +308,10 @@ public final class GroupWrites {
   /** The turns of this node's transactions in the group. */
   public KeyWaitQueue turns() {
     return submitter.turns();
+  }
+
+  public CommitsInFlight inFlight() {
+    return inFlight;
   }
 
   /** Whether the group is known to have a feature level. */

@@ -83,9 +83,9 @@ final class CallTurns<S, V extends TransactionAttempt> {
             return keyOf(scan);
           }
         }
-        for (Mutation write : part.getValue().request().mutations()) {
-          if (turns.isContended(write.key())) {
-            return write.key();
+        for (byte[] key : part.getValue().writtenKeys()) {
+          if (turns.isContended(key)) {
+            return key;
           }
         }
       }

@@ -46,6 +46,12 @@ final class ConflictRetries {
     return pauseAfter(why, BACKOFF);
   }
 
+  /** Counts a run that is repeated at once, see {@link EarlyConflicts}. */
+  void lostEarly() {
+    counts.conflict();
+    counts.retry();
+  }
+
   /** The pause for a call that has reserved its keys. */
   long shortPauseAfter(RuntimeException why) {
     return pauseAfter(why, RESERVED);

@@ -238,6 +238,16 @@ public final class OpenTransaction extends TransactionAttempt {
     return read;
   }
 
+  /** The keys that the body has read one by one. Must not be changed. */
+  Set<byte[]> readKeys() {
+    return readKeys;
+  }
+
+  /** Must not be changed. */
+  Set<byte[]> writtenKeys() {
+    return writes.keySet();
+  }
+
   /** How long ago the transaction began. */
   public long millisOpen() {
     return TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - begun);

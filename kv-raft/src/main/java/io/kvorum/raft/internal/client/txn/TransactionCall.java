@@ -41,6 +41,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
   private final UserCode place;
   private final ConflictRetries retries;
   private final CallTurns<S, V> turns;
+  private final EarlyConflicts early;
   private final Committer<V> committer;
   private volatile PendingWrite.@Nullable GiveUp commit;
   private volatile @Nullable Throwable lastThrown;
@@ -61,6 +62,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
     this.place = place;
     this.retries = new ConflictRetries(deadline, counts, scheduler);
     this.turns = new CallTurns<>(backend, deadline);
+    this.early = new EarlyConflicts(deadline);
     this.committer = backend.committer();
   }
 
@@ -144,10 +146,14 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
 
   /* A run that repeats an unconfirmed one is pinned, see StoreReads. */
   private CompletableFuture<Run<S, V, T>> runAt(S start, boolean isPinned) {
+    return proceed(() -> run(start, isPinned));
+  }
+
+  private CompletableFuture<Run<S, V, T>> proceed(Supplier<Run<S, V, T>> run) {
     return place.run(
         () -> {
           try {
-            return after(run(start, isPinned));
+            return after(run.get());
           } catch (Throwable e) {
             end(); // a calling thread gets this past the future
             throw e;
@@ -173,9 +179,24 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
       return confirm(run);
     }
     byte[] contended = committer.reserves() ? null : turns.contendedKey(transaction);
-    return contended == null
-        ? commit(run, OpenTransaction::request)
-        : runInTurn(contended, transaction);
+    if (contended != null) {
+      return runInTurn(contended, transaction);
+    }
+    CompletableFuture<Boolean> isLost =
+        committer.reserves() || turns.key() != null
+            ? null
+            : early.await(backend.parts(transaction));
+    if (isLost == null) {
+      return commit(run, OpenTransaction::request);
+    }
+    return isLost.thenCompose(
+        lost -> {
+          if (!lost) {
+            return proceed(() -> run);
+          }
+          retries.lostEarly();
+          return runAt(backend.beginFirst(deadline));
+        });
   }
 
   private CompletableFuture<Run<S, V, T>> runInTurn(byte @Nullable [] key, V last) {
@@ -228,16 +249,32 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
   private CompletableFuture<Run<S, V, T>> commit(
       Run<S, V, T> run, Function<OpenTransaction, TransactionRequest> request) {
     GroupWrites.Submitted submitted;
+    CompletableFuture<Commit> announced = new CompletableFuture<>();
     try {
+      backend
+          .parts(run.transaction())
+          .forEach((group, part) -> group.inFlight().add(part.writtenKeys(), announced));
       submitted = committer.commit(run.transaction(), request, deadline);
     } catch (RuntimeException e) {
+      announced.completeExceptionally(e);
       turns.leave();
       return again(run, e);
+    } catch (Error e) {
+      announced.completeExceptionally(e);
+      throw e;
     }
     commit = submitted.giveUp();
     turns.submitted(run.transaction(), submitted.commit(), committer.sent());
     return submitted
         .commit()
+        .whenComplete(
+            (done, error) -> {
+              if (error == null) {
+                announced.complete(done);
+              } else {
+                announced.completeExceptionally(error);
+              }
+            })
         .<Supplier<CompletableFuture<Run<S, V, T>>>>handle(
             (done, error) ->
                 error == null

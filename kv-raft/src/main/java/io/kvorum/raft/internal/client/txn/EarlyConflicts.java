@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import io.kvorum.api.Commit;
+import io.kvorum.raft.internal.client.group.GroupWrites;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a run out of the log if a commit in flight from this process is about to defeat it. The
+ * refusal would cost every replica nearly as much as a commit. For one call, one thread at a time.
+ */
+final class EarlyConflicts {
+
+  /** Later runs go to the log, whose conflicts lead to turns and reservations. */
+  static final int MAX_WAITS = 3;
+
+  /** A wait, and the run that it may waste, each take at most this fraction of the time left. */
+  private static final int TIME_SHARE = 32;
+
+  private static final long MAX_MILLIS = 250;
+
+  private final Deadline deadline;
+  private int waits;
+
+  EarlyConflicts(Deadline deadline) {
+    this.deadline = deadline;
+  }
+
+  /**
+   * Waits for a commit in flight that writes a key which the run has read.
+   *
+   * @return completes with whether that commit has defeated the run; null if there is no wait
+   */
+  @Nullable CompletableFuture<Boolean> await(Map<GroupWrites, OpenTransaction> parts) {
+    long millis = Math.min(MAX_MILLIS, deadline.remainingMillis() / TIME_SHARE);
+    if (waits == MAX_WAITS) {
+      return null;
+    }
+    for (Map.Entry<GroupWrites, OpenTransaction> part : parts.entrySet()) {
+      OpenTransaction run = part.getValue();
+      CompletableFuture<Commit> rival = part.getKey().inFlight().writerOf(run.readKeys());
+      if (rival != null && run.millisOpen() < millis) {
+        waits++;
+        long readTs = run.snapshotTs();
+        return deadline
+            .ticker()
+            .completeOnTimeout(
+                rival.handle((commit, error) -> error == null && commit.timestamp() > readTs),
+                false,
+                millis,
+                TimeUnit.MILLISECONDS);
+      }
+    }
+    return null;
+  }
+}
