@@ -89,7 +89,7 @@ final class KvorumSessionAutoConfiguration {
     Integer format = values.of(FORMAT, Integer.class, "1 and 2");
     if (format != null && format != 1 && format != 2) {
       throw new InvalidArgumentException(
-          PropertyNames.full(FORMAT) + " is \"" + format + "\": it must be 1 or 2");
+          PropertyNames.full(FORMAT) + " is \"" + format + "\": allowed values are 1 and 2");
     }
     KvorumSessionRepository sessions = new KvorumSessionRepository(kv);
     try {

@@ -74,7 +74,7 @@ class SourceTest {
     refused("key,key_hex,value\na,00,1\n", "line 1: two columns hold the key");
     refused("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\"}", "line 2: there is no value");
     refused("{\"key\":\"a\",\"value\":1}\n", "line 1: the value is not a string");
-    refused("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":", "line 2: this is no JSON");
+    refused("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":", "line 2: invalid JSON");
     assertThatThrownBy(() -> read("{".getBytes(UTF_8), null))
         .hasMessageEndingWith("expected close marker for Object");
     assertThatThrownBy(() -> read("{\"key\":NaN}")).hasMessageEndingWith("token 'NaN'");
@@ -138,7 +138,7 @@ class SourceTest {
         .containsExactly("a=1", "key=value", "z=2");
     assertThat(said).singleElement().asString().contains("line 3: looks like a header");
     refused("key,value\na,1\nvalue,key\n2,b\n", "line 3: a second header names different columns");
-    refused("key,value\na,1\nkey_hex,value\n62,2\n", "line 3: a further header");
+    refused("key,value\na,1\nkey_hex,value\n62,2\n", "line 3: a second header");
   }
 
   @Test
@@ -213,7 +213,7 @@ class SourceTest {
     String endless = most.repeat(2_000);
     refused("key,value\na,1\nb,\"" + endless, "line 3: the row is too long");
     refused("key,value\na,1" + ",".repeat(200_000), "line 2: the row has more than 100000 cells");
-    refused("\n{\"key\":\"a\",\"value\":\"" + endless + "\"}", "line 2: this is too long");
+    refused("\n{\"key\":\"a\",\"value\":\"" + endless + "\"}", "line 2: the JSON is too long");
     refused(endless, "no line names the columns");
   }
 

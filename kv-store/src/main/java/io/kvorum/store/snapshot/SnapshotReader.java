@@ -100,7 +100,7 @@ public final class SnapshotReader {
       throw new SnapshotFormatException(
           "the snapshot stream contains an invalid reference to a large value: length "
               + length
-              + ", id "
+              + " and id "
               + id);
     }
     return new LargeReference(length, id);
