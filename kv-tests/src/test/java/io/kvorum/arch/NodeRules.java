@@ -17,6 +17,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import io.kvorum.api.ReplicatedKv;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -82,6 +83,26 @@ final class NodeRules {
     assertThat(upward).isEmpty();
   }
 
+  /** An import that serves only a comment or a constant leaves no dependency in the class file. */
+  @ArchTest
+  void noImportRunsUpTheLayers(JavaClasses product) throws IOException {
+    Pattern imports = Pattern.compile("(?m)^import (?:static )?(io\\.kvorum[a-z.]+)\\.[A-Z]");
+    List<String> upward = new ArrayList<>();
+    for (JavaClass type : raft(product)) {
+      Path source = Path.of("../kv-raft/src/main/java", type.getName().replace('.', '/') + ".java");
+      if (type.isTopLevelClass() && layerOf(type).isPresent()) {
+        imports
+            .matcher(Files.readString(source))
+            .results()
+            .map(found -> found.group(1))
+            .filter(used -> !used.equals(type.getPackageName()))
+            .filter(used -> layerOf(used).orElse(-1) >= layerOf(type).orElseThrow())
+            .forEach(used -> upward.add(type.getName() + " imports from " + used));
+      }
+    }
+    assertThat(upward).isEmpty();
+  }
+
   /** The page draws a layer as a line with its name and, in brackets, its subpackages. */
   @ArchTest
   void theArchitecturePageShowsTheseLayers(JavaClasses product) throws IOException {
@@ -115,10 +136,14 @@ final class NodeRules {
 
   /* Empty outside the internal packages. */
   private static Optional<Integer> layerOf(JavaClass type) {
-    if (!type.getPackageName().startsWith(INTERNAL)) {
+    return layerOf(type.getPackageName());
+  }
+
+  private static Optional<Integer> layerOf(String packageName) {
+    if (!packageName.startsWith(INTERNAL)) {
       return Optional.empty();
     }
-    String name = type.getPackageName().substring(INTERNAL.length());
+    String name = packageName.substring(INTERNAL.length());
     return Optional.of(
         IntStream.range(0, LAYERS.size())
             .filter(i -> List.of(LAYERS.get(i).split(" ", -1)).contains(name))

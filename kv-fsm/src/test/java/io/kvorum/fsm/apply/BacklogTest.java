@@ -16,6 +16,7 @@ final class BacklogTest {
 
   private static final long FOREVER = TimeUnit.DAYS.toMillis(1);
   private static final Duration A_WHILE = Duration.ofMillis(100);
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
 
   private final AtomicLong committed = new AtomicLong(-1);
 
@@ -29,7 +30,11 @@ final class BacklogTest {
     backlog.appended(5, 60);
     backlog.appended(6, 40);
     committed.set(6);
-    backlog.flush(6).join();
+    assertThat(flush(backlog)).succeedsWithin(PATIENCE);
+
+    backlog.appended(7, 1);
+    assertHeldBack(flush(backlog));
+    backlog.close();
   }
 
   @Test
@@ -52,7 +57,11 @@ final class BacklogTest {
     Backlog backlog = backlog(FOREVER);
     backlog.appended(5, 500);
     committed.set(4);
-    backlog.flush(5).join(); // else it would never be committed
+    assertThat(flush(backlog)).succeedsWithin(PATIENCE); // else it would never be committed
+
+    committed.set(5);
+    assertHeldBack(flush(backlog));
+    backlog.close();
   }
 
   @Test

@@ -142,7 +142,13 @@ class RocksMvccStoreTest {
   void aFirstOpenThatACrashCutShortBeginsAgain() throws IOException {
     Files.createDirectories(dir.resolve("gen-000001"));
     Files.createFile(dir.resolve("LOCK"));
-    RocksMvccStore.open(dir, OPTIONS).close();
+    try (RocksMvccStore store = RocksMvccStore.open(dir, OPTIONS)) {
+      assertThat(store.lastCommitTs()).isZero();
+      store.applyMutations(List.of(Mutation.put(key("a"), key("1"))), List.of(), 0, 1);
+    }
+    try (RocksMvccStore store = RocksMvccStore.open(dir, OPTIONS)) {
+      assertThat(store.lastCommitTs()).isOne();
+    }
   }
 
   @Test

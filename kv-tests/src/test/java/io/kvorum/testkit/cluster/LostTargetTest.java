@@ -19,6 +19,7 @@ import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -88,7 +89,11 @@ final class LostTargetTest {
     assertThat(reached.await(30, TimeUnit.SECONDS)).isTrue();
     cluster.stop("n3");
     // Until the mover sees its connection end, it may send a step whose outcome stays unknown.
-    Thread.sleep(100);
+    if (!isMoverLost) {
+      await()
+          .atMost(PATIENCE)
+          .until(() -> !Objects.requireNonNull(n2.members().get("n3")).reachable());
+    }
     lost.countDown();
     return cluster;
   }

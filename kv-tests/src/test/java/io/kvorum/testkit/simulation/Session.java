@@ -122,8 +122,8 @@ final class Session {
     return load.isQuietSince(nanos) && !caller.isGone;
   }
 
-  private boolean mustBeServed(long began) {
-    return isQuietSince(began) && !load.starvation.excuses(caller.process, began, meetsPlainWrites);
+  private boolean mustBeServed(long began, Starvation.Call losses) {
+    return isQuietSince(began) && !losses.isExcused(meetsPlainWrites);
   }
 
   /** Plain writes pass every reservation, so this action's transactions may keep losing. */
@@ -142,7 +142,8 @@ final class Session {
     long millis = isShort ? 1 + load.random.nextInt(longestShortMillis()) : LONG_TIMEOUT.toMillis();
     long began = load.kernel.nanos();
     long paused = heldUpNanos();
-    Future<?> alarm = isQuietSince(began) ? failIfSlow(name, began) : null;
+    Starvation.Call losses = load.starvation.begin(caller.process);
+    Future<?> alarm = isQuietSince(began) ? failIfSlow(name, losses, began) : null;
     if (alarm != null) {
       load.quietCalls.add(alarm);
     }
@@ -154,12 +155,13 @@ final class Session {
       lastFailure = e;
       throw e;
     } finally {
+      losses.end();
       if (alarm != null) {
         alarm.cancel(false);
         load.quietCalls.removeIf(Future::isDone);
       }
       long took = load.kernel.nanos() - began - (heldUpNanos() - paused);
-      judge(name, began, took, millis, failure);
+      judge(name, losses, began, took, millis, failure);
     }
   }
 
@@ -171,11 +173,11 @@ final class Session {
     return shortTimeoutPercent == HASTY ? 12 : load.oneOf(5, 30, 500);
   }
 
-  private Future<?> failIfSlow(String name, long began) {
+  private Future<?> failIfSlow(String name, Starvation.Call losses, long began) {
     return caller.process.after(
         QUIET_CALL_NANOS,
         () -> {
-          if (mustBeServed(began)) {
+          if (mustBeServed(began, losses)) {
             throw new AssertionError(
                 name()
                     + ": "
@@ -245,7 +247,12 @@ final class Session {
   }
 
   private void judge(
-      String name, long began, long took, long timeoutMillis, @Nullable RuntimeException failure) {
+      String name,
+      Starvation.Call losses,
+      long began,
+      long took,
+      long timeoutMillis,
+      @Nullable RuntimeException failure) {
     boolean isLong = timeoutMillis == LONG_TIMEOUT.toMillis();
     boolean isUnserved =
         failure != null
@@ -255,7 +262,7 @@ final class Session {
     String broken = null;
     if (took > timeoutMillis * MILLI + GRACE_NANOS && !caller.hasCrashed) {
       broken = "long after its timeout";
-    } else if (mustBeServed(began) && isUnserved) {
+    } else if (mustBeServed(began, losses) && isUnserved) {
       broken = "although there was no fault";
     }
     if (ALL_CALLS || broken != null || (isUnserved && took > QUIET_CALL_NANOS)) {

@@ -3,43 +3,83 @@ package io.kvorum.testkit.simulation;
 
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
  * Knows when a transaction may keep losing without any fault: against plain writes, which pass
  * every reservation, and at the previous feature level, which has few reservations or none.
+ *
+ * <p>A transaction belongs to the call in whose thread it began, and its losses excuse only that
+ * call. A transaction that began in another thread, such as after a change of routes, may serve any
+ * call of its process.
  */
 final class Starvation {
 
-  private static final String LOSS = "load: a transaction loses a run";
   private static final String RESERVED_LOSS = "load: a transaction loses despite its reservation";
 
-  // by process
-  private final Map<String, Long> lastLossAtOldLevel = new HashMap<>();
-  private final Map<String, Long> lastReservedLoss = new HashMap<>();
+  private final List<Call> open = new ArrayList<>();
 
   Starvation(Kernel kernel, BooleanSupplier isAtOldLevel) {
-    kernel.countCalls(LOSS, "ConflictRetries.conflict");
+    kernel.countCalls("load: a transaction begins", "TransactionCall.start", this::began);
+    kernel.countCalls(
+        "load: a transaction loses a run",
+        "TransactionCall.again",
+        transaction -> lost(transaction, isAtOldLevel.getAsBoolean()));
     kernel.countCalls(RESERVED_LOSS, "CallPriority.isReservedInVain");
     kernel.onCount(
-        LOSS,
-        () -> {
-          if (isAtOldLevel.getAsBoolean()) {
-            lastLossAtOldLevel.put(SimProcess.current().name(), kernel.nanos());
-          }
-        });
-    kernel.onCount(
-        RESERVED_LOSS, () -> lastReservedLoss.put(SimProcess.current().name(), kernel.nanos()));
+        RESERVED_LOSS, () -> ofThisProcess().forEach(call -> call.sawReservedLoss = true));
   }
 
-  /**
-   * Whether such losses may have held up a call of this process that began at the given moment. The
-   * probes do not know the call, so the loss may be that of another call of the process.
-   */
-  boolean excuses(SimProcess process, long began, boolean meetsPlainWrites) {
-    return lastLossAtOldLevel.getOrDefault(process.name(), -1L) >= began
-        || (meetsPlainWrites && lastReservedLoss.getOrDefault(process.name(), -1L) >= began);
+  /** Begins a call of the current thread. */
+  Call begin(SimProcess process) {
+    Call call = new Call(process);
+    open.add(call);
+    return call;
+  }
+
+  private void began(Object transaction) {
+    for (Call call : open) {
+      if (call.thread.equals(Thread.currentThread())) {
+        call.transactions.add(transaction);
+      }
+    }
+  }
+
+  private void lost(Object transaction, boolean isAtOldLevel) {
+    List<Call> owners =
+        open.stream().filter(call -> call.transactions.contains(transaction)).toList();
+    for (Call call : owners.isEmpty() ? ofThisProcess() : owners) {
+      call.hasLost = true;
+      call.hasLostAtOldLevel |= isAtOldLevel;
+    }
+  }
+
+  private List<Call> ofThisProcess() {
+    String name = SimProcess.current().name();
+    return open.stream().filter(call -> call.process.name().equals(name)).toList();
+  }
+
+  /** The losses of one call of the load. */
+  final class Call {
+    private final SimProcess process;
+    private final Thread thread = Thread.currentThread();
+    private final List<Object> transactions = new ArrayList<>();
+    private boolean hasLost;
+    private boolean hasLostAtOldLevel;
+    private boolean sawReservedLoss; // in its process: a reservation does not know its call
+
+    private Call(SimProcess process) {
+      this.process = process;
+    }
+
+    boolean isExcused(boolean meetsPlainWrites) {
+      return hasLostAtOldLevel || (meetsPlainWrites && hasLost && sawReservedLoss);
+    }
+
+    void end() {
+      open.remove(this);
+    }
   }
 }

@@ -32,6 +32,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The calls that rewritten classes of the product and the testkit make. An annotated method
@@ -111,9 +112,9 @@ public final class Hooks {
     SimProcess.current().staticPools.keep(field, pool);
   }
 
-  public static void reached(String what) {
+  public static void reached(String what, @Nullable Object receiver) {
     if (JdkHooks.hasTurn()) {
-      Kernel.current().count(what);
+      Kernel.current().countCall(what, receiver);
     }
   }
 

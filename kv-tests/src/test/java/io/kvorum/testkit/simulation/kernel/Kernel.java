@@ -55,6 +55,7 @@ public final class Kernel {
   private final List<Event> events = new ArrayList<>();
   private final Map<String, long[]> counts = new HashMap<>();
   private final Map<String, Runnable> reactions = new HashMap<>();
+  private final Map<String, Consumer<Object>> callReactions = new HashMap<>();
   private @Nullable Path folder;
 
   private record Event(long nanos, String process, String text) {
@@ -203,6 +204,20 @@ public final class Kernel {
   public void countCalls(String what, String method) {
     expect(what);
     unobserved(() -> Probes.add(what, method));
+  }
+
+  /** Also hands the receiver of each call to the reaction, which must not block. */
+  public void countCalls(String what, String method, Consumer<Object> reaction) {
+    countCalls(what, method);
+    callReactions.put(what, reaction);
+  }
+
+  void countCall(String what, @Nullable Object receiver) {
+    count(what);
+    Consumer<Object> reaction = callReactions.get(what);
+    if (reaction != null && receiver != null) {
+      reaction.accept(receiver);
+    }
   }
 
   /**

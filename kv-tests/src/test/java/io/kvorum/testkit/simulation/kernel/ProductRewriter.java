@@ -6,6 +6,7 @@ import static org.objectweb.asm.Opcodes.ACC_PRIVATE;
 import static org.objectweb.asm.Opcodes.ACC_STATIC;
 import static org.objectweb.asm.Opcodes.ACC_SYNCHRONIZED;
 import static org.objectweb.asm.Opcodes.ACC_SYNTHETIC;
+import static org.objectweb.asm.Opcodes.ACONST_NULL;
 import static org.objectweb.asm.Opcodes.ALOAD;
 import static org.objectweb.asm.Opcodes.ASM9;
 import static org.objectweb.asm.Opcodes.ATHROW;
@@ -213,7 +214,12 @@ final class ProductRewriter extends ClassVisitor {
       if (!isBridge) {
         for (String what : Probes.of(owner, method)) {
           mv.visitLdcInsn(what);
-          hook("reached", "(Ljava/lang/String;)V");
+          if (isStatic || method.equals("<init>")) {
+            mv.visitInsn(ACONST_NULL);
+          } else {
+            mv.visitVarInsn(ALOAD, 0);
+          }
+          hook("reached", "(Ljava/lang/String;Ljava/lang/Object;)V");
         }
         Plants.insert(mv, owner, method, descriptor);
       }
