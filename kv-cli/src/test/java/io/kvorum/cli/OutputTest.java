@@ -22,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** What becomes of output that cannot be written. */
 @Timeout(120)
 @Tag("slow")
-@Tag("gate")
 final class OutputTest {
 
   private static final File FULL = new File("/dev/full");

@@ -108,7 +108,6 @@ class XlsxTest {
 
   @Test
   @Tag("slow")
-  @Tag("gate")
   void anExportThatShrinksAsFarAsAnyIsNoBomb() throws IOException {
     List<String> values = Collections.nCopies(1_200, "x".repeat(32_767));
     assertThat(read(export(values))).isEqualTo(entries(values));

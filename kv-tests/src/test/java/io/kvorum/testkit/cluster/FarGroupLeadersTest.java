@@ -52,6 +52,7 @@ final class FarGroupLeadersTest {
   private volatile boolean stopping;
 
   @Test
+  @Tag("long")
   void anotherNodeWritesAndReadsOn() {
     ExecutorService threads = Executors.newFixedThreadPool(WRITERS);
     try (LocalCluster cluster = LocalCluster.start(dir, 4, StableLeader::manyGroups)) {

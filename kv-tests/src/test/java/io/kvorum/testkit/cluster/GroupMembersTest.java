@@ -129,6 +129,7 @@ final class GroupMembersTest {
   }
 
   @Test
+  @Tag("long")
   void aReplicaThatWasRemovedSaysHowItComesBack() {
     assertThatThrownBy(() -> nodes.get("n3").groups().remove(ORDERS, true))
         .isInstanceOf(InvalidArgumentException.class)

@@ -83,12 +83,14 @@ class ShardedHistoryTest {
   private Function<KvNode, List<KeyValue>> reader = ShardedHistoryTest::scan;
 
   @Test
+  @Tag("long")
   void callsOverAllGroupsAreThoseOfOneStore() throws Exception {
     judge(cluster -> Thread.sleep(6_000L * EFFORT));
   }
 
   /** A replica that closes leaves transactions behind, in groups that it has led. */
   @Test
+  @Tag("long")
   void alsoWhileReplicasGoAndComeBack() throws Exception {
     judge(
         cluster -> {
@@ -105,6 +107,7 @@ class ShardedHistoryTest {
 
   /** Each list goes from group to group, and a transaction may meet it anywhere on the way. */
   @Test
+  @Tag("long")
   void alsoWhileKeysMove() throws Exception {
     judge(cluster -> moveFor(cluster, 8_000L * EFFORT), 4);
   }

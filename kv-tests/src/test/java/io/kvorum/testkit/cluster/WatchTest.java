@@ -98,6 +98,7 @@ class WatchTest {
   /** What it asks for late is still there, and in order. */
   @Test
   @Simulated(false) // it fills buffers with many commits
+  @Tag("long")
   void aSlowWatchHoldsUpNobody() {
     try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
       KvNode node = cluster.awaitLeader();

@@ -43,7 +43,6 @@ import net.jqwik.api.statistics.Statistics;
  * a crash point, without bytes that no fsync had covered, and opened.
  */
 @Tag("slow")
-@Tag("gate")
 final class DirectWriteProperties {
 
   private static final String LOST_IN_EVERY_MODE = "a direct write was lost in every mode";

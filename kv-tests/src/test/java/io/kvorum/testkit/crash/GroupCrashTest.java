@@ -164,7 +164,6 @@ final class GroupCrashTest {
 
   /** The control that must fail: without the fsyncs of the Raft log the judge finds a loss. */
   @Test
-  @Tag("gate")
   void withoutTheSyncsOfTheLogALossIsFound() throws Exception {
     GroupRun deaf = controlled().withoutLogSyncs();
     // More commits than lie between two checkpoints, so one of them is in the log alone.

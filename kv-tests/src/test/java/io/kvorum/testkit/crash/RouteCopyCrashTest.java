@@ -21,7 +21,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The routes that a node has saved are there after a loss of power, in every sync mode. */
 @Tag("slow")
-@Tag("gate")
 final class RouteCopyCrashTest {
 
   @TempDir Path folder;

@@ -23,7 +23,6 @@ class HistoryProperties {
 
   @Property(tries = 300)
   @Tag("slow")
-  @Tag("gate")
   void aCorrectStoreIsNeverAccused(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 6) int clients, @ForAll boolean watched) {
     for (int i = 0; i < EFFORT; i++) {
@@ -136,7 +135,6 @@ class HistoryProperties {
   /** A hundred thousand operations; a bound on the time would only measure the machine. */
   @Example
   @Tag("slow")
-  @Tag("gate")
   void judgesLongHistories() {
     History history = SimulatedRun.history(42, Flaw.NONE, 8, 100_000, true);
     assertThat(HistoryChecker.check(history)).isInstanceOf(Verdict.Valid.class);

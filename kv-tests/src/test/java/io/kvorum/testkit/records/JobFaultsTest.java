@@ -242,6 +242,7 @@ class JobFaultsTest {
   }
 
   @Test
+  @Tag("long")
   void stoppedWorkersShareOneGracePeriodAndChargeNoAttempt() throws Exception {
     start(Setup.NODES);
     enqueue(0, 5);

@@ -46,7 +46,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Indexes, with several instances and versions at once. */
 @Simulated
-@Tag("slow")
 class TableTest {
 
   record User(int id, String email, String city, int age) {}
@@ -113,6 +112,7 @@ class TableTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void racingCallersKeepUniquenessAndWhatTheyLookedUp(Setup setup) throws Exception {
     try (Instances all = new Instances(setup)) {
       Map<Integer, Table<Integer, User>> tables = new ConcurrentHashMap<>();

@@ -52,7 +52,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 @Simulated
-@Tag("slow")
 class WorkQueueTest {
 
   record Task(String key, long number) {}
@@ -106,6 +105,7 @@ class WorkQueueTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void jobsOfOneKeyRunOnceInCommitOrderThoughAnswersAreLost(Setup setup) throws Exception {
     start(setup);
     Random random = new Random(1);
@@ -168,6 +168,8 @@ class WorkQueueTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
+  @Tag("long")
   void workersShareABacklogWithoutColliding(Setup setup) throws Exception {
     start(setup);
     AtomicIntegerArray done = new AtomicIntegerArray(3);
@@ -217,6 +219,8 @@ class WorkQueueTest {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("long")
   void aLongBacklogIsClaimedInBatchesAndIdleWorkersMakeNoCalls() throws Exception {
     start(Setup.NODES);
     AtomicInteger calls = new AtomicInteger();

@@ -23,13 +23,13 @@ import org.junit.jupiter.api.Test;
  * briefly, and only some seeds of {@link Scenario} hit that moment.
  */
 @Tag("slow")
-@Tag("gate")
 final class DeposedLeaderTest {
 
   private static final int SEEDS = 3;
   private static final String STALE = "a linearizable read is stale";
 
   @Test
+  @Tag("gate")
   void noReadIsStale() {
     SimulationJvm.Run run = SimulationJvm.of(Overlap.class).run(1, SEEDS);
     assertThat(run.hasPassed()).as(run.output()).isTrue();

@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
-@Tag("gate")
 final class RaftGroupContractTest {
 
   @Test
+  @Tag("gate")
   void ratisKeepsIt(@TempDir Path dir) {
     List<Integer> ports = FreePorts.choose(5);
     new RaftGroupContract() {

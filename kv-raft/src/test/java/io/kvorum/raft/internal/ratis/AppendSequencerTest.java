@@ -55,6 +55,7 @@ import org.apache.ratis.util.TimeDuration;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +64,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real follower, and the test as its leader, whose second stream repeats what the first sent. */
 @Timeout(60)
+@Tag("slow")
+@Tag("gate")
 final class AppendSequencerTest {
 
   private static final RaftGroupId GROUP =

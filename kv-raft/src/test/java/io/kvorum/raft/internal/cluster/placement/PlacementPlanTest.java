@@ -36,7 +36,6 @@ final class PlacementPlanTest {
 
   @Test
   @Tag("slow")
-  @Tag("gate")
   void aHundredNodesConvergeThroughGrowthLossAndDrains() {
     Cluster cluster = new Cluster(SEED, 40, 500, 5);
     cluster.settle();
