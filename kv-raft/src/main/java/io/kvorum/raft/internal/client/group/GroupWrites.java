@@ -282,7 +282,7 @@ public final class GroupWrites {
       return false; // the lease's transaction meets the same refusal, and tells the caller
     }
     if (!keeps && isPending) {
-      throw new UnavailableException("the group has not told its feature level yet", null);
+      throw new UnavailableException("the group's feature level is not known yet; try again", null);
     }
     return keeps;
   }

@@ -186,7 +186,7 @@ public final class OpenTransaction extends TransactionAttempt {
   private int count(KeyRange range, int most, Deadline deadline) {
     if (deadline.hasPassed()) {
       throw new UnavailableException(
-          "the deadline passed while the transaction's scans were merged; nothing was written",
+          "the deadline passed while the transaction's scans were being merged; nothing was written",
           null);
     }
     int count = 0;
@@ -582,17 +582,11 @@ public final class OpenTransaction extends TransactionAttempt {
     long keys = (long) writes.size() + readKeys.size() + deferredCount + moreKeys;
     if (keys > InterpreterLimits.TRANSACTION_KEYS) {
       throw new InvalidArgumentException(
-          "a transaction can read and write at most "
-              + InterpreterLimits.TRANSACTION_KEYS
-              + " keys one by one; split it, or scan ranges");
+          "a transaction can read and write at most " + InterpreterLimits.TRANSACTION_KEYS + " individual keys; split it, or scan ranges");
     }
     if (bytes + moreBytes > InterpreterLimits.TRANSACTION_BYTES) {
       throw new InvalidArgumentException(
-          "the keys and values of a transaction would take "
-              + (bytes + moreBytes)
-              + " bytes, allowed are "
-              + InterpreterLimits.TRANSACTION_BYTES
-              + "; split it");
+          "the keys and values of a transaction would take " + (bytes + moreBytes) + " bytes, but the limit is " + InterpreterLimits.TRANSACTION_BYTES + "; split it");
     }
   }
 

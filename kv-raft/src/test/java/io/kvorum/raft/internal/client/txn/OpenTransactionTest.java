@@ -187,7 +187,7 @@ class OpenTransactionTest {
     large.put(bytes("k"), new byte[20 << 20]);
     assertThatThrownBy(() -> large.put(bytes("l"), new byte[20 << 20]))
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("allowed are 33554432");
+        .hasMessageContaining("the limit is 33554432");
     large.delete(bytes("k"));
     large.put(bytes("l"), new byte[20 << 20]);
     InterpreterLimits.check(large.request());
