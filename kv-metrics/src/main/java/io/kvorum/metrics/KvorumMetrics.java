@@ -33,7 +33,7 @@ import java.util.function.Function;
  * <tr><td>kvorum.write.stages</td><td>timer</td><td>time that the leader's entries spend in each
  *     {@code stage}: waiting, log, majority, apply</td></tr>
  * <tr><td>kvorum.log.fsync</td><td>timer</td><td>fsyncs of the Raft log</td></tr>
- * <tr><td>kvorum.writes.in.flight</td><td>gauge</td><td>writes that have not ended</td></tr>
+ * <tr><td>kvorum.writes.in.flight</td><td>gauge</td><td>writes that have not completed</td></tr>
  * <tr><td>kvorum.writes.in.flight.limit</td><td>gauge</td><td>the limit of writes in
  *     flight</td></tr>
  * <tr><td>kvorum.live, kvorum.ready</td><td>gauge</td><td>1 or 0, as
@@ -41,12 +41,11 @@ import java.util.function.Function;
  * <tr><td>kvorum.leader</td><td>gauge</td><td>1 on the replica that leads</td></tr>
  * <tr><td>kvorum.leader.changes</td><td>counter</td><td>how often this replica has found a
  *     leader</td></tr>
- * <tr><td>kvorum.elections</td><td>counter</td><td>votes of the group, failed ones
+ * <tr><td>kvorum.elections</td><td>counter</td><td>elections in the group, failed ones
  *     included</td></tr>
  * <tr><td>kvorum.entries.behind</td><td>gauge</td><td>committed entries that a {@code member}
  *     lacks, as far as this replica knows</td></tr>
- * <tr><td>kvorum.transactions.conflicts</td><td>counter</td><td>runs that lost to another
- *     write</td></tr>
+ * <tr><td>kvorum.transactions.conflicts</td><td>counter</td><td>transaction runs that ended in a conflict</td></tr>
  * <tr><td>kvorum.transactions.retries</td><td>counter</td><td>runs that followed a
  *     conflict</td></tr>
  * <tr><td>kvorum.leases.lost</td><td>counter</td><td>by {@code reason}, as

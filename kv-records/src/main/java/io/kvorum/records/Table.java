@@ -55,7 +55,8 @@ import org.jspecify.annotations.Nullable;
  * {@link CodecException}. In a listing, only that row's {@link KvEntry#getValue} throws.
  *
  * <p><b>Expiry.</b> Index entries expire with their row. If one table is split over several groups,
- * each group goes by its own clock, so an expiring row may leave an index that much earlier.
+ * each group uses its own clock, so an index entry may expire before its row by the difference
+ * between those clocks.
  *
  * @param <K> the type of the primary key
  * @param <R> the type of the rows
@@ -97,7 +98,7 @@ public final class Table<K, R extends Record> {
   }
 
   /**
-   * This table inside a transaction. Use the result only in that run of the body.
+   * Returns a view of this table inside a transaction. Use the result only in that run of the body.
    *
    * @throws InvalidArgumentException if the transaction belongs to another store
    */
@@ -109,19 +110,19 @@ public final class Table<K, R extends Record> {
     return new Table<>(opening, transaction);
   }
 
-  /** The row with this key; null if there is none. */
+  /** Returns the row with this key; null if there is none. */
   public @Nullable R get(K key) {
     return transaction == null
         ? opened().rows.get(key)
         : reading(transaction, Collections.singleton(key)).get(key);
   }
 
-  /** The row that a read with these options sees. No transaction checks this read. */
+  /** Returns the row that a read with these options sees. No transaction checks this read. */
   public @Nullable R get(K key, ReadOptions options) {
     return opened().rows.get(key, options);
   }
 
-  /** The rows with these keys, from one snapshot. Absent keys are left out. */
+  /** Returns the rows with these keys, from one snapshot. Absent keys are left out. */
   public Map<K, R> getAll(Collection<? extends K> keys) {
     return transaction == null
         ? opened().rows.getAll(keys)
@@ -129,8 +130,8 @@ public final class Table<K, R extends Record> {
   }
 
   /**
-   * The rows that a read with these options sees. No transaction checks this read, so use it for
-   * rows that never change.
+   * Returns the rows that a read with these options sees. No transaction checks this read, so use
+   * it for rows that never change.
    *
    * @since 0.6
    */
@@ -138,22 +139,22 @@ public final class Table<K, R extends Record> {
     return opened().rows.getAll(keys, options);
   }
 
-  /** The row with its version, for {@link #replaceIfVersion}; null if there is none. */
+  /** Returns the row with its version, for {@link #replaceIfVersion}; null if there is none. */
   public @Nullable KvEntry<K, R> getEntry(K key) {
     return transaction == null
         ? opened().rows.getEntry(key)
         : reading(transaction, Collections.singleton(key)).getEntry(key);
   }
 
-  /** The rows in the order of their primary keys. */
+  /** Returns the rows in the order of their primary keys. */
   public KvListing<KvEntry<K, R>> entries() {
     return bound(opened().rows.entries());
   }
 
   /**
-   * The rows in the order of an index, and then of their primary keys. The components for {@link
-   * KvListing#under}, {@code from} and {@code to} are the indexed fields. Nulls sort first, enums
-   * by name, and times with a zone or offset by their instant.
+   * Returns the rows in the order of an index, and then of their primary keys. The components for
+   * {@link KvListing#under}, {@code from} and {@code to} are the indexed fields. Nulls sort first,
+   * enums by name, and times with a zone or offset by their instant.
    *
    * <p>In a transaction, a stream returns each row once, even if the body changes its indexed
    * fields. It may return rows that the body inserts meanwhile.
@@ -169,7 +170,7 @@ public final class Table<K, R extends Record> {
   }
 
   /**
-   * The row with these values in a unique index; null if there is none.
+   * Returns the row with these values in a unique index; null if there is none.
    *
    * @param values one for each field of the index, and none null
    */
@@ -282,7 +283,7 @@ public final class Table<K, R extends Record> {
     return ifPresent(key, row -> row.expire(expiry));
   }
 
-  /** When a row expires; empty if there is none, or it never expires. */
+  /** Returns the time at which a row expires; empty if there is none, or it never expires. */
   public Optional<Instant> expiryOf(K key) {
     return transaction == null
         ? opened().rows.expiryOf(key)

@@ -45,7 +45,7 @@ public class KvorumHealthAutoConfiguration {
     withRecords = store -> RecordsStatus.of(records).ready(store);
   }
 
-  /** Whether this process can go on, see {@link KvNode#live}. */
+  /** Whether this process is live, see {@link KvNode#live}. */
   @Bean(ProbeMembers.LIVE)
   @ConditionalOnBean(KvNode.class)
   public HealthIndicator kvorumLive(ObjectProvider<KvNode> node) {

@@ -73,7 +73,7 @@ public final class KvorumLockRegistry
   }
 
   /**
-   * The lock of a name. The locks of one name are equal.
+   * Returns the lock of a name. The locks of one name are equal.
    *
    * @throws InvalidArgumentException if the key is not a String
    */

@@ -119,29 +119,34 @@ public final class KvorumSessionRepository
   }
 
   /**
-   * The timeout of new sessions; 30 minutes by default. With a negative timeout, sessions never
-   * expire.
+   * Sets the timeout of new sessions; 30 minutes by default. With a negative timeout, sessions
+   * never expire.
    */
   public void setDefaultMaxInactiveInterval(Duration interval) {
     timeout = given(interval, "interval");
   }
 
-  /** Makes the ids of sessions; random UUIDs by default. */
+  /** Sets the generator of session ids; random UUIDs by default. */
   public void setSessionIdGenerator(SessionIdGenerator generator) {
     ids = given(generator, "generator");
   }
 
-  /** Finds the user of a session whose attributes have changed. Other indexes are not kept. */
+  /**
+   * Sets the resolver that finds the user of a session whose attributes have changed. Other indexes
+   * are not kept.
+   */
   public void setIndexResolver(IndexResolver<Session> resolver) {
     users = given(resolver, "resolver");
   }
 
-  /** Which attributes a save compares with the store; by default the attributes that were set. */
+  /**
+   * Sets which attributes a save compares with the store; by default the attributes that were set.
+   */
   public void setSaveMode(SaveMode mode) {
     saveMode = given(mode, "mode");
   }
 
-  /** Whether each change is saved at once; by default only {@link #save} writes. */
+  /** Sets whether each change is saved at once; by default only {@link #save} writes. */
   public void setFlushMode(FlushMode mode) {
     flushMode = given(mode, "mode");
   }
@@ -154,7 +159,7 @@ public final class KvorumSessionRepository
     conversion = given(service, "service");
   }
 
-  /** Loads the classes of attributes for Java serialization. */
+  /** Sets the class loader that loads the classes of attributes for Java serialization. */
   @Override
   public void setBeanClassLoader(ClassLoader classes) {
     javaSerialization = javaSerialization(classes);
@@ -277,8 +282,9 @@ public final class KvorumSessionRepository
   }
 
   /**
-   * The valid sessions of a user, by id; none for another index. The user's expired sessions are
-   * removed, so that no running request brings back a session that the caller could not end.
+   * Returns the valid sessions of a user, by id; none for another index. The user's expired
+   * sessions are removed, so that no running request brings back a session that the caller could
+   * not end.
    */
   @Override
   public Map<String, Session> findByIndexNameAndIndexValue(
@@ -304,7 +310,7 @@ public final class KvorumSessionRepository
     return sessions;
   }
 
-  /** Ends the events and the clean-up. The sessions stay in the store. */
+  /** Stops publishing events and removing expired sessions. The sessions stay in the store. */
   @Override
   public void close() {
     StackReserve.checkStep();

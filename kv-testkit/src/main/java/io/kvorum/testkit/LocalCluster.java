@@ -133,7 +133,7 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /** The names of all nodes, running or not. */
+  /** Returns the names of all nodes, running or not. */
   public List<String> ids() {
     List<String> ids = new ArrayList<>();
     for (int i = 1; i <= size; i++) {
@@ -142,14 +142,14 @@ public final class LocalCluster implements AutoCloseable {
     return ids;
   }
 
-  /** The running nodes, sorted by name. */
+  /** Returns the running nodes, sorted by name. */
   public List<KvNode> running() {
     synchronized (nodes) {
       return List.copyOf(nodes.values());
     }
   }
 
-  /** The running node with this name. */
+  /** Returns the running node with this name. */
   public KvNode node(String id) {
     KvNode node = find(id);
     if (node == null) {
@@ -158,24 +158,24 @@ public final class LocalCluster implements AutoCloseable {
     return node;
   }
 
-  /** The directory of a node. */
+  /** Returns the directory of a node. */
   public Path directory(String id) {
     return folder.resolve(id);
   }
 
-  /** The address a node listens on when it runs, {@code host:port}. */
+  /** Returns the address a node listens on when it runs, {@code host:port}. */
   public String address(String id) {
     return address(ids().indexOf(id));
   }
 
-  /** The ports the nodes listen on, in the order of their names. */
+  /** Returns the ports the nodes listen on, in the order of their names. */
   public List<Integer> ports() {
     return List.copyOf(ports);
   }
 
   /**
-   * The node that leads and is ready. If two nodes consider themselves the leader, returns the more
-   * advanced node.
+   * Returns the node that leads and is ready. If two nodes consider themselves the leader, returns
+   * the more advanced node.
    */
   public Optional<KvNode> leader() {
     return running().stream()
@@ -304,7 +304,7 @@ public final class LocalCluster implements AutoCloseable {
     return start(id);
   }
 
-  /** The list {@code n1=host:port,...} of all nodes. */
+  /** Returns the list {@code n1=host:port,...} of all nodes. */
   public String group() {
     StringBuilder group = new StringBuilder();
     for (int i = 0; i < size; i++) {

@@ -118,7 +118,7 @@ public final class TestClock {
     }
   }
 
-  /** This clock in UTC, for code of yours that reads the time. */
+  /** Returns this clock in UTC, for application code that reads the time. */
   public Clock asClock() {
     InstantSource time = () -> Instant.now().plusNanos(skipped.nanos());
     return time.withZone(ZoneOffset.UTC);

@@ -76,22 +76,22 @@ public final class ThrowawayGroup implements AutoCloseable {
     }
   }
 
-  /** The store, at {@link #node}. */
+  /** Returns the store, at {@link #node}. */
   public ReplicatedKv kv() {
     return node.kv();
   }
 
-  /** The node that led first; always the same object. */
+  /** Returns the node that led first; always the same object. */
   public KvNode node() {
     return node;
   }
 
-  /** All nodes, to stop and start them. */
+  /** Returns all nodes, to stop and start them. */
   public LocalCluster cluster() {
     return cluster;
   }
 
-  /** The clock of all nodes, including restarted nodes. */
+  /** Returns the clock of all nodes, including restarted nodes. */
   public TestClock clock() {
     return clock;
   }

@@ -46,7 +46,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The multi-version store on RocksDB: one directory, one opener.
+ * The multi-version store on RocksDB. It occupies one directory, which only one instance can have
+ * open at a time.
  *
  * <p>A store that you open yourself offers both write families. In a replica, the replicated store
  * refuses the direct family, and the node-local store refuses the raft family.
@@ -95,8 +96,8 @@ public final class RocksMvccStore implements CheckpointableStore {
   }
 
   /**
-   * The same with a cache of blocks that other stores use, too. The caller closes it afterwards.
-   * Public for the replica; no part of the API.
+   * Opens the store with a block cache that other stores share. The caller closes the cache
+   * afterwards. Public for the replica; not part of the API.
    *
    * @hidden
    */
@@ -152,13 +153,17 @@ public final class RocksMvccStore implements CheckpointableStore {
         });
   }
 
-  /** The native memory that this store uses of its budget now, in bytes: blocks and memtables. */
+  /**
+   * Returns the native memory that this store uses of its budget now, in bytes: blocks and
+   * memtables.
+   */
   public long memoryBytes() {
     return property("rocksdb.block-cache-usage");
   }
 
   /**
-   * How long the files of its tables are together, in bytes; those too that a reader still holds.
+   * Returns the total size of the table files in bytes, including those that only a reader still
+   * holds.
    */
   public long fileBytes() {
     return property("rocksdb.total-sst-files-size");
@@ -173,16 +178,19 @@ public final class RocksMvccStore implements CheckpointableStore {
   }
 
   /**
-   * A number that RocksDB tells about itself, even after a failure.
+   * Returns a numeric RocksDB property, even after a failure.
    *
-   * @throws io.kvorum.api.InvalidArgumentException if RocksDB has no such property, or it is a text
+   * @throws io.kvorum.api.InvalidArgumentException if RocksDB has no such property, or it is not
+   *     numeric
    */
   public long property(String name) {
     ArgumentChecks.notNull(name, "name");
     return live.looking(() -> live.get().database().property(name));
   }
 
-  /** As {@link NativeHandles#count}, which also says where each was opened. */
+  /**
+   * Returns {@link NativeHandles#count}. That class can also report where each object was opened.
+   */
   public static long openNativeHandles() {
     return NativeHandles.count();
   }
@@ -196,7 +204,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   }
 
   /**
-   * Public for the replica; no part of the API.
+   * Public for the replica; not part of the API.
    *
    * @hidden
    */
@@ -255,7 +263,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   }
 
   /**
-   * Public for the replica; no part of the API.
+   * Public for the replica; not part of the API.
    *
    * @hidden
    */
@@ -265,7 +273,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   }
 
   /**
-   * Public for the replica; no part of the API.
+   * Public for the replica; not part of the API.
    *
    * @hidden
    */

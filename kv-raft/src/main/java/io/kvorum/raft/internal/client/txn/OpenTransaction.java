@@ -582,11 +582,17 @@ public final class OpenTransaction extends TransactionAttempt {
     long keys = (long) writes.size() + readKeys.size() + deferredCount + moreKeys;
     if (keys > InterpreterLimits.TRANSACTION_KEYS) {
       throw new InvalidArgumentException(
-          "a transaction can read and write at most " + InterpreterLimits.TRANSACTION_KEYS + " individual keys; split it, or scan ranges");
+          "a transaction can read and write at most "
+              + InterpreterLimits.TRANSACTION_KEYS
+              + " individual keys; split it, or scan ranges");
     }
     if (bytes + moreBytes > InterpreterLimits.TRANSACTION_BYTES) {
       throw new InvalidArgumentException(
-          "the keys and values of a transaction would take " + (bytes + moreBytes) + " bytes, but the limit is " + InterpreterLimits.TRANSACTION_BYTES + "; split it");
+          "the keys and values of a transaction would take "
+              + (bytes + moreBytes)
+              + " bytes, but the limit is "
+              + InterpreterLimits.TRANSACTION_BYTES
+              + "; split it");
     }
   }
 
