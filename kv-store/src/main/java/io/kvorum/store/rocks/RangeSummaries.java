@@ -3,7 +3,9 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.store.codec.VersionBytes;
+import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.RecordReader;
+import io.kvorum.store.rocks.db.SkipLimitException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collections;
@@ -38,6 +40,9 @@ final class RangeSummaries {
   private static final int SUMMARY_BYTES = 128 * 1024;
   private static final int MAX_SUMMARIES = 512;
   private static final int MAX_KEY_BYTES = 256;
+
+  /** A summary ends before a longer run of collected keys, because all writers wait for it. */
+  private static final int MAX_SKIPPED = 256;
 
   /** By their first key. They do not overlap. */
   private final NavigableMap<byte[], Summary> summaries = new TreeMap<>(Arrays::compareUnsigned);
@@ -108,12 +113,14 @@ final class RangeSummaries {
    *
    * @param lastCommitTs no record is above it
    */
-  void missed(KeyRange range, RecordReader records, DeadRanges.Known dead, long lastCommitTs) {
+  void missed(KeyRange range, Database db, DeadRanges.Known dead, long lastCommitTs) {
     byte[] start = firstUncovered(range);
     if (start == null || start.length > MAX_KEY_BYTES || ++misses % MISSES_PER_SUMMARY != 0) {
       return;
     }
     Summary summary = new Summary(start.clone(), summaries.higherKey(start), lastCommitTs);
+    RecordReader records = db.skippingAtMost(MAX_SKIPPED);
+    byte[] last = null;
     try (NewestRecords newest =
         new NewestRecords(
             records, KeyRange.of(start, summary.end), dead, lastCommitTs, false, passed -> {})) {
@@ -125,7 +132,13 @@ final class RangeSummaries {
         byte[] version = newest.version();
         summary.add(version);
         bytes += version.length;
+        last = newest.key();
       }
+    } catch (SkipLimitException e) {
+      if (last == null) {
+        return;
+      }
+      summary.end = DeadRanges.after(last);
     }
     if (summary.end == null || summary.end.length <= MAX_KEY_BYTES) {
       summary.lastUse = checks;

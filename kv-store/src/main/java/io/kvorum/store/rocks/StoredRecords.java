@@ -170,7 +170,7 @@ public final class StoredRecords implements AutoCloseable {
 
   private void forEach(byte[] from, byte[] to, Visitor visitor) {
     try (RecordIterator records =
-        new RecordIterator(db, failStop, new SkippedDeletes(), null, from, to, true)) {
+        new RecordIterator(db, failStop, new SkippedDeletes(), null, from, to, true, 0)) {
       for (boolean more = records.first(); more; more = records.next()) {
         visitor.visit(records.key(), records.value());
       }

@@ -3,8 +3,10 @@ package io.kvorum.store.rocks;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Cancellation;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.LogPosition;
@@ -96,6 +98,27 @@ final class OldDeletesTest {
     apply(batch -> IntStream.rangeClosed(1, KEYS).forEach(i -> batch.deleteRecord(key(i))));
 
     assertCuredByCompaction(() -> assertHoldsOnly(key(0), store.scanRecords(QUEUE, 2)));
+  }
+
+  @Test
+  void aSummaryStopsBeforeCollectedKeysOutsideTheCheckedRange() {
+    write(0, KEYS + 1, i -> Mutation.put(key(i), new byte[1], i < 2 || i == KEYS ? 0 : 2));
+    write(0, 1, i -> Mutation.put(key(i), new byte[1]));
+    store.compact(ts, Cancellation.NEVER);
+
+    try (RaftBatch batch = store.openRaftBatch()) {
+      KeyRange live = KeyRange.of(key(0), key(1));
+      for (int i = 0; i < 2 * RangeSummaries.MISSES_PER_SUMMARY; i++) {
+        assertThat(skipped(() -> assertThat(batch.firstKeyChanged(live, ts, ts, 2)).isNull()))
+            .isLessThan(KEYS / 10);
+      }
+      KeyRange all = KeyRange.from(key(0));
+      for (int i = 0; i <= RangeSummaries.MISSES_PER_SUMMARY; i++) {
+        assertThatThrownBy(() -> batch.firstKeyChanged(all, ts, ts, 2))
+            .as("the key after the collected ones counts")
+            .isInstanceOf(InvalidArgumentException.class);
+      }
+    }
   }
 
   private void assertCuredByCompaction(Runnable scan) {

@@ -164,12 +164,32 @@ public final class Database implements RecordReader, AutoCloseable {
 
   /** At {@code snapshot}, or now when it is null. */
   public RecordIterator records(@Nullable Snapshot snapshot, byte[] from, byte[] to) {
-    return new RecordIterator(db, failStop, skipped, snapshot, from, to, true);
+    return new RecordIterator(db, failStop, skipped, snapshot, from, to, true, 0);
+  }
+
+  /** A reader whose iterators throw {@link SkipLimitException} if one move skips more records. */
+  public RecordReader skippingAtMost(int maxSkipped) {
+    return new RecordReader() {
+      @Override
+      public byte @Nullable [] get(byte[] key) {
+        return Database.this.get(key);
+      }
+
+      @Override
+      public RecordIterator records(byte[] from, byte[] to) {
+        return new RecordIterator(db, failStop, skipped, null, from, to, true, maxSkipped);
+      }
+
+      @Override
+      public StoreFailedException damaged(String what) {
+        return Database.this.damaged(what);
+      }
+    };
   }
 
   /** As {@link #records}, for long records that are read once: the cache is left to others. */
   public RecordIterator passing(Snapshot snapshot, byte[] from, byte[] to) {
-    return new RecordIterator(db, failStop, skipped, snapshot, from, to, false);
+    return new RecordIterator(db, failStop, skipped, snapshot, from, to, false, 0);
   }
 
   /** At {@code snapshot}. */

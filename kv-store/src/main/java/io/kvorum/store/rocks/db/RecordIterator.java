@@ -11,6 +11,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.Status;
 
 /**
  * A RocksDB iterator over the records {@code from <= key < to}, with the native objects it must
@@ -39,6 +40,7 @@ public final class RecordIterator implements AutoCloseable {
   /**
    * @param skipped is told where a move has stepped over many deleted records
    * @param fillsCache whether the blocks that it reads are kept for others
+   * @param maxSkipped how many obsolete records one move may skip; 0 for no limit
    */
   public RecordIterator(
       RocksDB db,
@@ -47,7 +49,8 @@ public final class RecordIterator implements AutoCloseable {
       @Nullable Snapshot snapshot,
       byte[] from,
       byte[] to,
-      boolean fillsCache) {
+      boolean fillsCache,
+      int maxSkipped) {
     this.db = db;
     this.failStop = failStop;
     this.skipped = skipped;
@@ -57,6 +60,9 @@ public final class RecordIterator implements AutoCloseable {
     this.to = new Slice(to);
     this.options = new ReadOptions().setIterateLowerBound(this.from).setIterateUpperBound(this.to);
     options.setFillCache(fillsCache);
+    if (maxSkipped > 0) {
+      options.setMaxSkippableInternalKeys(maxSkipped);
+    }
     if (snapshot != null) {
       options.setSnapshot(snapshot);
     }
@@ -142,6 +148,12 @@ public final class RecordIterator implements AutoCloseable {
       iterator.status();
       return false;
     } catch (RocksDBException e) {
+      Status status = e.getStatus();
+      if (options.maxSkippableInternalKeys() > 0
+          && status != null
+          && status.getCode() == Status.Code.Incomplete) {
+        throw new SkipLimitException();
+      }
       throw failStop.fail("reading", e);
     }
   }
