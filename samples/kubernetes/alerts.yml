@@ -24,8 +24,8 @@ groups:
         for: 5m
         annotations: {summary: "An fsync takes over 100 ms, and delays writes. Check the disk."}
       - alert: KvorumNoRecentBackup
-        # One alert for each cluster, up to an hour after its last node has gone. A further group
-        # is named CLUSTER/GROUP.
+        # One alert for each cluster, up to an hour after its last node has gone.
+        # An additional group is named CLUSTER/GROUP.
         expr: |
           count by (namespace, job, group) (count_over_time(kvorum_backup_age_seconds{group!~".+/.+"}[1h]))
             unless on (namespace, job, group) kvorum_backup_age_seconds < 300

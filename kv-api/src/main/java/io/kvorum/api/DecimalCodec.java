@@ -37,7 +37,8 @@ enum DecimalCodec implements Codec<BigDecimal> {
     }
     long exponent = (long) value.precision() - value.scale();
     if (exponent > Integer.MAX_VALUE) {
-      throw new InvalidArgumentException("the exponent " + exponent + " does not fit an int");
+      throw new InvalidArgumentException(
+          "cannot decode the decimal number: the exponent " + exponent + " does not fit an int");
     }
     byte[] digits = value.unscaledValue().abs().toString().getBytes(StandardCharsets.US_ASCII);
     int length = digits.length;
@@ -80,6 +81,7 @@ enum DecimalCodec implements Codec<BigDecimal> {
   }
 
   private static InvalidArgumentException notADecimal() {
-    return new InvalidArgumentException("the bytes are not a decimal number");
+    return new InvalidArgumentException(
+        "cannot decode the value: the bytes are not a decimal number");
   }
 }

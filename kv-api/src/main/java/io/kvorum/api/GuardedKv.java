@@ -68,10 +68,10 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLif
     Preconditions.notNull(transaction, "transaction");
     if (!store.owns(transaction)) {
       throw new InvalidArgumentException(
-          "the keys \""
+          "cannot use the keys \""
               + keys.get()
-              + "\" belong to another store than the transaction; create maps, leases and"
-              + " transactions from the same group, or all from kv()");
+              + "\" in this transaction, because they belong to another store; create maps,"
+              + " leases and transactions from the same group, or all from kv()");
     }
   }
 

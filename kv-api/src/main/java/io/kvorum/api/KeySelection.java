@@ -51,7 +51,7 @@ final class KeySelection {
   KeySelection under(@Nullable Object[] components) {
     checkGiven(components);
     if (!bounds.equals(KeyRange.all())) {
-      throw new InvalidArgumentException("call under() before from() and to()");
+      throw new InvalidArgumentException("under() must be called before from() and to()");
     }
     Codec<?> keys = format.keys();
     List<Boolean> allNulls = new ArrayList<>(nulls);
@@ -147,7 +147,7 @@ final class KeySelection {
   private static void checkGiven(@Nullable Object[] components) {
     Preconditions.notNull(components, "components");
     if (components.length == 0) {
-      throw new InvalidArgumentException("components is empty; give at least one");
+      throw new InvalidArgumentException("the list of key components is empty; give at least one");
     }
   }
 }

@@ -104,7 +104,8 @@ public final class KvEntry<K, V> implements Map.Entry<K, V> {
   /** Throws {@link UnsupportedOperationException}; write through the map. */
   @Override
   public V setValue(V newValue) {
-    throw new UnsupportedOperationException("an entry is read-only; write through its map");
+    throw new UnsupportedOperationException(
+        "cannot modify the entry, because it is read-only; write to the map instead");
   }
 
   @Override

@@ -354,7 +354,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     Preconditions.notNull(other, "other");
     if (!other.format().range().equals(map.format().range())) {
       throw new InvalidArgumentException(
-          "the other map has a different prefix; both maps must have the same one");
+          "cannot move the mirror: the other map has a different prefix than the mirrored map");
     }
     synchronized (this) {
       if (isClosed) {

@@ -121,7 +121,8 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
   private static boolean toBoolean(ByteBuffer in) {
     byte value = in.get();
     if (value != 0 && value != 1) {
-      throw new InvalidArgumentException("the byte " + value + " is not a valid boolean");
+      throw new InvalidArgumentException(
+          "cannot decode the value: the byte " + value + " is not a valid boolean");
     }
     return value == 1;
   }
@@ -130,7 +131,9 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
     int nanos = in.getInt();
     if (nanos < 0 || nanos > 999_999_999) {
       throw new InvalidArgumentException(
-          "the nanosecond field is " + nanos + "; it must be between 0 and 999999999");
+          "cannot decode the value: the nanosecond field is "
+              + nanos
+              + ", but must be between 0 and 999999999");
     }
     return nanos;
   }
@@ -139,7 +142,7 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
     long bits = unsortable(in.getLong());
     double value = Double.longBitsToDouble(bits);
     if (Double.doubleToLongBits(value) != bits) { // a NaN that encode never writes
-      throw new InvalidArgumentException("the bytes are not a double");
+      throw new InvalidArgumentException("cannot decode the value: the bytes are not a double");
     }
     return value;
   }
@@ -175,6 +178,6 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
     if (text.indexOf(0xFFFD) < 0 || Arrays.equals(text.getBytes(StandardCharsets.UTF_8), bytes)) {
       return text;
     }
-    throw new InvalidArgumentException("the bytes are not UTF-8");
+    throw new InvalidArgumentException("cannot decode the text: the bytes are not UTF-8");
   }
 }

@@ -129,7 +129,9 @@ final class RecordCodec<R extends Record> implements Codec<R> {
   private static <R extends Record> RecordCodec<R> of(Class<R> type, List<Class<?>> enclosing) {
     if (enclosing.contains(type)) {
       throw new InvalidArgumentException(
-          type.getName() + " contains itself; use Codec.of for a recursive record");
+          "cannot create a codec: the record "
+              + type.getName()
+              + " contains itself; use Codec.of for a recursive record");
     }
     List<Class<?>> path = new ArrayList<>(enclosing);
     path.add(type);
@@ -184,7 +186,11 @@ final class RecordCodec<R extends Record> implements Codec<R> {
         name -> {
           Enum<?> constant = constants.get(name);
           if (constant == null) {
-            throw new InvalidArgumentException(type.getName() + " has no constant " + name);
+            throw new InvalidArgumentException(
+                "cannot decode the record: the enum "
+                    + type.getName()
+                    + " has no constant "
+                    + name);
           }
           return constant;
         },
@@ -289,7 +295,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
       int end = part.length() >= 0 ? at + part.length() : end(bytes, at);
       if (end > bytes.length) {
         throw new InvalidArgumentException(
-            "the encoded record is truncated in component " + part.name());
+            "cannot decode the record: the data is truncated in component " + part.name());
       }
       byte[] own = Arrays.copyOfRange(bytes, at, end);
       encoded.add(part.length() >= 0 ? own : plain(own));
@@ -304,7 +310,9 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     if (nulls.toByteArray().length != rest.length
         || nulls.length() > parts.size()
         || !nulls.stream().allMatch(i -> parts.get(i).isNull(encoded.get(i)))) {
-      throw new InvalidArgumentException("the bytes hold more components than the record");
+      throw new InvalidArgumentException(
+          "cannot decode the record: the bytes hold more components than the record"
+              + " type declares");
     }
     return nulls;
   }
@@ -330,7 +338,8 @@ final class RecordCodec<R extends Record> implements Codec<R> {
         i++;
         if (i == bytes.length || bytes[i] != ESCAPED) {
           throw new InvalidArgumentException(
-              "the encoded record has an invalid escape sequence after a zero byte");
+              "cannot decode the record: the bytes are damaged, or were written with"
+                  + " another codec (invalid escape sequence)");
         }
       }
     }

@@ -79,7 +79,11 @@ public final class Update {
     Preconditions.notNull(value, "value");
     if (key.length == 0 || key.length > MvccStore.MAX_KEY_BYTES) {
       throw new InvalidArgumentException(
-          "key has " + key.length + " bytes; a written key has 1 to " + MvccStore.MAX_KEY_BYTES);
+          "key has "
+              + key.length
+              + " bytes; it must have between 1 and "
+              + MvccStore.MAX_KEY_BYTES
+              + " bytes");
     }
     return new Update(kind, key.clone(), expected.clone(), value.clone(), 0, true);
   }
@@ -146,7 +150,10 @@ public final class Update {
    */
   public Update withTimeToLiveIfAbsent(Duration timeToLive) {
     if (!kind.isNumeric() && kind != Kind.PUT_IF_ABSENT) {
-      throw new InvalidArgumentException(kind + " never creates a value; use withTimeToLive");
+      throw new InvalidArgumentException(
+          "cannot use withTimeToLiveIfAbsent, because "
+              + kind
+              + " never creates a value; use withTimeToLive");
     }
     return new Update(kind, key, expected, value, millis(timeToLive), true);
   }

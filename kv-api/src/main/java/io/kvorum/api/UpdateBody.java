@@ -49,7 +49,7 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
     Preconditions.notNull(updates, "updates");
     if (updates.isEmpty()) {
       throw new InvalidArgumentException(
-          "updates is empty; to write only mutations, call write(mutations)");
+          "the list of updates is empty; to write only mutations, call write(mutations)");
     }
     Set<ByteBuffer> keys = new HashSet<>();
     for (Update update : updates) {
@@ -60,7 +60,9 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
     for (Mutation mutation : mutations) {
       this.mutations.add(copy(mutation));
       if (keys.contains(ByteBuffer.wrap(mutation.key()))) {
-        throw new InvalidArgumentException("a key has both a mutation and an update in one write");
+        throw new InvalidArgumentException(
+            "invalid write: a key has both a mutation and an update; use only one of them"
+                + " for each key");
       }
     }
   }

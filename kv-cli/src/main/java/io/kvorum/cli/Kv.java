@@ -135,7 +135,7 @@ public final class Kv implements Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(spec().commandLine(), "name a command");
+    throw new ParameterException(spec().commandLine(), "no command was given; name a command");
   }
 
   private static SyncMode syncMode(String text) {
@@ -175,7 +175,9 @@ public final class Kv implements Runnable {
         && !command.matchedPositionals().isEmpty()
         && (command.isUsageHelpRequested() || command.isVersionHelpRequested())
         && !parsed.originalArgs().contains("--help")) {
-      throw new ParameterException(command.commandSpec().commandLine(), "nothing was done");
+      throw new ParameterException(
+          command.commandSpec().commandLine(),
+          "nothing was done, because an argument was read as the help or version option");
     }
     return new RunLast().execute(parsed);
   }

@@ -462,7 +462,7 @@ public final class KvStateMachine extends BaseStateMachine {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while waiting for the entries that are being applied", e);
+      throw new IOException("interrupted while waiting for log entries to be applied", e);
     }
   }
 

@@ -65,13 +65,13 @@ final class LeaderClock {
   private static void checkAhead(long ts, long now) {
     if (ts > now + MAX_AHEAD) {
       throw new InvalidArgumentException(
-          "the command asks for timestamp "
+          "the requested timestamp "
               + ts
-              + ", "
+              + " is "
               + ((ts - now) >>> LOGICAL_BITS)
               + " ms ahead of this replica's clock; the limit is "
               + MAX_AHEAD_MILLIS
-              + " ms. Check the clocks of the client's host and of this one");
+              + " ms. Check the clocks of the client's host and the replica's host");
     }
   }
 }

@@ -88,7 +88,9 @@ final class Backlog {
       Throwable failure = view.failure;
       view.failure = null;
       if (failure != null) {
-        throw new UnavailableException("the watch of the queue has ended: " + failure, failure);
+        throw new UnavailableException(
+            "cannot detect new jobs, because the watch of the queue has ended: " + failure,
+            failure);
       } else if (view.isWatching) {
         return view;
       }
@@ -257,7 +259,9 @@ final class Backlog {
     try {
       next = queue.kv.transact(tx -> recurring.enqueueIfDue(tx, job.getKey()));
     } catch (SchemaException unreadable) {
-      LOG.warn("{}; leaving it to other workers", unreadable.getMessage());
+      LOG.warn(
+          "this instance cannot schedule a recurring job, and leaves it to other workers: {}",
+          unreadable.getMessage());
       next = now + UNREADABLE_SCHEDULE_MILLIS;
     }
     synchronized (this) {

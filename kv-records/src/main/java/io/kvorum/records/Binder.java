@@ -133,7 +133,11 @@ final class Binder {
   private Binding.OfRecord bindRecord(Class<?> type, Shape shape, String path) {
     if (!enclosing.add(type)) {
       throw new InvalidArgumentException(
-          "field " + path + " makes " + type.getName() + " recursive");
+          "field "
+              + path
+              + " makes "
+              + type.getName()
+              + " recursive; recursive records are not supported");
     }
     boolean existed = shape.type != null;
     declare(shape, "record", path);
@@ -216,7 +220,8 @@ final class Binder {
     String simpleName = path.substring(parent(path).length());
     String stored = record.storedName(simpleName).orElse(simpleName);
     if (present.contains(stored)) {
-      throw new InvalidArgumentException("field " + path + " is declared as removed, but exists");
+      throw new InvalidArgumentException(
+          "field " + path + " is declared as removed, but exists in the record class");
     }
     Shape shape = record.fields.computeIfAbsent(stored, any -> new Shape());
     Object value = removed.get(path);

@@ -51,7 +51,10 @@ final class Closure {
         byte[] stored = tx.get(key);
         if (stored != null
             && Schema.describe(name, stored).filter(found -> found.closure() == kind).isEmpty()) {
-          throw new SchemaException(name, "it was created while the file was being checked");
+          throw new SchemaException(
+              name,
+              "cannot import: a table or queue with this name was created while the file"
+                  + " was being checked");
         }
         tx.put(key, schema.closedBytes(kind, owner));
       }
@@ -69,8 +72,8 @@ final class Closure {
     if (schema == null || !schema.isClosedBy(owner)) {
       throw new SchemaException(
           name,
-          "another command has taken over the table or queue, so this one has stopped;"
-              + " check the audit log before you run it again");
+          "this command has stopped, because another command has taken over the table"
+              + " or queue; check the audit log before you try again");
     }
     return schema;
   }

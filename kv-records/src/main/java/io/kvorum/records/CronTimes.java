@@ -72,7 +72,7 @@ final class CronTimes {
     }
     String days = fields[fields.length - 3];
     if (days.matches("(28|29|30|31)W") || (days.contains(",") && days.matches(".*[LW].*"))) {
-      throw new IllegalArgumentException("the day of the month " + days + " is not supported");
+      throw new IllegalArgumentException("the day-of-month field " + days + " is not supported");
     }
     String weekdays = fields[fields.length - 1].replace("SUN-", "0-");
     checkRanges(days);
@@ -82,8 +82,8 @@ final class CronTimes {
         && !weekdays.equals("*")
         && (days.startsWith("*") || weekdays.startsWith("*"))) {
       throw new IllegalArgumentException(
-          "a day field that begins with * is ambiguous when both day fields are set,"
-              + " because versions of cron disagree on it; write it as a range");
+          "the schedule is ambiguous: it sets both the day of the month and the day of"
+              + " the week, and one of them begins with *; write that field as a range");
     }
     // Spring counts steps from Monday, and crontab from Sunday.
     fields[fields.length - 1] = fields.length == 6 ? weekdays.replace("*/", "1/") : weekdays;

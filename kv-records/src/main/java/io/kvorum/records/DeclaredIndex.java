@@ -41,7 +41,7 @@ record DeclaredIndex(
             + index
             + "\" cannot use field "
             + field
-            + "; it needs one sortable value in each row");
+            + "; an indexed field must have exactly one sortable value in each row");
   }
 
   /** Adds this index to the schema, unless it is there. */
@@ -74,7 +74,12 @@ record DeclaredIndex(
   byte[] encode(int first, List<@Nullable Object> values) {
     if (first + values.size() > types.size()) {
       throw new InvalidArgumentException(
-          "index \"" + name + "\" has " + types.size() + " fields, not " + (first + values.size()));
+          "wrong number of values: index \""
+              + name
+              + "\" has "
+              + types.size()
+              + " fields, not "
+              + (first + values.size()));
     }
     ByteArrayOutputStream key = new ByteArrayOutputStream();
     for (int i = 0; i < values.size(); i++) {

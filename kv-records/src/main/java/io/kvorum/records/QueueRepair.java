@@ -84,9 +84,10 @@ final class QueueRepair {
 
   private KvException inUse() {
     return new KvException(
-        "queue \""
+        "the repair failed, because queue \""
             + queue.name
-            + "\" was used during its repair, and stays closed; stop its producers and workers, and run the command again");
+            + "\" was used during its repair. The queue stays closed; stop its producers"
+            + " and workers, and run the command again");
   }
 
   private void checkUnchanged(boolean isUnchanged) {

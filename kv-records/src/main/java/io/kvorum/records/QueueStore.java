@@ -311,7 +311,7 @@ final class QueueStore {
       } catch (NumberFormatException | IndexOutOfBoundsException damaged) {
         // It stays, and shows in the age. A failed round would hold up all other jobs.
         LOG.warn(
-            "queue {}: skipping the job at {}, because its queue entry is damaged", name, path);
+            "queue {}: skipping the job at {}, because its stored data is damaged", name, path);
         continue;
       }
       tx.delete(found.key());
@@ -573,7 +573,9 @@ final class QueueStore {
           : JobDetails.NONE;
     } catch (IllegalArgumentException damaged) {
       LOG.warn(
-          "queue {}: the details of job {} are damaged; its headers are lost", name, ticket.id());
+          "queue {}: the headers of job {} are lost, because their stored data is damaged",
+          name,
+          ticket.id());
       return JobDetails.NONE;
     }
   }

@@ -67,9 +67,9 @@ final class Rewrite {
           table,
           "the write would lose field "
               + String.join(", ", rewrite.droppedFields.values())
-              + ", which this version of the application does not know, because it changes or"
-              + " moves the enclosing record; if no version needs the field any more, declare"
-              + " it as removed");
+              + ", which this version of the application does not know. The write changes or"
+              + " moves the record that contains the field. If no version needs the field any"
+              + " more, declare it as removed");
     }
     return merged;
   }

@@ -137,9 +137,9 @@ final class RowStore {
     if (lost.isPresent()) {
       throw new SchemaException(
           name,
-          "the schema was reset to a state without "
+          "the schema was reset to an older state without "
               + lost.get()
-              + "; restart this instance, or open the table again");
+              + ", which this instance needs; restart this instance, or open the table again");
     }
     return newest;
   }
@@ -261,7 +261,7 @@ final class RowStore {
   void checkLength(Index index, Index.Entry entry) {
     if (entry.key().length > MvccStore.MAX_KEY_BYTES) {
       throw new InvalidArgumentException(
-          "a row needs "
+          "the indexed values are too long: the row needs "
               + entry.key().length
               + " bytes in index \""
               + index.name()

@@ -96,9 +96,9 @@ final class Schema {
       if (!FORMAT.equals(json.get("format"))) {
         throw new SchemaException(
             name,
-            "the schema has format "
+            "cannot read the stored schema: it has format "
                 + json.get("format")
-                + "; this release reads format "
+                + ", but this release reads format "
                 + FORMAT);
       }
 
@@ -177,8 +177,10 @@ final class Schema {
     if (closure(json) != Description.Closure.OPEN) {
       throw new SchemaException(
           name,
-          describe().closedBy()
-              + " is writing these keys; if it was interrupted, run it again, or keep the present data with "
+          "temporarily closed, because "
+              + describe().closedBy()
+              + " is writing these keys; if that command was interrupted, run it again, or"
+              + " keep the present data with "
               + describe().reopenCommand());
     }
     return this;

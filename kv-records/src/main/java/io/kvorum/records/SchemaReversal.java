@@ -173,7 +173,7 @@ final class SchemaReversal implements Reversal {
   public void close() {
     Schema closed = mismatch.isPresent() && present != null ? present : result;
     if (closed == null) {
-      throw new SchemaException(name, "the schema was deleted meanwhile");
+      throw new SchemaException(name, "the schema was deleted while the undo was running");
     }
     closure.take(stored -> Arrays.equals(stored, history.now()), closed);
   }

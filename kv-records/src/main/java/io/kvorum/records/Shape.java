@@ -266,7 +266,8 @@ final class Shape {
     }
     Shape field = field(storedName);
     if (!field.hasDefault) {
-      throw new IllegalArgumentException(storedName + " is missing and has no default");
+      throw new IllegalArgumentException(
+          "cannot read the stored record: field " + storedName + " is missing and has no default");
     }
     return field.defaultValue;
   }

@@ -132,7 +132,7 @@ final class StoredRows implements Rows {
   private byte[] encode(Index index, int first, List<@Nullable Object> values) {
     if (first + values.size() > index.paths().size()) {
       throw new InvalidArgumentException(
-          "index \""
+          "wrong number of values: index \""
               + index.name()
               + "\" has "
               + index.paths().size()

@@ -181,7 +181,9 @@ public final class Table<K, R extends Record> {
         || Arrays.stream(values)
             .anyMatch(value -> value == null || value.equals(Optional.empty()))) {
       throw new InvalidArgumentException(
-          "these values may match several rows in index \"" + index + "\"; use entriesBy");
+          "cannot look up a single row: the given values may match several rows in index \""
+              + index
+              + "\"; use entriesBy");
     }
     List<KvEntry<K, R>> found = entriesBy(index).under(values).page(null, 1).items();
     return found.isEmpty() ? null : found.get(0).getValue();

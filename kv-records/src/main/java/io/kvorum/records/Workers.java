@@ -158,8 +158,9 @@ public final class Workers implements AutoCloseable {
                   + queue.name
                   + ": "
                   + hanging
-                  + " handlers ignore interrupts, and the limit of replacement threads is"
-                  + " reached; give their calls a timeout, and restart the process"));
+                  + " handlers ignore interrupts and are stuck, and no more threads can be"
+                  + " started to replace them; add timeouts to the blocking calls in the handler,"
+                  + " and restart the process"));
     }
     return Optional.ofNullable(ofStore);
   }
@@ -278,7 +279,8 @@ public final class Workers implements AutoCloseable {
       String reason = String.valueOf(e.getMessage());
       if (!hasLoggedDeferral.getAndSet(true)) {
         LOG.warn(
-            "queue {}: leaving job {} and any like it to other workers: {}",
+            "queue {}: this instance cannot read the payload of job {}, and leaves all"
+                + " such jobs to other workers: {}",
             queue.name,
             job.ticket().id(),
             reason);
@@ -380,11 +382,13 @@ public final class Workers implements AutoCloseable {
       lost.replaced(attempt);
       busyThreads--;
       hasChanged = true;
-      Exception where = new Exception("the stack of " + attempt.thread().getName());
+      Exception where =
+          new Exception("stack trace of the stuck worker thread " + attempt.thread().getName());
       where.setStackTrace(attempt.thread().getStackTrace());
       LOG.warn(
-          "queue {}: job {} did not stop when interrupted, so its thread was replaced;"
-              + " give its calls a timeout",
+          "queue {}: the handler of job {} did not stop when interrupted, so a new"
+              + " worker thread was started; add timeouts to the blocking calls in the"
+              + " handler",
           queue.name,
           attempt.job(),
           where);

@@ -268,10 +268,10 @@ final class Bucket implements AutoCloseable {
         dropsQuotes = !isBare;
       } else if (head(key).filter(now -> now.etag().equals(etag)).isPresent()) {
         throw new InvalidArgumentException(
-            "the server of s3://"
+            "cannot use s3://"
                 + name
-                + " rejects conditional writes although the If-Match ETag is correct, quoted or"
-                + " not; use a server that supports them");
+                + ": the server rejects conditional writes (If-Match) even with the correct"
+                + " ETag; use a server that supports conditional writes");
       }
     }
     if (written.isPresent()) {

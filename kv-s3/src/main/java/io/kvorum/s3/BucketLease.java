@@ -171,7 +171,8 @@ final class BucketLease implements BackupStorage.Lock {
           "another writer has taken over the lock of " + directory, null);
     } else if (!isRecent(renewedNanos) && !renewer.isStopping()) {
       throw new UnavailableException(
-          "the bucket responds too slowly to keep the lock of " + directory, null);
+          "could not renew the lock of " + directory + " in time: the bucket responds too slowly",
+          null);
     }
   }
 

@@ -112,7 +112,7 @@ record BucketPath(BucketFileSystem bucket, boolean isAbsolute, List<String> name
   @Override
   public Path relativize(Path other) {
     if (!other.startsWith(this)) {
-      throw new InvalidArgumentException(other + " is not below " + this);
+      throw new InvalidArgumentException("the path " + other + " is not inside " + this);
     }
     return other.subpath(names.size(), other.getNameCount());
   }

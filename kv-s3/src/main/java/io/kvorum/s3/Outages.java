@@ -62,7 +62,10 @@ final class Outages {
           throw e;
         } else if (pause > 0 && !isLogged) {
           isLogged = true;
-          LOG.warn("{}; trying again for up to {} s", e.getMessage(), patience.toSeconds());
+          LOG.warn(
+              "the S3 bucket is unavailable ({}); trying again for up to {} s",
+              e.getMessage(),
+              patience.toSeconds());
         }
         ticker.pause(pause, "while waiting for an unavailable bucket");
       }

@@ -66,7 +66,8 @@ final class BackupSettings implements AutoCloseable {
         return listed(values.withClaimed());
       } catch (InvalidArgumentException e) {
         LOG.warn(
-            "Kvorum backups are disabled: kvorum.ignore-unknown lists backup.folder, and {}",
+            "Kvorum backups are disabled: kvorum.ignore-unknown lists backup.folder, and"
+                + " the backup settings are not valid for Kvorum: {}",
             e.getMessage());
       }
     }
@@ -80,9 +81,9 @@ final class BackupSettings implements AutoCloseable {
         throw refused("backup.folder", "holds other files");
       }
       LOG.warn(
-          "Kvorum writes backups to kvorum.backup.folder although kvorum.ignore-unknown"
-              + " lists it; if your service uses this property for something else, rename"
-              + " yours");
+          "Kvorum writes backups to kvorum.backup.folder, although that property is"
+              + " listed in kvorum.ignore-unknown. If your service uses the property for"
+              + " something else, rename your service's property");
     }
     return settings;
   }

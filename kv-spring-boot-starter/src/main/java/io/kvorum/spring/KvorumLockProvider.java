@@ -166,9 +166,9 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
       isInDoubt = true;
       if (!kv.transact(tx -> locks.release(tx, name, run)) && !wasInDoubt) {
         LOG.warn(
-            "The job {} has lost its lock before finishing, and may have run twice at"
-                + " once. It took longer than lockAtMostFor, or this process did not renew its"
-                + " lease within kvorum.shedlock.time-to-live",
+            "The job {} has lost its lock before finishing, so another instance may have"
+                + " run it at the same time. Either the job took longer than lockAtMostFor, or"
+                + " this process did not renew its lease within kvorum.shedlock.time-to-live",
             name);
       }
     }

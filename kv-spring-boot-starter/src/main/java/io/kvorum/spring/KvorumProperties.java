@@ -124,11 +124,11 @@ public record KvorumProperties(
     ClassPathResource earlier = new ClassPathResource(path + "/IDENTITY");
     if (earlier.exists() && !Files.exists(Path.of(path, "IDENTITY"))) {
       throw new InvalidArgumentException(
-          "kvorum.data-dir is "
+          "kvorum.data-dir resolves to "
               + Path.of(path).toAbsolutePath()
-              + ", but a replica's data exists in the class path folder "
+              + ", but the replica's existing data is in the class path folder "
               + path
-              + "; move that data, or set its absolute path");
+              + "; move the data, or set kvorum.data-dir to the absolute path of the data");
     }
     return Path.of(path);
   }
@@ -150,8 +150,9 @@ public record KvorumProperties(
       builder.address(address);
     } else if (address != null) {
       throw new InvalidArgumentException(
-          "kvorum.address is set, but kvorum.id is missing. Set it, or give all"
-              + " instances the same kvorum.seeds and kvorum.replicas=3, which needs no id");
+          "kvorum.address is set, but kvorum.id is missing. Set kvorum.id, or give all"
+              + " instances the same kvorum.seeds and kvorum.replicas=3, so that no id is"
+              + " needed");
     } else {
       set(id, builder::peer);
     }

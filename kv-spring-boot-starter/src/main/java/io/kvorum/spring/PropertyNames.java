@@ -157,7 +157,9 @@ final class PropertyNames {
         .forEach(
             name ->
                 LOG.warn(
-                    "Kvorum does not read {}, because {} lists it", full(name), full(IGNORED)));
+                    "Kvorum does not read {}, because that property is listed in {}",
+                    full(name),
+                    full(IGNORED)));
     for (ConfigurationPropertySource source : sources) {
       all(source)
           .filter(ROOT::isAncestorOf)

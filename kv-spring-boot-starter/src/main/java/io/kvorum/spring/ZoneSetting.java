@@ -32,7 +32,7 @@ final class ZoneSetting implements AutoCloseable {
     zone = text == null || text.isBlank() ? null : text.strip();
     if (zone != null) {
       if (values.text("replicas") == null) {
-        throw new InvalidArgumentException("kvorum.zone needs kvorum.replicas");
+        throw new InvalidArgumentException("kvorum.zone needs kvorum.replicas to be set too");
       }
       try {
         PlacementControl.checkZone(zone);
@@ -58,7 +58,8 @@ final class ZoneSetting implements AutoCloseable {
       LOG.debug("{}: zone {} is not stored yet", node.id(), name, e);
     } catch (RuntimeException e) {
       if (!attempts.isShutdown()) {
-        LOG.error("{}: zone {} cannot be stored", node.id(), name, e);
+        LOG.error(
+            "{}: could not register this node's zone {} with the cluster", node.id(), name, e);
         close();
       }
     }

@@ -111,7 +111,7 @@ public final class ThrowawayGroup implements AutoCloseable {
     try {
       return Files.createTempDirectory("kvorum-test");
     } catch (IOException e) {
-      throw new UncheckedIOException("making a temporary folder", e);
+      throw new UncheckedIOException("could not create a temporary folder", e);
     }
   }
 

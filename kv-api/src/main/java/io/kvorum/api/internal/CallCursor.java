@@ -35,7 +35,9 @@ public final class CallCursor implements MvccCursor, FetchingCursor {
     } catch (IllegalStateException e) {
       checkServing.run();
       throw new UnavailableException(
-          "the replica has stopped or installed a checkpoint during the read", e);
+          "cannot finish reading: the replica has stopped or installed a checkpoint"
+              + " during the read",
+          e);
     }
   }
 

@@ -103,7 +103,9 @@ public final class RetryLoop implements BackgroundTask {
       wasInterrupted = true;
     }
     if (thread.isAlive()) {
-      LOG.warn("{} was closed, but is still running", thread.getName());
+      LOG.warn(
+          "the background task {} was closed, but its thread has not stopped yet",
+          thread.getName());
     }
     if (wasInterrupted) {
       Thread.currentThread().interrupt();

@@ -123,7 +123,8 @@ final class AnnouncedKey extends Entry {
       String why = "the store did not answer in time";
       written.completeExceptionally(
           isUnderWay || mayBeStored
-              ? new OutcomeUnknownException(why + "; the entry is withdrawn", renewer.trouble())
+              ? new OutcomeUnknownException(
+                  why + "; the announcement is being withdrawn", renewer.trouble())
               : new UnavailableException(why, renewer.trouble()));
       renewer.leave(this);
     }

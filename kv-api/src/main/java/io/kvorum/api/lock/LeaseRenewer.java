@@ -145,9 +145,9 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     } else if (size.incrementAndGet() > Lease.MOST_ENTRIES) {
       size.decrementAndGet();
       throw new OverloadedException(
-          "the lease holds "
+          "the lease has reached its limit of "
               + Lease.MOST_ENTRIES
-              + " entries, which is its limit; open another lease",
+              + " entries (locks and announcements); open another lease",
           Duration.ofSeconds(1));
     }
     Runnable added =

@@ -37,7 +37,7 @@ record MapEntryBytes(byte[] key, byte[] value, @Nullable Guard guard) {
       return MethodHandles.privateLookupIn(KvMap.class, MethodHandles.lookup())
           .findVirtual(KvMap.class, name, type);
     } catch (ReflectiveOperationException e) {
-      throw new LinkageError("KvMap has no method " + name, e);
+      throw new LinkageError("internal error: KvMap has no method " + name, e);
     }
   }
 }

@@ -65,7 +65,7 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
   static String commit(Path results, PagePart part) throws IOException {
     if (!hasResults(results, part)) {
       throw new BenchmarkFailedException(
-          results + " has no results of " + part + "; measure them with --parts " + part, null);
+          results + " has no results for " + part + "; measure them with --parts " + part, null);
     }
     return Files.readString(results.resolve(part.toString()).resolve(COMMIT_FILE)).strip();
   }
@@ -274,7 +274,8 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
         return result.path("primaryMetric").path("score").asDouble();
       }
     }
-    throw new BenchmarkFailedException("apply.json has no result of " + method + " " + mode, null);
+    throw new BenchmarkFailedException(
+        "apply.json has no result for " + method + " in mode " + mode, null);
   }
 
   private static String format(String format, Object... arguments) {

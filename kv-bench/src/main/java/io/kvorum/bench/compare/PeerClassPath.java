@@ -25,7 +25,10 @@ final class PeerClassPath {
     if (system.isEarlier()) {
       return earlier
           .classPath()
-          .orElseThrow(() -> new LoadFailedException("name its jars with --earlier", null));
+          .orElseThrow(
+              () ->
+                  new LoadFailedException(
+                      "the earlier release was not specified; name its jars with --earlier", null));
     }
     String program = system.program();
     if (program != null && !isOnPath(program)) {
@@ -38,7 +41,9 @@ final class PeerClassPath {
     String root = System.getProperty(ROOT_PROPERTY);
     if (root == null) {
       throw new LoadFailedException(
-          "this system is not built; run the benchmark with the kv script, which builds it", null);
+          "the system to benchmark is not built; run the benchmark with the kv script,"
+              + " which builds it",
+          null);
     }
     Path target = Path.of(root, "kv-bench", "peers", system.module(), "target");
     try {
@@ -48,7 +53,7 @@ final class PeerClassPath {
           + Files.readString(target.resolve("kv").resolve("dependencies")).strip();
     } catch (IOException e) {
       throw new LoadFailedException(
-          "the build of this system failed; see "
+          "could not build the system to benchmark; see "
               + Path.of(root, "kv-bench", "target", "kv", "build.log"),
           e);
     }

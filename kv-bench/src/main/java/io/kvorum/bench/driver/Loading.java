@@ -51,7 +51,7 @@ final class Loading {
   private static void take(Semaphore places, int count) throws InterruptedException {
     if (!places.tryAcquire(count, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
       throw new LoadFailedException(
-          "loading the keys: a write did not finish within a minute", null);
+          "could not load the keys: a write did not finish within a minute", null);
     }
   }
 

@@ -142,7 +142,9 @@ sealed interface Request {
           .thenCompose(
               found ->
                   found == null
-                      ? CompletableFuture.failedFuture(new WrongAnswerException("no value"))
+                      ? CompletableFuture.failedFuture(
+                          new WrongAnswerException(
+                              "a read returned no value for a key that should exist"))
                       : target.put(key, value));
     }
   }

@@ -119,12 +119,14 @@ public interface Target extends AutoCloseable {
 
   /** Starts workers that take jobs and complete them durably, until they are closed. */
   default AutoCloseable work(int workers, JobHandler handler) {
-    throw new UnsupportedOperationException("this system does not support " + Access.WORK);
+    throw new UnsupportedOperationException(
+        "the benchmarked system does not support " + Access.WORK);
   }
 
   /** Opens the tables of the workload derived from TPC-C. Called at most once. */
   default Database openDatabase() {
-    throw new UnsupportedOperationException("this system does not support " + Access.TPCC);
+    throw new UnsupportedOperationException(
+        "the benchmarked system does not support " + Access.TPCC);
   }
 
   @Override
@@ -132,6 +134,6 @@ public interface Target extends AutoCloseable {
 
   private static <T> CompletableFuture<T> notOffered(Access access) {
     return CompletableFuture.failedFuture(
-        new UnsupportedOperationException("this system does not support " + access));
+        new UnsupportedOperationException("the benchmarked system does not support " + access));
   }
 }

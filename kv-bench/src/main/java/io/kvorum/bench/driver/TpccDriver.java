@@ -118,7 +118,8 @@ public final class TpccDriver {
   private void awaitDeliveries(long deadline) throws InterruptedException {
     for (long left = database().backlog(); left > 0; left = database().backlog()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException(left + " deliveries were not executed in time");
+        throw new IllegalStateException(
+            left + " TPC-C delivery transactions were not executed in time");
       }
       Thread.sleep(POLL_MILLIS);
     }

@@ -118,7 +118,7 @@ final class RollingRestart implements AutoCloseable {
         throw new BenchmarkFailedException(
             "replica "
                 + id
-                + " still answers no to \""
+                + " still fails the check \""
                 + question
                 + "\" after "
                 + PATIENCE.toSeconds()

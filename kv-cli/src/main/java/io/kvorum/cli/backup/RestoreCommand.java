@@ -86,7 +86,7 @@ public final class RestoreCommand implements Callable<Integer> {
       throw new InvalidInputException("there is no backup " + backup);
     }
     if (time != null && timestamp != null) {
-      throw new InvalidInputException("--time and --timestamp exclude each other");
+      throw new InvalidInputException("--time and --timestamp exclude each other; give only one");
     }
     Commit last = restore(builder(), backup);
     Instant moment = Instant.ofEpochMilli(LogTime.millisOf(last.timestamp()));

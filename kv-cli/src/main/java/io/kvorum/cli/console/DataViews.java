@@ -79,7 +79,7 @@ record DataViews(Connection connection) {
       String value = query.optional("v" + i);
       if (value == null) {
         throw new InvalidInputException(
-            "fill in the fields of the index from the left, without gaps");
+            "cannot search the index: fill in its fields from the left, without gaps");
       }
       rows = rows.under(value);
     }

@@ -60,11 +60,12 @@ final class GroupOfOne implements KeySpace {
     int members = membersOf(dir, owner).size();
     if (members > 1) {
       throw new InvalidInputException(
-          dir
+          "cannot write offline: "
+              + dir
               + " is a replica of a group of "
               + members
-              + ", which writes only together with the other replicas; start them, and use"
-              + " --at HOST:PORT");
+              + ", which writes only together with the other replicas; start the replicas,"
+              + " and use --at HOST:PORT");
     }
     KvNode node =
         KvNode.builder()

@@ -25,7 +25,7 @@ public final class RangeOptions {
   public KeyRange range(Forms forms) {
     if (prefix != null) {
       if (from != null || to != null) {
-        throw new InvalidInputException("--prefix and --from or --to exclude each other");
+        throw new InvalidInputException("--prefix cannot be combined with --from or --to");
       }
       return KeyRange.prefix(forms.key(prefix));
     }

@@ -104,9 +104,10 @@ final class StoppedStore implements KeySpace {
       return value == null ? null : loaded.apply(value);
     } catch (LargeValueException e) {
       throw new KvException(
-          "this is a large value of "
+          "cannot read the value offline: it is a large value of "
               + e.length()
-              + " bytes, which only a running replica can read; start it, and use --at HOST:PORT",
+              + " bytes, which only a running replica can read; start the replica, and use"
+              + " --at HOST:PORT",
           e);
     }
   }
@@ -127,9 +128,9 @@ final class StoppedStore implements KeySpace {
   private void checkWhole(KeyRange range) {
     if (Omissions.lacksKeys(store, range) && StateReads.routes(store).isPresent()) {
       throw new InvalidInputException(
-          "the store is sharded (spread over several groups), and --dir reads only the"
-              + " first group, which does not hold all of these keys; start the node, and use"
-              + " --at HOST:PORT");
+          "cannot read all requested keys offline: the store is sharded (spread over"
+              + " several groups), and --dir reads only the first group; start the node, and"
+              + " use --at HOST:PORT");
     }
     Omissions.ofRouted(store, range).forEach(warnings);
   }

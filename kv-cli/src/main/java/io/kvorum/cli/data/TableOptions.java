@@ -67,16 +67,18 @@ public final class TableOptions {
               .orElseThrow(
                   () ->
                       new InvalidInputException(
-                          "there is no table " + Shown.text(name) + "; kv tables lists them"));
+                          "there is no table "
+                              + Shown.text(name)
+                              + "; run 'kv tables' to list the tables"));
       if (found.isQueue()) {
-        throw new InvalidInputException(name + " is a queue; use kv queues");
+        throw new InvalidInputException(name + " is a queue, not a table; use kv queues");
       }
       return action.run(cluster, catalog.rows(name));
     } catch (FieldException e) {
       throw new InvalidInputException(Shown.sentence(String.valueOf(e.getMessage())));
     } catch (CodecException e) {
       throw new KvException(
-          Shown.sentence(e.getMessage() + "; kv tables delete removes a damaged row"), e);
+          Shown.sentence(e.getMessage() + "; to remove a damaged row, run 'kv tables delete'"), e);
     }
   }
 
@@ -87,7 +89,7 @@ public final class TableOptions {
           table.description()
               + " is closed by "
               + table.description().closedBy()
-              + "; if that was interrupted, run it again");
+              + "; if that command was interrupted, run it again");
     }
   }
 

@@ -55,7 +55,9 @@ public final class Written {
       if (each instanceof Mutation.Put put
           && catalog.describe(new KeyValue(put.key(), put.value())).isPresent()) {
         throw new InvalidInputException(
-            "this is the schema of a table or queue, so nothing was changed; use kv undo to bring it back, or kv import for a whole export");
+            "cannot put the value: this is the schema of a table or queue, so nothing was"
+                + " changed. To restore a table or queue, run 'kv undo', or run 'kv import'"
+                + " with a whole export");
       }
     }
   }

@@ -118,7 +118,10 @@ final class DemoRun {
     while (loader.firstSinceWatch().isEmpty()) {
       if (System.nanoTime() - deadline > 0) {
         throw new DemoFailedException(
-            "no write was acknowledged within " + FAIL_OVER.toSeconds() + " s of the kill", null);
+            "no write was acknowledged within "
+                + FAIL_OVER.toSeconds()
+                + " s after the leader was killed",
+            null);
       }
       Group.pause();
     }

@@ -211,7 +211,7 @@ public final class GroupsCommand {
         .orElseThrow(
             () ->
                 new InvalidInputException(
-                    "no range begins or ends at this key; kv groups list prints them"));
+                    "no range begins or ends at the given key; see 'kv groups list'"));
   }
 
   private static byte[] start(KeyRange keys) {

@@ -61,7 +61,7 @@ public final class MoveLargeCommand implements Callable<Integer> {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new KvException(
-          "interrupted; the replica continues the migration in the background", e);
+          "the command was interrupted; the replica continues the migration in the background", e);
     }
   }
 }

@@ -46,9 +46,11 @@ final class QueueOptions {
               .orElseThrow(
                   () ->
                       new InvalidInputException(
-                          "there is no queue " + Shown.text(name) + "; kv queues lists them"));
+                          "there is no queue "
+                              + Shown.text(name)
+                              + "; run 'kv queues' to list the queues"));
       if (!queue.isQueue()) {
-        throw new InvalidInputException(name + " is a table; use kv tables");
+        throw new InvalidInputException(name + " is a table, not a queue; use kv tables");
       }
       return action.run(cluster, queue, catalog.queue(name));
     }

@@ -128,7 +128,10 @@ public final class RecoverCommand implements Callable<Integer> {
       if (address == null) {
         throw new ParameterException(
             command.commandLine(),
-            dir + " is the directory of replica " + replica + "; add that replica to --members");
+            dir
+                + " is the directory of replica "
+                + replica
+                + ", which is missing from --members; add that replica to --members");
       }
       String name = cluster != null ? cluster : next(recovery.cluster());
       out.printf(

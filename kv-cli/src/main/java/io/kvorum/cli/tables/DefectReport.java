@@ -39,7 +39,8 @@ final class DefectReport implements Defect.Listener, AutoCloseable {
           table
               + " is closed by "
               + table.closedBy()
-              + ". If that was interrupted, run it again, or keep the rows as they are with kv tables repair --reopen");
+              + ". If that command was interrupted, run it again; to keep the rows as they"
+              + " are, run 'kv tables repair --reopen'");
     }
   }
 

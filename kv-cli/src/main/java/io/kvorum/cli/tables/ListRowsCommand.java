@@ -75,7 +75,7 @@ final class ListRowsCommand implements Callable<Integer> {
       throw new InvalidInputException("--limit is " + limit + "; it must be positive");
     } else if (index == null && !equal.isEmpty()) {
       throw new InvalidInputException(
-          "--equal needs --index; for a primary key, use kv tables get");
+          "--equal needs --index; to look up a primary key, run 'kv tables get'");
     }
     try {
       return options.run(moment.timestamp(), (cluster, table) -> print(table));

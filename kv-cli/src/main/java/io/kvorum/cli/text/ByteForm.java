@@ -58,7 +58,7 @@ public enum ByteForm {
       if (Character.isSurrogate(text.charAt(i))
           && Character.isBmpCodePoint(text.codePointAt(i++))) {
         throw new IllegalArgumentException(
-            "it contains an incomplete Unicode character (a lone surrogate)");
+            "the text contains an incomplete Unicode character (a lone surrogate)");
       }
     }
     return text.getBytes(UTF_8);
@@ -70,7 +70,7 @@ public enum ByteForm {
       return HexFormat.of().parseHex(digits);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          "it is not hex; write two digits (0-9, a-f) for each byte", e);
+          "the text is not hex; write two digits (0-9, a-f) for each byte", e);
     }
   }
 
@@ -78,7 +78,7 @@ public enum ByteForm {
     try {
       return Base64.getDecoder().decode(text);
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("it is not Base64", e);
+      throw new IllegalArgumentException("the text is not Base64", e);
     }
   }
 

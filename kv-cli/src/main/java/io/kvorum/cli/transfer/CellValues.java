@@ -35,7 +35,8 @@ record CellValues(String key, NumberText numbers, TimeText times) {
       return null;
     } else if (NumberText.isShortened(cell) && (column.isWhole() || !isExact)) {
       throw new IllegalArgumentException(
-          "a spreadsheet may have shortened; write all digits, or put it in double quotes");
+          "may have been shortened by a spreadsheet; write all digits, or put the value"
+              + " in double quotes");
     }
     String type = column.field().type();
     if (column.isVerbatim()) {
@@ -74,9 +75,9 @@ record CellValues(String key, NumberText numbers, TimeText times) {
       return ofNumber(column, cell.text());
     }
     throw new IllegalArgumentException(
-        "the workbook stores as "
+        "is stored in the workbook as "
             + kind.words
-            + "; give the cell the format Text, and type its value again");
+            + "; format the cell as Text, and type its value again");
   }
 
   @Nullable Object ofJson(Column column, @Nullable Object value) {

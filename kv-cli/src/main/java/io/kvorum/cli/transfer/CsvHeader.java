@@ -105,8 +105,9 @@ record CsvHeader(
   static InvalidInputException missing(Reading reading) {
     return new InvalidInputException(
         reading.file()
-            + ": no line names the columns. Put key,value above the entries (or key_hex,"
-            + " key_base64, value_hex, value_base64)");
+            + ": the header is missing (no line names the columns). Add the line key,value"
+            + " above the entries; for binary data, use key_hex, key_base64, value_hex or"
+            + " value_base64");
   }
 
   /* Whole ones, which stay to be read. */

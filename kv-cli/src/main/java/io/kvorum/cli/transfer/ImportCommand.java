@@ -116,7 +116,8 @@ public final class ImportCommand implements Callable<Integer> {
       audit.done(loading.written(), loading.lastCommitTs());
     } catch (InvalidInputException | InvalidArgumentException | KvException e) {
       throw new KvException(
-          e.getMessage() + " (" + loading.settle() + " entries before it were written)", e);
+          e.getMessage() + " (" + loading.settle() + " entries were written before the failure)",
+          e);
     }
     if (loading.expired() > 0) {
       terminal.say(loading.expired() + " entries were left out, because they have expired");

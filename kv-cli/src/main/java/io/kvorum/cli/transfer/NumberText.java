@@ -89,7 +89,7 @@ final class NumberText {
       boolean isUsual = expectsPoint && signed.contains(".");
       if (withPoint != null && withComma != null && !isUsual) {
         throw new IllegalArgumentException(
-            "can be "
+            "is ambiguous: it can be "
                 + withPoint
                 + " or "
                 + withComma

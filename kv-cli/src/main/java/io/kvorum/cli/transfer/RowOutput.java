@@ -112,7 +112,9 @@ interface RowOutput {
     public void add(Rows.Row row) throws IOException {
       if (out.rows() == Worksheet.MAX_ROWS) {
         throw new InvalidInputException(
-            "a sheet holds only " + (Worksheet.MAX_ROWS - 1) + " rows; export CSV or JSON lines");
+            "too many rows to export: a sheet holds only "
+                + (Worksheet.MAX_ROWS - 1)
+                + " rows; export CSV or JSON lines");
       }
       Map<String, Object> fields = row.fields();
       List<String> cells = new ArrayList<>();

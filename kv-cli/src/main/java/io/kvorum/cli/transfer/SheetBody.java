@@ -58,13 +58,13 @@ final class SheetBody {
         } else if (found != null) {
           throw new InvalidInputException(
               archive.file()
-                  + ": the sheets "
+                  + ": cannot choose a sheet to import: the sheets "
                   + Shown.text(found)
                   + " and "
                   + Shown.text(sheet.name())
                   + " both have "
                   + columns
-                  + "; remove one");
+                  + "; remove one of the sheets");
         } else {
           found = sheet.name();
           titles.forEach(title -> notices.add(title, CsvHeader.TITLE));

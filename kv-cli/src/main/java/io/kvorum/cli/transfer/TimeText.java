@@ -121,7 +121,8 @@ record TimeText(@Nullable Order order, @Nullable ZoneId zone) {
         order == null ? first > 12 || parts.group(2).equals(".") : order == Order.DMY;
     if (order == null && !isDayFirst && second <= 12 && first != second) {
       throw new IllegalArgumentException(
-          "can begin with the day or the month; add --date-order dmy or --date-order mdy");
+          "is ambiguous: it can begin with the day or the month; add --date-order dmy"
+              + " or --date-order mdy");
     }
     return isDayFirst ? LocalDate.of(third, second, first) : LocalDate.of(third, first, second);
   }

@@ -68,8 +68,8 @@ final class Unloading implements KeySpace.Visitor {
     }
     if (expireAt < 0) {
       throw new KvException(
-          "the member runs version 0.2.0, which does not report expiry times; upgrade"
-              + " it, or stop it and use --dir");
+          "cannot export expiry times: the member runs version 0.2.0, which does not"
+              + " report them; upgrade the member, or stop it and use --dir");
     }
     return expireAt == 0 ? null : Instant.ofEpochMilli(LogTime.millisOf(expireAt));
   }

@@ -164,7 +164,7 @@ final class XmlPart implements Closeable {
     if (e.getNestedException() instanceof IOException failure) {
       throw failure;
     }
-    return damaged("is no XML document");
+    return damaged("is not an XML document");
   }
 
   InvalidInputException damaged(String why) {

@@ -76,7 +76,7 @@ final class Moments implements AutoCloseable {
     BackupState state = restore(backups, moment);
     if (isExact && state.restored().end() < moment) {
       throw new InvalidInputException(
-          "the backups end before the time to go back to, so the writes in between"
+          "cannot undo: the backups end before the requested time, so earlier writes"
               + " would be reverted too; wait for newer backups, or leave out --until");
     }
     return state;
@@ -99,7 +99,9 @@ final class Moments implements AutoCloseable {
     }
     if (backups == null) {
       throw new InvalidInputException(
-          CommitTimes.time(moment) + lack + "; name its backups with --backups FOLDER");
+          CommitTimes.time(moment)
+              + lack
+              + "; specify the cluster's backups with --backups FOLDER");
     }
     return restore(backups, moment);
   }

@@ -61,14 +61,18 @@ final class TableUndo {
             .orElse(Closure.OPEN);
     if (old.filter(then -> then.closure() == Closure.IMPORT).isPresent()) {
       throw new InvalidInputException(
-          table + " was being imported at that moment; choose another one");
+          "cannot undo to the requested time: "
+              + table
+              + " was being imported at that moment; choose another time");
     } else if (closure == Closure.IMPORT && !states.overwrites()) {
       throw needsOverwrite(table, "its import has not finished");
     } else if (old.filter(
             then -> then.closure() == Closure.RESET || (then.isClosed() && then.isQueue()))
         .isPresent()) {
       throw new InvalidInputException(
-          "an undo of " + table + " was in progress at that time; choose an earlier one");
+          "cannot undo to the requested time: an undo of "
+              + table
+              + " was in progress at that time; choose an earlier one");
     } else if (closure == Closure.RESET && !states.overwrites()) {
       throw needsOverwrite(table, "an undo with --overwrite was interrupted");
     }
@@ -210,8 +214,10 @@ final class TableUndo {
         finding -> {
           if (finding.verdict().writes() || isNewerData(finding)) {
             throw new KvException(
-                table
-                    + " was used during the undo; stop its producers and workers, and use --overwrite");
+                "the undo failed, because "
+                    + table
+                    + " was used during the undo; stop its producers and workers, and run the"
+                    + " command again with --overwrite");
           }
         });
   }
@@ -231,6 +237,6 @@ final class TableUndo {
         table
             + " cannot be merged with its old state: "
             + reason
-            + ". --overwrite resets all of it, and drops what was written since");
+            + ". Use --overwrite to reset it completely, which discards all later writes");
   }
 }

@@ -120,7 +120,8 @@ public final class UndoCommand implements Callable<Integer> {
     long after = until == null ? 0 : MomentOptions.parse(until);
     if (named.isEmpty() && (backups == null || until != null)) {
       throw new InvalidInputException(
-          "specify a time before the mistake, with --time or --timestamp");
+          "the time to go back to is missing; specify a time before the mistake, with"
+              + " --time or --timestamp");
     } else if (until != null && after < before) {
       throw new InvalidInputException("--until must not be earlier than --time or --timestamp");
     } else if (Comparison.isOfLock(keys)) {
@@ -168,8 +169,8 @@ public final class UndoCommand implements Callable<Integer> {
       }
     } catch (ReadTimestampCompactedException e) {
       throw new KvException(
-          "that time is no longer in the cluster's history; run the command again with"
-              + " --backups FOLDER",
+          "the requested time is no longer in the cluster's history; run the command"
+              + " again with --backups FOLDER",
           e);
     } catch (IOException | UncheckedIOException e) {
       throw new KvException("the undo has failed: " + DiskError.reason(e), e);
@@ -193,9 +194,9 @@ public final class UndoCommand implements Callable<Integer> {
         && !overwrite
         && FeatureLevel.of(cluster.records()) < Request.CONDITIONAL_UPLOAD_LEVEL) {
       throw new InvalidInputException(
-          "below feature level "
+          "cannot restore a large value below feature level "
               + Request.CONDITIONAL_UPLOAD_LEVEL
-              + ", restoring a large value could overwrite a newer value; raise the level, or"
+              + ", because a newer value could be overwritten; raise the feature level, or"
               + " use --overwrite");
     } else if (!yes && !terminal.isConfirmed()) {
       terminal.print("Nothing was changed.");

@@ -133,7 +133,10 @@ public final class ApplyLoop {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StoreFailedException(
-          "interrupted before the entry at " + item.position() + " was queued", e);
+          "could not apply the Raft log entry at "
+              + item.position()
+              + ": the thread was interrupted",
+          e);
     }
     if (item.position().index() == committed.getAsLong() && applying.tryLock()) {
       applyQueued(false);
@@ -254,9 +257,9 @@ public final class ApplyLoop {
     boolean other = position.index() == held.index() && position.term() != held.term();
     if (other || position.term() > held.term()) {
       throw new StoreCorruptException(
-          "the store does not match the Raft log: the store has applied the entry at "
+          "the store does not match the Raft log: the store has applied the log entry at "
               + held
-              + ", but the log has an entry of another term at or before it, at "
+              + ", but the log has a conflicting entry at "
               + position
               + ". Move this replica's data directory away and start it again: it gets a copy"
               + " from the other replicas",
@@ -296,12 +299,12 @@ public final class ApplyLoop {
   private static void checkNext(LogPosition last, LogPosition next) {
     if (next.index() != last.index() + 1 || next.term() < last.term()) {
       throw new StoreCorruptException(
-          "the log continues at "
+          "Raft log entries are missing: the log continues at "
               + next
               + ", but the store has applied up to "
               + last
-              + ": entries in between are missing. Move this replica's data directory away and"
-              + " start it again: it gets a copy from the other replicas",
+              + ". Move this replica's data directory away and start it again: it gets a copy"
+              + " from the other replicas",
           null);
     }
   }

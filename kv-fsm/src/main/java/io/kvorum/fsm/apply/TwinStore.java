@@ -30,7 +30,8 @@ public record TwinStore(CheckpointableStore store, Log log) {
       for (long next = replay.position().index() + 1; next <= index; next++) {
         LogReplay.Entry entry = log.entry(next);
         if (entry == null) {
-          throw new IOException("entry " + next + " is not in the log any more");
+          throw new IOException(
+              "cannot replay the Raft log: entry " + next + " is not in the log any more");
         }
         boolean unused = replay.add(entry);
       }

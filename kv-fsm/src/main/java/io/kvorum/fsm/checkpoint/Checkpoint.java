@@ -61,7 +61,7 @@ record Checkpoint(Path dir, CheckpointManifest manifest) {
       throw new IOException(
           "the checkpoint "
               + dir
-              + " has a manifest for another log position: "
+              + " is inconsistent: its manifest is for another log position, "
               + manifest.position());
     }
     manifest.checkSizes(dir);

@@ -107,9 +107,9 @@ public final class CheckpointExport {
             && manifest.files().stream()
                 .anyMatch(file -> Files.notExists(held.dir().resolve(file.path())))) {
           throw new IOException(
-              "the node's disk is low on space, so the node deleted "
+              "could not copy the checkpoint: the node's disk is low on space, so the node deleted "
                   + held.dir()
-                  + " while it was being copied; free space on that disk, or try again");
+                  + "; free space on that disk, or try again");
         }
       }
 

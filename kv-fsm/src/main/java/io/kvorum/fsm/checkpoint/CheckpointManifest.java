@@ -188,7 +188,7 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
     String[] lines = body.split("\n", -1);
     if (!lines[0].equals(HEAD) || lines.length < 3) {
       throw new InvalidArgumentException(
-          "the manifest does not begin with '" + HEAD + "' and a log position");
+          "the checkpoint manifest does not begin with '" + HEAD + "' and a log position");
     }
     int count = lines.length - 3;
     if (!text.substring(endLine).equals(end(body, count))) {
@@ -211,7 +211,7 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
       throw new InvalidArgumentException(
           "the manifest line '"
               + line
-              + "' is not a '"
+              + "' is malformed; expected a '"
               + first
               + "' line with "
               + count
@@ -227,7 +227,8 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
         || relative.isAbsolute()
         || !relative.normalize().equals(relative)
         || relative.startsWith("..")) {
-      throw new InvalidArgumentException("the path '" + path + "' leaves the checkpoint directory");
+      throw new InvalidArgumentException(
+          "the manifest is invalid: the path '" + path + "' leaves the checkpoint directory");
     }
   }
 

@@ -132,14 +132,14 @@ public final class CheckpointStorage implements StateMachineStorage {
               e);
         } else if (isAhead) {
           throw new StoreCorruptException(
-              "the checkpoint "
+              "cannot start the replica: the checkpoint "
                   + each
                   + " is damaged ("
                   + e.getMessage()
-                  + "), and the store is older: it has applied only up to "
+                  + "), and the store is too old to do without it (applied only up to "
                   + held
-                  + ". Move this replica's data directory away and start it again: it gets a copy"
-                  + " from the other replicas",
+                  + "). Move this replica's data directory away and start it again: it gets a"
+                  + " copy from the other replicas",
               e);
         }
         LOG.warn("the checkpoint {} is damaged and is ignored: {}", each, e.getMessage());
@@ -176,7 +176,7 @@ public final class CheckpointStorage implements StateMachineStorage {
     LogPosition position = store.checkpoint(Checkpoint.storeDir(unfinished));
     if (position.isAfter(store.durablePosition())) { // D4: the log is cut up to what is reported
       throw new StoreFailedException(
-          "the checkpoint covers the log up to "
+          "cannot take a checkpoint: it would cover the log up to "
               + position
               + ", but the store is durable only up to "
               + store.durablePosition(),

@@ -506,7 +506,7 @@ public final class Checkpointer {
     try {
       Checkpoint written = checkpoints.write(store);
       LOG.info(
-          "took a checkpoint at {} in the background in {} ms",
+          "took a checkpoint at log position {} in the background in {} ms",
           written.position(),
           TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
     } catch (IOException | RuntimeException | Error e) {
@@ -518,7 +518,8 @@ public final class Checkpointer {
   private void awaitTurn(long timeoutMillis) throws IOException {
     try {
       if (!turn.tryLock(timeoutMillis, TimeUnit.MILLISECONDS)) {
-        throw new IOException("a checkpoint was still being taken after " + timeoutMillis + " ms");
+        throw new IOException(
+            "timed out: a checkpoint was still being taken after " + timeoutMillis + " ms");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -72,8 +72,9 @@ final class HeldCheckpoints {
       }
       if (!full) {
         LOG.warn(
-            "not enough disk space to keep the log for replicas that are catching up"
-                + " ({}), so they may need another full copy; free disk space",
+            "disk space is low, so the Raft log is no longer kept for replicas that are"
+                + " catching up ({}). They may need another full copy of the data; free disk"
+                + " space",
             held);
         full = true;
       }

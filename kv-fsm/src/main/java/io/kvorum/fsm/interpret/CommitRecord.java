@@ -133,7 +133,8 @@ final class CommitRecord {
         }
       }
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      throw new StoreCorruptException("a commit record cannot be read: " + record, e);
+      throw new StoreCorruptException(
+          "stored data is damaged: a commit record cannot be read: " + record, e);
     }
     return commits;
   }
@@ -164,11 +165,11 @@ final class CommitRecord {
   private static byte[] take(ByteBuffer bytes, long length) {
     if (length < 0 || length > bytes.remaining()) {
       throw new IllegalArgumentException(
-          "invalid length "
+          "stored data is damaged: a commit record declares the invalid length "
               + length
-              + " in a commit record: "
+              + ", with "
               + bytes.remaining()
-              + " bytes remain");
+              + " bytes remaining");
     }
     byte[] taken = new byte[(int) length];
     bytes.get(taken);
@@ -184,6 +185,7 @@ final class CommitRecord {
         return value;
       }
     }
-    throw new IllegalArgumentException("a varint in a commit record is longer than ten bytes");
+    throw new IllegalArgumentException(
+        "stored data is damaged: a number in a commit record is longer than ten bytes");
   }
 }

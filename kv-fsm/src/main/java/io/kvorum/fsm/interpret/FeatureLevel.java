@@ -62,9 +62,9 @@ public final class FeatureLevel {
     int level = of(store);
     if (level > NEWEST) {
       throw new StoreFailedException(
-          "this release of Kvorum is too old for its group, which has feature level "
+          "this release of Kvorum is too old for its group: the group has feature level "
               + level
-              + " while this release knows levels up to "
+              + ", but this release knows levels up to "
               + NEWEST
               + "; start the replica with the release that the other replicas run",
           null);

@@ -51,7 +51,10 @@ public record Holdings(long move, List<Part> parts) {
           return state;
         }
       }
-      throw new IllegalArgumentException("unknown state " + code + " of a key range");
+      throw new IllegalArgumentException(
+          "stored data is damaged: the list of the group's key ranges contains the"
+              + " unknown code "
+              + code);
     }
   }
 
@@ -197,7 +200,8 @@ public record Holdings(long move, List<Part> parts) {
       }
       return new Holdings(move, parts);
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      throw new StoreCorruptException("the record of the group's key ranges cannot be read", e);
+      throw new StoreCorruptException(
+          "stored data is damaged: the list of the group's key ranges cannot be read", e);
     }
   }
 }

@@ -207,7 +207,8 @@ public final class Interpreter {
       } else if (request instanceof Request.Fence) {
         return new Outcome.Fenced(); // as the outcome of its sequence it does what it is for
       }
-      throw new IllegalArgumentException("a request inside another: " + request);
+      throw new IllegalArgumentException(
+          "internal error: a request is nested inside another request: " + request);
     } catch (InvalidArgumentException e) {
       return new Outcome.Invalid(String.valueOf(e.getMessage()));
     }

@@ -54,7 +54,10 @@ final class LeaseCommit {
     LeaseRecord lease = find(attachment.lease());
     if (lease == null) {
       throw new StoreCorruptException(
-          "a key belongs to lease " + attachment.lease() + ", which does not exist", null);
+          "stored data is damaged: a key belongs to lease "
+              + attachment.lease()
+              + ", which does not exist",
+          null);
     }
     return lease;
   }

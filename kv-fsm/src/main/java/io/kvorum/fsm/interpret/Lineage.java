@@ -140,7 +140,9 @@ public record Lineage(List<History> histories) {
     ByteBuffer bytes = ByteBuffer.wrap(record == null ? new byte[0] : record);
     if (bytes.remaining() % HISTORY_BYTES != 0) {
       throw new StoreCorruptException(
-          "the record of the group's history is truncated: it has " + bytes.remaining() + " bytes",
+          "stored data is damaged: the record of the group's history is truncated to "
+              + bytes.remaining()
+              + " bytes",
           null);
     }
     List<History> histories = new ArrayList<>();

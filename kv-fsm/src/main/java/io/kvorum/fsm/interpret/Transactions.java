@@ -164,7 +164,7 @@ final class Transactions {
       }
       if (totals.prepared() != --prepared) { // it must have ended here, and given its locks back
         throw new StoreCorruptException(
-            "a key is locked by transaction "
+            "stored data is damaged: a key is locked by transaction "
                 + met.holder()
                 + ", but that transaction is not prepared",
             null);

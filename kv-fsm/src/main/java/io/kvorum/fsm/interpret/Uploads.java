@@ -230,7 +230,8 @@ final class Uploads {
     for (long number = 0; number < state.chunks(); number++) {
       byte[] blob = batch.getRecord(blobs.pieceOf(replace.upload(), number));
       if (blob == null) {
-        throw new StoreCorruptException("blob " + number + " of an upload is missing", null);
+        throw new StoreCorruptException(
+            "stored data is damaged: blob " + number + " of an upload is missing", null);
       }
       batch.putRecord(blobs.pieceOf(replace.replaced(), number), blob);
     }
@@ -260,7 +261,8 @@ final class Uploads {
     for (long number = 0; number < state.chunks(); number++) {
       byte[] chunk = batch.getRecord(keys.pieceOf(staged.upload(), number));
       if (chunk == null) {
-        throw new StoreCorruptException("chunk " + number + " of an upload is missing", null);
+        throw new StoreCorruptException(
+            "stored data is damaged: chunk " + number + " of an upload is missing", null);
       }
       bytes.put(chunk);
     }

@@ -149,17 +149,18 @@ public final class Commands {
               + ", the newest this replica knows; upgrade this replica and start it again");
     }
     if (command.getVersion() == 0) {
-      throw new MalformedCommandException("the command has no version", null);
+      throw new MalformedCommandException("malformed Raft command: it has no version", null);
     }
     if (!RequestDecoder.isKnown(command)) {
-      throw new MalformedCommandException("the command has an unknown field", null);
+      throw new MalformedCommandException("malformed Raft command: it has an unknown field", null);
     }
     if (command.getRequestsCount() == 0) {
-      throw new MalformedCommandException("the command contains no request", null);
+      throw new MalformedCommandException("malformed Raft command: it contains no request", null);
     }
     if (command.getClockHint() < 0) {
       throw new MalformedCommandException(
-          "the command has the negative clock hint " + command.getClockHint(), null);
+          "malformed Raft command: it has the negative clock value " + command.getClockHint(),
+          null);
     }
     List<Request> requests = new ArrayList<>(command.getRequestsCount());
     Request.Once numbered = null;

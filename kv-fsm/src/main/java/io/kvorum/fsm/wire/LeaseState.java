@@ -63,7 +63,7 @@ public record LeaseState(
     }
     if (proto.getNoticesCount() != proto.getNoticeSequencesCount()) {
       throw new MalformedCommandException(
-          "a stored lease has notices without a sequence number", null);
+          "stored data is damaged: a lease record lacks a sequence number", null);
     }
     List<Notice> notices = new ArrayList<>(proto.getNoticesCount());
     for (int i = 0; i < proto.getNoticesCount(); i++) {

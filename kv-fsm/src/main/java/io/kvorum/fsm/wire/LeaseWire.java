@@ -165,6 +165,7 @@ final class LeaseWire {
   }
 
   private static MalformedCommandException unknown() {
-    return new MalformedCommandException("a lease message has an unknown field or value", null);
+    return new MalformedCommandException(
+        "cannot decode a lease message: it has an unknown field or value", null);
   }
 }

@@ -120,7 +120,9 @@ public final class Outcomes {
   private static void checkOneForEach(int sequences, OutcomesRecordProto record) {
     if (sequences != record.getOutcomesCount()) {
       throw new MalformedCommandException(
-          "the sequence numbers " + record.getSequencesList() + " do not match the stored outcomes",
+          "stored data is damaged: the sequence numbers "
+              + record.getSequencesList()
+              + " do not match the stored outcomes of writes",
           null);
     }
   }
@@ -196,7 +198,8 @@ public final class Outcomes {
     checkKnown(RequestDecoder.isKnown(duplicate));
     checkKnown(!duplicate.getEarlier().hasDuplicate());
     if (duplicate.getTerm() < 0 || duplicate.getIndex() < 0) {
-      throw new MalformedCommandException("an encoded outcome has a negative log position", null);
+      throw new MalformedCommandException(
+          "cannot decode the outcome of a write: it has a negative log position", null);
     }
     return new Outcome.Duplicate(
         toOutcome(duplicate.getEarlier()),
@@ -267,7 +270,9 @@ public final class Outcomes {
       case UPLOAD_UNKNOWN -> new Outcome.UploadUnknown();
       case UPLOADS_OPEN -> new Outcome.UploadsOpen(outcome.getUploadsOpen());
       case NOT_HELD -> new Outcome.NotHeld(outcome.getNotHeld().toByteArray());
-      case KIND_NOT_SET -> throw new MalformedCommandException("an encoded outcome is empty", null);
+      case KIND_NOT_SET ->
+          throw new MalformedCommandException(
+              "cannot decode the outcome of a write: it is empty", null);
     };
   }
 
@@ -277,13 +282,14 @@ public final class Outcomes {
       case READ -> ConflictKind.READ;
       case UNSPECIFIED, UNRECOGNIZED ->
           throw new MalformedCommandException(
-              "an encoded outcome has an unknown kind of conflict", null);
+              "cannot decode the outcome of a write: it has an unknown kind of conflict", null);
     };
   }
 
   private static void checkKnown(boolean known) {
     if (!known) {
-      throw new MalformedCommandException("an encoded outcome has an unknown field or value", null);
+      throw new MalformedCommandException(
+          "cannot decode the outcome of a write: it has an unknown field or value", null);
     }
   }
 }

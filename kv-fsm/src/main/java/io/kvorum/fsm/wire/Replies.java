@@ -53,7 +53,7 @@ public final class Replies {
           null);
     }
     if (proto.getTerm() < 0 || proto.getIndex() < 0) {
-      throw new MalformedCommandException("the reply has a negative log position", null);
+      throw new MalformedCommandException("malformed reply: it has a negative log position", null);
     }
     List<Outcome> outcomes = new ArrayList<>(proto.getOutcomesCount());
     for (OutcomeProto outcome : proto.getOutcomesList()) {

@@ -47,14 +47,13 @@ final class RequestDecoder {
     if (!request.hasOnce() && !request.hasNext()) {
       if (inner instanceof Request.Fence) {
         throw new MalformedCommandException(
-            "the command contains a fence without a sequence number", null);
+            "malformed Raft command: it contains a fence without a sequence number", null);
       }
       return inner;
     }
     if (request.hasSession()) {
       throw new MalformedCommandException(
-          "the command contains a session request with a sequence number, which is not allowed",
-          null);
+          "malformed Raft command: it contains a session request with a sequence number", null);
     }
     if (!request.hasNext()) {
       OnceProto once = request.getOnce();
@@ -64,7 +63,7 @@ final class RequestDecoder {
     }
     if (request.hasOnce() || before == null) {
       throw new MalformedCommandException(
-          "the command is malformed: a request continues "
+          "malformed Raft command: a request continues "
               + (before == null ? "no other" : "another, and has a sequence number of its own"),
           null);
     }
@@ -143,7 +142,7 @@ final class RequestDecoder {
               case 3 -> Request.Clock.Kind.CEILING;
               default ->
                   throw new MalformedCommandException(
-                      "the command has an unknown kind of clock request", null);
+                      "malformed Raft command: it has an unknown kind of clock request", null);
             };
         yield new Request.Clock(request.getClock().getAtLeast(), kind);
       }
@@ -171,7 +170,8 @@ final class RequestDecoder {
             request.getStaged().getOfMove());
       }
       case KIND_NOT_SET ->
-          throw new MalformedCommandException("the command contains an empty request", null);
+          throw new MalformedCommandException(
+              "malformed Raft command: it contains an empty request", null);
     };
   }
 
@@ -193,7 +193,7 @@ final class RequestDecoder {
   private static Request toRaise(int level) {
     if (level < 1 || level > Commands.VERSION) {
       throw new MalformedCommandException(
-          "the command raises the feature level to the invalid value "
+          "malformed Raft command: it raises the feature level to the invalid value "
               + Integer.toUnsignedString(level),
           null);
     }
@@ -253,7 +253,7 @@ final class RequestDecoder {
       case CLOSE -> new Request.CloseSession(session.getClose());
       case KIND_NOT_SET ->
           throw new MalformedCommandException(
-              "the command contains an empty session request", null);
+              "malformed Raft command: it contains an empty session request", null);
     };
   }
 
@@ -340,7 +340,8 @@ final class RequestDecoder {
         yield new Mutation.Delete(key);
       }
       case KIND_NOT_SET ->
-          throw new MalformedCommandException("the command contains an empty mutation", null);
+          throw new MalformedCommandException(
+              "malformed Raft command: it contains an empty mutation", null);
     };
   }
 
@@ -355,7 +356,7 @@ final class RequestDecoder {
         update = toUpdate(proto);
       } catch (InvalidArgumentException e) {
         throw new MalformedCommandException(
-            "the command contains an invalid update: " + e.getMessage(), e);
+            "malformed Raft command: it contains an invalid update: " + e.getMessage(), e);
       }
       // Also finds fields that this kind does not have.
       checkKnown(RequestEncoder.toProto(update).equals(proto), "update");
@@ -381,7 +382,7 @@ final class RequestDecoder {
           case EXPIRE -> Update.expireAfter(key, timeToLive);
           case UNSPECIFIED, UNRECOGNIZED ->
               throw new MalformedCommandException(
-                  "the command contains an update of an unknown kind", null);
+                  "malformed Raft command: it contains an update of an unknown kind", null);
         };
     if (timeToLive.isZero()) {
       return update;
@@ -407,7 +408,7 @@ final class RequestDecoder {
   private static void checkKnown(boolean known, String what) {
     if (!known) {
       throw new MalformedCommandException(
-          "the command has an unknown field or value in its " + what, null);
+          "malformed Raft command: it has an unknown field or value in its " + what, null);
     }
   }
 }

@@ -205,7 +205,8 @@ final class RequestEncoder {
     } else if (request instanceof Request.CloseSession close) {
       proto.setClose(close.session());
     } else {
-      throw new IllegalArgumentException("a Request.Once must not contain another Request.Once");
+      throw new IllegalArgumentException(
+          "internal error: a Request.Once must not contain another Request.Once");
     }
     return proto.build();
   }

@@ -84,7 +84,8 @@ public sealed interface TransactionState {
       case COMMITTED_TS -> new Ended(true, proto.getCommittedTs(), proto.getParticipantsList());
       case ABORTED_TS -> new Ended(false, proto.getAbortedTs(), proto.getParticipantsList());
       case STATE_NOT_SET ->
-          throw new MalformedCommandException("a stored transaction record is empty", null);
+          throw new MalformedCommandException(
+              "stored data is damaged: a transaction record is empty", null);
     };
   }
 }

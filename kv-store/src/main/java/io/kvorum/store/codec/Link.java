@@ -87,7 +87,9 @@ public record Link(long depth, List<UndoRef> refs) {
     long depth = Varints.get(bytes);
     if (depth <= 0) {
       throw new IllegalArgumentException(
-          "a link to an older version has the invalid depth " + depth);
+          "stored data is damaged: a reference to an older version of a key has the"
+              + " invalid depth "
+              + depth);
     }
     int levels = levels(depth);
     List<UndoRef> refs = levels == 1 ? List.of(ref(bytes, commitTs)) : new ArrayList<>(levels);
@@ -96,7 +98,9 @@ public record Link(long depth, List<UndoRef> refs) {
     }
     if (bytes.hasRemaining()) {
       throw new IllegalArgumentException(
-          "a link to an older version is followed by " + bytes.remaining() + " unexpected bytes");
+          "stored data is damaged: a reference to an older version of a key is followed by "
+              + bytes.remaining()
+              + " unexpected bytes");
     }
     return new Link(depth, refs);
   }
@@ -108,12 +112,14 @@ public record Link(long depth, List<UndoRef> refs) {
     long index = Varints.get(bytes);
     if (dueTs < 0 || sequence < 0 || index < 0 || index > Integer.MAX_VALUE) {
       throw new IllegalArgumentException(
-          "invalid reference to an undo record: timestamp "
+          "stored data is damaged: a reference to an older version of a key is invalid"
+              + " (timestamp "
               + dueTs
               + ", sequence "
               + sequence
               + ", index "
-              + index);
+              + index
+              + ")");
     }
     return new UndoRef(dueTs, sequence, (int) index);
   }

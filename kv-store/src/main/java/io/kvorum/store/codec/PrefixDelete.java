@@ -45,12 +45,17 @@ public record PrefixDelete(byte[] prefix, byte @Nullable [] excludePrefix, long 
     int prefixLength = bytes.length < Integer.BYTES + 1 ? -1 : BigEndian.getInt(bytes, 0);
     if (prefixLength < 0 || prefixLength > bytes.length - Integer.BYTES - 1) {
       throw new IllegalArgumentException(
-          "invalid prefix length " + prefixLength + " in a record of " + bytes.length + " bytes");
+          "stored data is damaged: invalid prefix length "
+              + prefixLength
+              + " in a record of "
+              + bytes.length
+              + " bytes");
     }
     int at = Integer.BYTES + prefixLength;
     boolean excludes = bytes[at] == 1;
     if (!excludes && (bytes[at] != 0 || bytes.length != at + 1)) {
-      throw new IllegalArgumentException("a prefix delete record has an invalid exclusion flag");
+      throw new IllegalArgumentException(
+          "stored data is damaged: the record of a prefix delete has an invalid flag");
     }
     byte[] exclude = excludes ? Arrays.copyOfRange(bytes, at + 1, bytes.length) : null;
     return new PrefixDelete(Arrays.copyOfRange(bytes, Integer.BYTES, at), exclude, commitTs);

@@ -77,12 +77,14 @@ public final class StoreRecords {
     int at = 0;
     while (at < bytes.length) {
       if (bytes.length - at < Integer.BYTES) {
-        throw new IllegalArgumentException("a 4-byte length field is truncated at offset " + at);
+        throw new IllegalArgumentException(
+            "stored data is damaged: a 4-byte length field is truncated at offset " + at);
       }
       int length = BigEndian.getInt(bytes, at);
       at += Integer.BYTES;
       if (length < 0 || length > bytes.length - at) {
-        throw new IllegalArgumentException("invalid key length " + length + " at offset " + at);
+        throw new IllegalArgumentException(
+            "stored data is damaged: invalid key length " + length + " at offset " + at);
       }
       byte[] key = new byte[length];
       System.arraycopy(bytes, at, key, 0, length);

@@ -81,7 +81,11 @@ public final class UndoRecord {
     long length = Varints.get(bytes);
     if (length < 0 || length > bytes.remaining()) {
       throw new IllegalArgumentException(
-          "invalid length " + length + " at offset " + bytes.position() + " of an undo record");
+          "stored data is damaged: invalid length "
+              + length
+              + " at offset "
+              + bytes.position()
+              + " in a record of older versions");
     }
     return (int) length;
   }

@@ -33,7 +33,8 @@ final class Varints {
     long value = 0;
     for (int shift = 0; shift < Long.SIZE; shift += 7) {
       if (!from.hasRemaining()) {
-        throw new IllegalArgumentException("a varint is truncated at offset " + from.position());
+        throw new IllegalArgumentException(
+            "stored data is damaged: a number is truncated at offset " + from.position());
       }
       byte next = from.get();
       value |= (next & 0x7FL) << shift;
@@ -41,11 +42,11 @@ final class Varints {
         boolean padded = next == 0 && shift > 0;
         if (padded || (shift == Long.SIZE - 1 && next > 1)) {
           throw new IllegalArgumentException(
-              "expected the end of a varint at offset " + from.position());
+              "stored data is damaged: expected the end of a number at offset " + from.position());
         }
         return value;
       }
     }
-    throw new IllegalArgumentException("a varint has more than 64 bits");
+    throw new IllegalArgumentException("stored data is damaged: a number has more than 64 bits");
   }
 }

@@ -71,7 +71,10 @@ public final class VersionBytes {
     }
     if (linkBytes.length > MAX_LINK) {
       throw new IllegalArgumentException(
-          "a link to an older version has an invalid size of " + linkBytes.length + " bytes");
+          "stored data is damaged: a reference to an older version of a key has an"
+              + " invalid size of "
+              + linkBytes.length
+              + " bytes");
     }
     int header = headerLength(version);
     int inserted = linkBytes.length == 0 ? 0 : 1 + linkBytes.length;

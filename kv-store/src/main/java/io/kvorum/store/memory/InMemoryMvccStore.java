@@ -318,7 +318,8 @@ public final class InMemoryMvccStore implements CheckpointableStore {
       byte[] key = {};
       while (key != null) {
         if (cancel.isCancelled()) {
-          throw new CancelledException("compaction to " + minTs + " was cancelled; call it again");
+          throw new CancelledException(
+              "compaction to timestamp " + minTs + " was cancelled; call compact again");
         }
         key = compactStep(key, minTs);
       }

@@ -142,7 +142,8 @@ final class Flusher implements AutoCloseable {
 
   private void fail(Throwable cause) {
     StoreFailedException unused =
-        failStop.fail(new StoreFailedException("flushing failed: " + cause, cause));
+        failStop.fail(
+            new StoreFailedException("could not flush the store to disk: " + cause, cause));
     stop();
   }
 

@@ -89,7 +89,7 @@ final class Leases {
   private void refuseFromInside() {
     if (lock.getReadHoldCount() > 0) {
       throw new IllegalStateException(
-          name + " cannot be closed, or its content replaced, from inside one of its calls");
+          "cannot close " + name + " or replace its content from inside one of its calls");
     }
   }
 

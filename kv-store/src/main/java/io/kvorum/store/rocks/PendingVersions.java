@@ -78,7 +78,8 @@ final class PendingVersions {
   /** The older versions below the stored newest version, which must be there. */
   private OlderVersions older() {
     if (storedNewest == null) {
-      throw new IllegalStateException("nothing is stored under the key");
+      throw new IllegalStateException(
+          "internal error: cannot read older versions of a key that has no stored version");
     }
     return new OlderVersions(stored, key, storedNewest);
   }

@@ -583,7 +583,9 @@ public final class RocksMvccStore implements CheckpointableStore {
       while (more) {
         if (cancel.isCancelled()) {
           throw new CancelledException(
-              "compaction to " + minTs + " was cancelled; call it again to continue");
+              "compaction to timestamp "
+                  + minTs
+                  + " was cancelled; call compact again to continue");
         }
         more = live.writing(() -> live.get().collectSome());
       }

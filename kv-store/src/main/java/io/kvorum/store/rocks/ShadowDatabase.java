@@ -77,7 +77,8 @@ final class ShadowDatabase implements AutoCloseable {
       while (left > 0) {
         int read = in.read(buffer, 0, (int) Math.min(buffer.length, left));
         if (read < 0) {
-          throw new IOException(from + " became shorter while it was read");
+          throw new IOException(
+              "could not copy " + from + ": the file became shorter while it was read");
         }
         out.write(buffer, 0, read);
         left -= read;

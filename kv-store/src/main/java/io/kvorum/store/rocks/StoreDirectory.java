@@ -171,7 +171,9 @@ public final class StoreDirectory implements AutoCloseable {
       String name = real.startsWith(own) ? own.relativize(real).getName(0).toString() : "";
       if (name.matches(ANY_GENERATION_PATTERN) || name.equals(CURRENT_TEMPORARY)) {
         throw new InvalidArgumentException(
-            path + " is among the files of the store; choose another directory for a checkpoint");
+            "cannot write a checkpoint to "
+                + path
+                + ", which is among the files of the store; choose another directory");
       }
     } catch (IOException e) {
       throw FailStop.translate(path, "writing a checkpoint", e);

@@ -75,7 +75,7 @@ final class TombstoneWriter {
       }
     } catch (RuntimeException | Error e) {
       if (!live.leases().isClosed()) { // else the next open goes on
-        live.get().fail(new StoreFailedException("writing tombstones failed: " + e, e));
+        live.get().fail(new StoreFailedException("could not finish deleting a prefix: " + e, e));
       }
     }
   }

@@ -24,8 +24,8 @@ final class WriteMutex {
   void checkNotHeld() {
     if (isHeld()) {
       throw new IllegalStateException(
-          "this thread has a raft batch open, or is inside a restore; end that before any other"
-              + " write");
+          "cannot start a write while this thread has a raft batch open or is running a"
+              + " restore; finish the batch or restore first");
     }
   }
 

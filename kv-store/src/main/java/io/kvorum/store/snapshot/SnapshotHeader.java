@@ -16,7 +16,11 @@ public record SnapshotHeader(LogPosition applied, long lastCommitTs, long minRet
   public SnapshotHeader {
     if (lastCommitTs < 0 || minRetainedTs < 0) {
       throw new InvalidArgumentException(
-          "lastCommitTs " + lastCommitTs + " or minRetainedTs " + minRetainedTs + " is negative");
+          "invalid snapshot header: lastCommitTs "
+              + lastCommitTs
+              + " or minRetainedTs "
+              + minRetainedTs
+              + " is negative");
     }
   }
 }

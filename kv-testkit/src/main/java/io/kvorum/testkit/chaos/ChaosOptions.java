@@ -32,7 +32,7 @@ public record ChaosOptions(
   public ChaosOptions {
     faults = Set.copyOf(faults);
     if (faults.isEmpty()) {
-      throw new InvalidArgumentException("faults is empty; specify at least one");
+      throw new InvalidArgumentException("the list of faults is empty; specify at least one");
     }
     if (time.isNegative() || time.isZero()) {
       throw new InvalidArgumentException("time is " + time + ", it must be positive");

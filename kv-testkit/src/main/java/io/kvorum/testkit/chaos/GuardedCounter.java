@@ -42,7 +42,7 @@ final class GuardedCounter {
       throw new AssertionError(
           "the lock "
               + key
-              + " had two holders, or a guarded write was lost: token "
+              + " had two holders, or a guarded write was lost: fencing token "
               + token
               + " with count "
               + count

@@ -61,7 +61,9 @@ final class LockHolder {
       held = null;
       if (lastWrite - healthySince >= HEALTHY_NANOS) {
         throw new IllegalStateException(
-            "a lock holder lost its lock although it could write all the time", e);
+            "a lock was lost unexpectedly: its holder could write all the time, so the"
+                + " lease should have been renewed",
+            e);
       }
       throw e;
     }

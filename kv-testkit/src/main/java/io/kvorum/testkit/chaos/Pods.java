@@ -82,7 +82,7 @@ final class Pods {
     if (ends.stream().map(CompletableFuture::join).toList().contains(false)
         && grace.equals(GRACE)) {
       throw new AssertionError(
-          "not all of " + ids + " have closed within " + GRACE + " of SIGTERM");
+          "some of the replicas " + ids + " did not shut down within " + GRACE + " of SIGTERM");
     }
     ids.forEach(hosts::withdraw);
   }

@@ -87,7 +87,7 @@ final class Restores {
       checkMarks(passes, report);
       String what = passes + ", but their restore";
       if (restore(what, MvccStore.LATEST) != newest) {
-        throw new AssertionError(what + " ends before commit " + newest);
+        throw new AssertionError("data is missing: " + what + " ends before commit " + newest);
       }
     }
   }

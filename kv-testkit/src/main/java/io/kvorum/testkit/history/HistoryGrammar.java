@@ -191,7 +191,8 @@ final class HistoryGrammar {
   private static String after(String word, char separator) {
     int at = word.indexOf(separator);
     if (at < 0) {
-      throw new IllegalArgumentException("'" + separator + "' is missing in " + word);
+      throw new IllegalArgumentException(
+          "cannot parse the history: '" + separator + "' is missing in " + word);
     }
     return word.substring(at + 1);
   }

@@ -34,7 +34,9 @@ final class EventLog {
     }
     if (events.isEmpty() || events.get(0).kind() != Event.Kind.ROOT) {
       throw new IOException(
-          "the child process was not recorded: " + log + " names no root directory");
+          "the child process was not recorded: the event log "
+              + log
+              + " does not declare a root directory");
     }
     return events;
   }

@@ -47,7 +47,8 @@ final class History {
   private void add(int at, Event event) throws IOException {
     switch (event.kind()) {
       case ROOT ->
-          throw new IOException("the event log declares a second root directory at event " + at);
+          throw new IOException(
+              "the event log is invalid: it declares a second root directory at event " + at);
       case CREATE -> create(at, event, false);
       case MKDIR -> create(at, event, true);
       case WRITE -> known(at, event).write(at, event.offset(), event.first());
@@ -70,7 +71,10 @@ final class History {
     int begin = Math.toIntExact(event.offset());
     Integer flags = flagsOfBegin.remove(begin);
     if (flags == null) {
-      throw new IOException("event " + at + " completes a sync whose start was not recorded");
+      throw new IOException(
+          "the event log is invalid: event "
+              + at
+              + " completes a sync whose start was not recorded");
     }
     Node node = known(at, event);
     String path = pathOfInode.get(event.file());
@@ -99,7 +103,7 @@ final class History {
     int slash = path.lastIndexOf('/');
     Node directory = names.find(slash < 0 ? "" : path.substring(0, slash));
     if (directory == null) {
-      throw new IOException("no directory is known for " + path);
+      throw new IOException("the event log is invalid: no directory is known for " + path);
     }
     return new NameChange.Entry(directory, path.substring(slash + 1), node);
   }
@@ -107,7 +111,8 @@ final class History {
   private Node at(int at, String path) throws IOException {
     Node node = names.find(path);
     if (node == null) {
-      throw new IOException("event " + at + " names an unknown file: " + path);
+      throw new IOException(
+          "the event log is invalid: event " + at + " refers to an unknown file: " + path);
     }
     return node;
   }
@@ -115,7 +120,8 @@ final class History {
   private Node known(int at, Event event) throws IOException {
     Node node = byInode.get(event.file());
     if (node == null) {
-      throw new IOException("event " + at + " is about an unknown file: " + event.kind());
+      throw new IOException(
+          "the event log is invalid: event " + at + " refers to an unknown file: " + event.kind());
     }
     return node;
   }

@@ -48,7 +48,7 @@ final class EqualHashes {
       there.put(answer.getKey(), hash.sha256());
       if (there.values().stream().distinct().count() > 1) {
         throw new IllegalStateException(
-            "the replicas hold different bytes at " + hash.position() + ": " + there);
+            "the replicas hold different bytes at log position " + hash.position() + ": " + there);
       } else if (there.size() == ids.size()) {
         same = Optional.of(hash);
       }

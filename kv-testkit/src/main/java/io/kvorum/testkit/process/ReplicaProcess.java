@@ -75,7 +75,8 @@ public final class ReplicaProcess implements AutoCloseable {
     try {
       return new ReplicaProcess(spec.id(), spec.process().start());
     } catch (IOException e) {
-      throw new ReplicaProcessException("no JVM for " + spec.id() + " could be started: " + e);
+      throw new ReplicaProcessException(
+          "could not start a JVM for replica " + spec.id() + ": " + e);
     }
   }
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A further group takes replicas in and lets them go, as the first group of its nodes does. */
+/** An additional group takes replicas in and lets them go, as the first group of its nodes does. */
 @Timeout(180)
 @Tag("slow")
 @Simulated

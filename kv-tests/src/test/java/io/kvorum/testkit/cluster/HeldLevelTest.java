@@ -71,7 +71,7 @@ final class HeldLevelTest {
     n1.transferLeadership("n1", PATIENCE);
     await().atMost(PATIENCE).until(() -> alone.featureLevel() >= 2 && two.featureLevel() >= 2);
 
-    // Too long for one entry of a further group, so it needs level 3.
+    // Too long for one entry of an additional group, so it needs level 3.
     byte[] value = new byte[1 << 20];
     List<Mutation> staged =
         List.of("a", "b", "c").stream()

@@ -42,7 +42,7 @@ class IdleMirrorsTest {
 
   /**
    * All mirrors share two polls a second for their progress, however many they are. A poll has 50
-   * to 70 bytes; it is longer if it names a further group.
+   * to 70 bytes; it is longer if it names an additional group.
    */
   private static final long SHARED_BYTES_A_SECOND = 2 * 80;
 

@@ -53,8 +53,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The contract through a client and on a further group, and the same numbers from every store. The
- * other tests of this package run the contract on a node's first group and on its sharded store.
+ * The contract through a client and on an additional group, and the same numbers from every store.
+ * The other tests of this package run the contract on a node's first group and on its sharded
+ * store.
  */
 @Timeout(900)
 @Tag("slow")

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * acknowledged, its replicas end in one state and their stores are sound.
  *
  * <p>Once around the table the victim changes with mode and activity. With more effort every victim
- * is hit in every cell. Further groups are recorded until that is so.
+ * is hit in every cell. Additional groups are recorded until that is so.
  */
 @Tag("slow")
 final class GroupCrashTest {

@@ -31,7 +31,7 @@ final class LargeValues implements Workload {
 
   /**
    * Megabytes in each checkpoint would take most of a seed's time. With this slack, callers take
-   * 1,000 bytes of a further group's 2 MiB for a value, and stage longer ones.
+   * 1,000 bytes of an additional group's 2 MiB for a value, and stage longer ones.
    */
   private static final SortedMap<String, Integer> SIZES =
       new TreeMap<>(

@@ -173,7 +173,7 @@ final class Machine {
         });
   }
 
-  /* The node outlives a further group's replica. An operator restarts it once the disk works. */
+  /* The node outlives an additional group's replica, and is restarted once the disk works. */
   private static Optional<Throwable> diskFailureOfAGroup(KvNode node) {
     return node.groups().all().values().stream()
         .flatMap(group -> group.failure().stream())

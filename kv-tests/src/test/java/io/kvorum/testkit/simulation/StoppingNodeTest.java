@@ -49,7 +49,7 @@ final class StoppingNodeTest {
     assertThat(run.hasPassed()).as(run.output()).isTrue();
   }
 
-  /** Its keys are in a further group. */
+  /** Its keys are in an additional group. */
   static Deployment sharded(Kernel kernel, Limits limits) {
     Deployment cluster =
         new Deployment(

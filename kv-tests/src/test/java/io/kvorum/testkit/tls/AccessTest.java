@@ -294,7 +294,7 @@ class AccessTest {
         .atMost(PATIENCE)
         .untilAsserted(() -> assertThat(back.live().toString()).contains("removed"));
 
-    // A node needs no rule to join a further group.
+    // A node needs no rule to join an additional group.
     n4.groups().add("orders", "n4=" + at(4)).kv().put(KEY, KEY);
     assertThat(n1.groups().join("orders").kv().get(KEY)).isEqualTo(KEY);
   }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A further group shares the port of its nodes, and with it their certificates. */
+/** An additional group shares the port of its nodes, and with it their certificates. */
 @Timeout(120)
 @Tag("slow")
 final class GroupsOverTlsTest {

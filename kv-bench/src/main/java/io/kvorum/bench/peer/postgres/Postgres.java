@@ -102,7 +102,9 @@ public final class Postgres implements TargetFactory {
 
     @Override
     public CompletableFuture<?> put(byte[] key, byte[] value) {
-      return CompletableFuture.failedFuture(new UnsupportedOperationException("only tables"));
+      return CompletableFuture.failedFuture(
+          new UnsupportedOperationException(
+              "the PostgreSQL benchmark does not support key-value puts"));
     }
 
     @Override

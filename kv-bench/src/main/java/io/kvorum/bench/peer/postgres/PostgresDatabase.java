@@ -399,7 +399,8 @@ final class PostgresDatabase implements Database, AutoCloseable {
       threads.forEach(ExecutorService::shutdownNow);
       for (ExecutorService thread : threads) {
         if (!thread.awaitTermination(1, TimeUnit.MINUTES)) {
-          throw new IllegalStateException("a delivery did not finish within a minute");
+          throw new IllegalStateException(
+              "a TPC-C delivery transaction did not finish within a minute");
         }
       }
     }

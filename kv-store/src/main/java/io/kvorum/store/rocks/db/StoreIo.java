@@ -50,7 +50,7 @@ public final class StoreIo {
   public static Counts counts() {
     Statistics statistics = shared;
     if (statistics == null) {
-      throw new IllegalStateException("call enable() before the stores are opened");
+      throw new IllegalStateException("StoreIo.enable() must be called before any store is opened");
     }
     return new Counts(
         statistics.getTickerCount(TickerType.WAL_FILE_SYNCED),

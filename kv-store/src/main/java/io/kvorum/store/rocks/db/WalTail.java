@@ -99,8 +99,8 @@ public final class WalTail {
               + log
               + " is damaged at offset "
               + end
-              + ": a record is invalid, and an interrupted write cannot be the cause; move"
-              + " the directory away and restore it from a snapshot or from another replica",
+              + ": a record is invalid, and not merely cut short by a crash; move the"
+              + " directory away and restore it from a snapshot or from another replica",
           null);
     }
     return end;
@@ -113,8 +113,8 @@ public final class WalTail {
       long end = wholeLength(log, channel);
       if (end < size) {
         LOG.warn(
-            "{}: truncating {} bytes after the last complete record at offset {}, because"
-                + " a write was interrupted",
+            "{}: discarding an incomplete record left by an interrupted write ({} bytes"
+                + " at offset {})",
             log,
             size - end,
             end);
