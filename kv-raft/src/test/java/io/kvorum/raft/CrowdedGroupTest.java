@@ -4,6 +4,7 @@ package io.kvorum.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.api.OverloadedException;
@@ -40,7 +41,6 @@ class CrowdedGroupTest {
   private static final int AT_ONCE = 64;
   private static final byte[] A = "a".getBytes(UTF_8);
   private static final byte[] Z = "z".getBytes(UTF_8);
-  private static final long NOBODY = 1;
 
   @TempDir Path dir;
 
@@ -51,10 +51,10 @@ class CrowdedGroupTest {
   void start() {
     node = KvNode.open(dir);
     String members = node.id() + "=" + node.members().values().iterator().next().address();
-    for (String group : List.of("a", "z")) {
+    for (String group : List.of("a", "away", "z")) {
       var unused = node.groups().add(group, members).awaitLeader(BOUND);
     }
-    node.groups().route(Routes.all("a").from(Z, "z"));
+    node.groups().route(Routes.all("a").from("m".getBytes(UTF_8), "away").from(Z, "z"));
     crowded = node.groups().get("a").replica();
   }
 
@@ -71,12 +71,17 @@ class CrowdedGroupTest {
 
   @Test
   void whileManyWaitForAGroupThatIsAway() {
+    // It must be in the routes: the transactions of an unknown group are settled after 2 s.
+    Replica away = node.groups().get("away").replica();
+    long number = away.server().group().getMostSignificantBits();
+    away.close();
     fill(
         id ->
-            carryOut(new Request.Prepare(id, write(id), 60_000, List.of(NOBODY)))
+            carryOut(new Request.Prepare(id, write(id), 60_000, List.of(number)))
                 .thenCompose(prepared -> carryOut(new Request.Commit(id))),
         Outcome.Committed.class);
-    assertOverloaded();
+
+    await().during(Duration.ofSeconds(4)).atMost(BOUND).untilAsserted(this::assertOverloaded);
   }
 
   private interface Step {
