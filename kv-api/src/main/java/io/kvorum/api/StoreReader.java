@@ -77,6 +77,13 @@ public interface StoreReader {
     return false;
   }
 
+  /**
+   * Throws {@link UnavailableException} if this reader has a deadline, and it has passed.
+   *
+   * @hidden
+   */
+  default void checkDeadline() {}
+
   @Nullable LargeReference largeAt(byte[] key, long ts);
 
   List<KeyValue> scanAt(KeyRange range, int limit, long ts);

@@ -31,16 +31,8 @@ public final class CommitsInFlight {
     }
   }
 
-  /** A commit in flight that writes one of the keys; null if none is known. */
-  public @Nullable CompletableFuture<Commit> writerOf(Collection<byte[]> keys) {
-    if (!writers.isEmpty()) {
-      for (byte[] key : keys) {
-        CompletableFuture<Commit> writer = writers.get(ByteBuffer.wrap(key));
-        if (writer != null) {
-          return writer;
-        }
-      }
-    }
-    return null;
+  /** The commit in flight that writes a key; null if none is known. */
+  public @Nullable CompletableFuture<Commit> writerOf(byte[] key) {
+    return writers.isEmpty() ? null : writers.get(ByteBuffer.wrap(key));
   }
 }

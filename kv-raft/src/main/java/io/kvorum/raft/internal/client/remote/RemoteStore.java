@@ -78,6 +78,13 @@ final class RemoteStore implements StoreReader {
   }
 
   @Override
+  public void checkDeadline() {
+    if (ofQuestion.get().hasPassed()) {
+      throw new UnavailableException("cannot read: the deadline of the call has passed", null);
+    }
+  }
+
+  @Override
   public boolean isRemote() {
     return true;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.txn;
 
+import io.kvorum.api.ConflictKind;
 import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
@@ -47,7 +48,8 @@ final class ConflictRetries {
   }
 
   /** Counts a run that is repeated at once, see {@link EarlyConflicts}. */
-  void lostEarly() {
+  void lostEarly(byte[] key) {
+    conflict = new WriteConflictException(ConflictKind.READ, key.clone());
     counts.conflict();
     counts.retry();
   }

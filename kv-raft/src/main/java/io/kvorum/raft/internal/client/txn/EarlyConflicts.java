@@ -5,6 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -33,26 +34,32 @@ final class EarlyConflicts {
   /**
    * Waits for a commit in flight that writes a key which the run has read.
    *
-   * @return completes with whether that commit has defeated the run; null if there is no wait
+   * @return completes with that key if the commit has defeated the run; null if there is no wait
    */
-  @Nullable CompletableFuture<Boolean> await(Map<GroupWrites, OpenTransaction> parts) {
+  @Nullable CompletableFuture<Optional<byte[]>> await(Map<GroupWrites, OpenTransaction> parts) {
     long millis = Math.min(MAX_MILLIS, deadline.remainingMillis() / TIME_SHARE);
     if (waits == MAX_WAITS) {
       return null;
     }
     for (Map.Entry<GroupWrites, OpenTransaction> part : parts.entrySet()) {
       OpenTransaction run = part.getValue();
-      CompletableFuture<Commit> rival = part.getKey().inFlight().writerOf(run.readKeys());
-      if (rival != null && run.millisOpen() < millis) {
-        waits++;
-        long readTs = run.snapshotTs();
-        return deadline
-            .ticker()
-            .completeOnTimeout(
-                rival.handle((commit, error) -> error == null && commit.timestamp() > readTs),
-                false,
-                millis,
-                TimeUnit.MILLISECONDS);
+      for (byte[] key : run.readKeys()) {
+        CompletableFuture<Commit> rival = part.getKey().inFlight().writerOf(key);
+        if (rival != null && run.millisOpen() < millis) {
+          waits++;
+          long readTs = run.snapshotTs();
+          return deadline
+              .ticker()
+              .completeOnTimeout(
+                  rival.handle(
+                      (commit, error) ->
+                          error == null && commit.timestamp() > readTs
+                              ? Optional.of(key)
+                              : Optional.empty()),
+                  Optional.empty(),
+                  millis,
+                  TimeUnit.MILLISECONDS);
+        }
       }
     }
     return null;

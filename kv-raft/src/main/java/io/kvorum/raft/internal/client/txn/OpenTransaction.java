@@ -584,7 +584,7 @@ public final class OpenTransaction extends TransactionAttempt {
       throw new InvalidArgumentException(
           "a transaction can read and write at most "
               + InterpreterLimits.TRANSACTION_KEYS
-              + " individual keys; split it, or scan ranges");
+              + " keys individually; split it, or scan ranges");
     }
     if (bytes + moreBytes > InterpreterLimits.TRANSACTION_BYTES) {
       throw new InvalidArgumentException(

@@ -93,11 +93,13 @@ final class SnapshotCache {
   }
 
   private Optional<StoredEntry> find(byte[] key) {
+    store.checkDeadline();
     Optional<StoredEntry> found = known.get(ByteBuffer.wrap(key));
     return found != null ? found : keep(key, store.entriesAt(List.of(key), readTs));
   }
 
   private void fetch(Collection<byte[]> keys, Consumer<StoredEntry> found) {
+    store.checkDeadline();
     List<byte[]> missing = new ArrayList<>();
     for (byte[] key : keys) {
       Optional<StoredEntry> cached = known.get(ByteBuffer.wrap(key));

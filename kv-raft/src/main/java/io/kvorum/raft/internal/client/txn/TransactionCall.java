@@ -17,6 +17,7 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.UserCode;
 import io.kvorum.raft.internal.runtime.Waiting;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -182,19 +183,19 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
     if (contended != null) {
       return runInTurn(contended, transaction);
     }
-    CompletableFuture<Boolean> isLost =
+    CompletableFuture<Optional<byte[]>> lostOn =
         committer.reserves() || turns.key() != null
             ? null
             : early.await(backend.parts(transaction));
-    if (isLost == null) {
+    if (lostOn == null) {
       return commit(run, OpenTransaction::request);
     }
-    return isLost.thenCompose(
-        lost -> {
-          if (!lost) {
+    return lostOn.thenCompose(
+        key -> {
+          if (key.isEmpty()) {
             return proceed(() -> run);
           }
-          retries.lostEarly();
+          retries.lostEarly(key.get());
           return runAt(backend.beginFirst(deadline));
         });
   }
