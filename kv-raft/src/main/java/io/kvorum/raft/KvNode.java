@@ -588,7 +588,8 @@ public final class KvNode implements AutoCloseable {
      * a {@link #group} start, and stay unready.
      */
     default Builder founding(boolean allowed) {
-      throw new UnsupportedOperationException("this builder does not support disabling founding");
+      throw new UnsupportedOperationException(
+          "this builder does not support turning off the founding of a new cluster");
     }
 
     /**

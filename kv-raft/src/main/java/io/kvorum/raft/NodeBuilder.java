@@ -579,8 +579,9 @@ final class NodeBuilder
       throw new InvalidArgumentException(
           "the seeds have the ports "
               + ports
-              + ", so this replica needs an address of its own: set address(\"host:port\") to one of"
-              + " the seeds, and on a shared host also peer(id). "
+              + ", so this replica cannot infer its port and needs an address of its own: set"
+              + " address(\"host:port\") to one of the seeds. If replicas share a host, also"
+              + " set peer(id). "
               + USUAL_WAY);
     }
     return MemberNames.ownHost(nameTimeout(), scheduler) + ":" + ports.get(0);
@@ -641,7 +642,7 @@ final class NodeBuilder
     MemberNames.warnOfLoopback(self, address);
     if (!address.isLoopbackAddress() && transport.takesPlainText() && !insecureTransport) {
       throw new InvalidArgumentException(
-          "address "
+          "cannot start: address "
               + self.address()
               + " is not loopback, and replicas neither encrypt nor authenticate their messages"
               + (transport.tls() == null ? "" : " while TLS is optional")

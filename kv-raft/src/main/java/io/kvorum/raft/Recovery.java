@@ -316,9 +316,10 @@ public final class Recovery implements AutoCloseable {
   public void begin(String cluster, String address) {
     if (group != null) {
       throw new InvalidArgumentException(
-          "additional group "
+          "cannot recover additional group "
               + group
-              + " is recovered within its existing cluster: call begin() without arguments");
+              + " into a new cluster; call begin() without arguments to recover it within its"
+              + " existing cluster");
     }
     Member unused = Member.of(replica(), address);
     if (cluster.isBlank() || cluster.equals(cluster())) {
@@ -360,7 +361,8 @@ public final class Recovery implements AutoCloseable {
   public void begin() {
     if (group == null) {
       throw new InvalidArgumentException(
-          "recovering the first group creates a new cluster: call begin(cluster, address)");
+          "a cluster name and an address are required, because recovering the first group"
+              + " creates a new cluster: call begin(cluster, address)");
     }
     String cluster = GroupSettings.clusterOf(cluster(), group);
     try {

@@ -88,7 +88,8 @@ public final class TlsOptions {
         return kind.cast(manager);
       }
     }
-    throw new InvalidArgumentException("none of the managers is an " + kind.getSimpleName());
+    throw new InvalidArgumentException(
+        "cannot set up TLS: none of the managers is an " + kind.getSimpleName());
   }
 
   /**

@@ -24,7 +24,7 @@ record Assignment(UUID history, long newestTs) {
       return file(folder).read(Assignment::decode);
     } catch (StoreCorruptException e) {
       throw new StoreCorruptException(
-          e.getMessage() + "; delete it, and repeat kv backups assign", e);
+          e.getMessage() + "; delete that file, and run 'kv backups assign' again", e);
     }
   }
 

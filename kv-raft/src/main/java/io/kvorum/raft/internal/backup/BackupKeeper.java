@@ -290,7 +290,7 @@ public final class BackupKeeper extends ClusterBackup {
               one::close);
     }
     LOG.info(
-        "{}: is now the keeper for the backups of {} in {}",
+        "{}: this node is now the keeper, which writes the backups of {} to {}",
         node,
         isOfAll ? "all groups" : "the store",
         folder);
@@ -312,8 +312,8 @@ public final class BackupKeeper extends ClusterBackup {
         return; // a node that joins has no history yet
       }
       throw new IOException(
-          "the newest commits in the folder belong to another cluster, or predate a"
-              + " restore or recovery");
+          "the backup folder does not match this cluster: its newest commits belong to"
+              + " another cluster, or predate a restore or recovery");
     }
     long kept = isOfAll ? RestorePoints.newestTimestamp(folder) : newest.end().timestamp();
     if (!isOfAll) {
@@ -372,7 +372,8 @@ public final class BackupKeeper extends ClusterBackup {
       LOG.debug("{}: pruning of {} is postponed until the running backup finishes", node, folder);
     } catch (IOException | RuntimeException e) {
       if (isKeeper()) {
-        LOG.warn("{}: could not prune {}: {}", node, folder, DiskError.reason(e));
+        LOG.warn(
+            "{}: could not prune the old backups in {}: {}", node, folder, DiskError.reason(e));
         pruningProblem = known(e);
       }
     }
@@ -409,7 +410,8 @@ public final class BackupKeeper extends ClusterBackup {
     boolean unused = worker.awaitEnd(isKeeper() ? CLOSE_SECONDS : 1, TimeUnit.SECONDS);
     if (!hasPruningEnded(CLOSE_SECONDS)) {
       LOG.warn(
-          "{}: closing while {} is still being pruned; the remaining backups are not affected",
+          "{}: the node is closing before it has finished pruning the old backups in {};"
+              + " the remaining backups are not affected",
           node,
           folder);
     }

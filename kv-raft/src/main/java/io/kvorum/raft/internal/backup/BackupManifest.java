@@ -78,10 +78,19 @@ public record BackupManifest(
           values(text, "commit")
               .map(Long::parseLong)
               .findFirst()
-              .orElseThrow(() -> new IOException(FILE + " does not name the last commit"));
+              .orElseThrow(
+                  () ->
+                      new IOException(
+                          "the last commit timestamp is missing from the backup's "
+                              + FILE
+                              + " file"));
       LogPosition position =
           CheckpointExport.position(backup)
-              .orElseThrow(() -> new IOException("its name is not checkpoint-TERM_INDEX"));
+              .orElseThrow(
+                  () ->
+                      new IOException(
+                          "the backup directory is invalid: its name is not of the form"
+                              + " checkpoint-TERM_INDEX"));
       return new BackupManifest(
           new Backup(backup, new Commit(timestamp, position)),
           values(text, "history")
@@ -157,7 +166,8 @@ public record BackupManifest(
           if (!HexFormat.of().formatHex(sha256.digest()).equals(listed.sha256())) {
             throw damaged(
                 backup,
-                new IOException(file + " is damaged: its SHA-256 is not that of the manifest"));
+                new IOException(
+                    file + " is damaged: its SHA-256 does not match the backup's manifest"));
           }
         }
         stage.advance(listed.bytes());
@@ -358,7 +368,12 @@ public record BackupManifest(
             .toList();
     if (files.size() < blobs.orElseThrow()) {
       throw new IOException(
-          directory + " has only " + files.size() + " of " + blobs.getAsInt() + " blobs");
+          directory
+              + " has only "
+              + files.size()
+              + " of the "
+              + blobs.getAsInt()
+              + " blobs that the backup needs");
     }
     return files;
   }

@@ -114,7 +114,7 @@ public final class BackupSource implements LogSource {
       throw new InvalidArgumentException(
           "the store is sharded (the first group has routes), so a backup of that group"
               + " alone would be incomplete; back up all groups into a new folder, with"
-              + " groups().backup, groups().keepBackups or kv backup --sharded");
+              + " groups().backup, groups().keepBackups or 'kv backup --sharded'");
     }
   }
 
@@ -214,7 +214,8 @@ public final class BackupSource implements LogSource {
   public CheckpointExport.Source newest() {
     HeldCheckpoint held = stateMachine.holdCheckpoint(HOLDER);
     if (held == null) {
-      throw new UnavailableException("the replica has no checkpoint yet", null);
+      throw new UnavailableException(
+          "cannot take a backup: the replica has no checkpoint yet", null);
     }
     return source(held, readers.begin());
   }
@@ -275,7 +276,7 @@ public final class BackupSource implements LogSource {
     try (BlobReaders.Reader reader = readers.begin()) {
       BackupStream.write(store, this::open, out);
     } catch (IOException e) {
-      throw new UncheckedIOException("writing a backup", e);
+      throw new UncheckedIOException("could not write the backup", e);
     }
   }
 

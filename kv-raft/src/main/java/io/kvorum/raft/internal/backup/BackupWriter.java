@@ -160,8 +160,8 @@ final class BackupWriter implements CheckpointExport.Note {
       copy.verifyTables(cancel);
     } catch (StoreCorruptException e) {
       throw new StoreCorruptException(
-          "no backup was written, because a table file of the replica is damaged; take"
-              + " one from another replica. The copied file "
+          "no backup was written, because a table file of the replica is damaged; back up"
+              + " another replica instead. Details: "
               + e.getMessage(),
           e);
     }
@@ -177,15 +177,17 @@ final class BackupWriter implements CheckpointExport.Note {
       BackupManifest note = BackupManifest.read(existing);
       if (note.timestamp() != timestamp) {
         throw new IOException(
-            existing
-                + " is a backup of another group, so it is not overwritten; choose another"
-                + " folder");
+            "cannot write the backup: "
+                + existing
+                + " is a backup of another group and is not overwritten; choose another folder");
       }
       note.verify();
       return Optional.of(note);
     } catch (StoreCorruptException e) {
       LOG.warn(
-          "replacing a damaged backup with a new backup of the same state: {}", e.getMessage());
+          "an existing backup is damaged and is being replaced with a new backup of the"
+              + " same data: {}",
+          e.getMessage());
       return Optional.empty();
     }
   }

@@ -246,7 +246,7 @@ final class FolderOwner {
             + " "
             + found
             + "; choose another folder for these backups. To give the folder to this cluster"
-            + " instead, stop the other one and run: kv backups assign "
+            + " instead, stop the other cluster and run: kv backups assign "
             + folder
             + " "
             + writer.id());

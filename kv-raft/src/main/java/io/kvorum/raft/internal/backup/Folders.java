@@ -58,7 +58,10 @@ public final class Folders {
       for (Path group : groups(folder)) {
         RestorePlan plan = new RestorePlan(group);
         plan.backups().forEach(note -> backups.add(note.backup()));
-        plan.damaged().values().forEach(why -> LOG.warn("skipped while listing backups: {}", why));
+        plan.damaged()
+            .values()
+            .forEach(
+                why -> LOG.warn("a damaged backup was left out of the list of backups: {}", why));
       }
       return backups;
     } catch (IOException e) {

@@ -299,7 +299,9 @@ public final class GroupsArchiver extends GroupsBackup {
       if (applied.timestamp() >= ts) {
         return applied.position();
       } else if (deadline.hasPassed()) {
-        throw new UnavailableException("a replica did not reach the restore point in time", null);
+        throw new UnavailableException(
+            "cannot record a restore point: a replica did not reach the restore point in time",
+            null);
       }
       scheduler.pause(POLL_NANOS, "while backing up the groups");
     }
@@ -322,8 +324,8 @@ public final class GroupsArchiver extends GroupsBackup {
       }
     }
     throw new UnavailableException(
-        "cannot record a restore point: on every attempt, a group's archived log had a"
-            + " gap at that time",
+        "cannot record a restore point: every time that was tried falls into a gap in the"
+            + " archived commits of a group",
         null);
   }
 

@@ -246,8 +246,8 @@ public final class LogArchiver extends ContinuousBackup {
       LogReplay.Entry entry = source.entry(current.last().index() + 1);
       if (entry == null || !isKept(entry, current)) {
         LOG.warn(
-            "{}: the log entry after {} (or its large value) was deleted before it could"
-                + " be archived in {}; starting a new full backup",
+            "{}: could not archive the commits after log position {} in {}, because a log"
+                + " entry or large value was already deleted; starting a new full backup",
             replica,
             current.last(),
             folder);
@@ -287,7 +287,7 @@ public final class LogArchiver extends ContinuousBackup {
   private void checkInPlace(ArchiveWriter current) throws IOException {
     if (!current.isInPlace()) {
       reached = LogPosition.NONE;
-      throw new IOException("its files were deleted, truncated or replaced");
+      throw new IOException("files in the backup folder were deleted, truncated or replaced");
     }
   }
 
@@ -310,7 +310,8 @@ public final class LogArchiver extends ContinuousBackup {
           return current;
         }
         LOG.warn(
-            "{}: {} was deleted, but is needed to restore the archived commits",
+            "{}: the backup file {} was deleted; the archived commits that depend on it"
+                + " cannot be restored",
             replica,
             lost.get());
         reached = LogPosition.NONE;
@@ -361,7 +362,10 @@ public final class LogArchiver extends ContinuousBackup {
             plan.runs().stream().filter(isOwn).map(run -> run.end().position()))
         .anyMatch(end -> Positions.isBehind(applied, end))) {
       throw new UnavailableException(
-          "replica " + replica + " has not yet caught up with the commits archived in " + folder,
+          "cannot continue the backup: replica "
+              + replica
+              + " has not yet caught up with the commits archived in "
+              + folder,
           null);
     }
     return beginAnew();

@@ -170,7 +170,10 @@ public record LogFile(Path path, LogPosition begin) {
   /** Only a file without a whole entry may be replaced. */
   void checkEmpty() throws IOException {
     if (Files.exists(path) && !read((file, entry) -> true).last().equals(begin)) {
-      throw new IOException(path + " already contains different commits, so it is not overwritten");
+      throw new IOException(
+          "cannot archive commits: "
+              + path
+              + " already contains different commits and is not overwritten");
     }
   }
 

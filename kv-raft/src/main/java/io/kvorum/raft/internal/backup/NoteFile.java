@@ -65,7 +65,8 @@ record NoteFile(Path path, String head) {
   static String[] words(String line, int count) {
     String[] words = line.split(" ", count);
     if (words.length != count) {
-      throw new IllegalArgumentException("a line has fewer than " + count + " fields");
+      throw new IllegalArgumentException(
+          "malformed file in the backup folder: a line has fewer than " + count + " fields");
     }
     return words;
   }

@@ -230,7 +230,7 @@ final class RestorePoints {
         count > 0 && CommitTimes.time(all.get(count - 1).ts()).equals(CommitTimes.time(upTo));
     if (damage.containsKey(count) && !isExact) {
       throw new StoreCorruptException(
-          damage.get(count) + ". kv check prints the times that can be restored", null);
+          damage.get(count) + ". Run 'kv check' to list the times that can be restored", null);
     } else if (all.isEmpty()) {
       throw new InvalidArgumentException(folder + " contains no restore point yet");
     } else if (count == 0) {

@@ -28,8 +28,9 @@ public final class MapPrefixes {
     String other = nestedWith(prefix);
     if (other != null) {
       LOG.warn(
-          "the maps \"{}\" and \"{}\" overlap: the one with the shorter prefix shows the entries of"
-              + " the other, and its clear() removes them; give each map a prefix of its own",
+          "the maps \"{}\" and \"{}\" overlap: the map with the shorter prefix shows the"
+              + " entries of the other map, and its clear() removes them; give each map a"
+              + " prefix of its own",
           other,
           prefix);
     }

@@ -247,7 +247,8 @@ public final class Reconciler {
         () -> {
           if (!replicas.isClosed() && replicas.additional().containsValue(hosted)) {
             LOG.warn(
-                "{}: group {} was removed on its other members; moving the local replica aside",
+                "{}: the other members have removed group {}; stopping this node's"
+                    + " replica and moving its directory aside",
                 context.id(),
                 hosted.name());
             replicas.setAside(hosted.name());
@@ -264,13 +265,18 @@ public final class Reconciler {
             return;
           } else if (!sharding.isRetired(name) && isOutdated) {
             LOG.warn(
-                "{}: group {} was recovered or restored; moving the outdated local replica aside",
+                "{}: this node's replica of group {} is outdated because the group was"
+                    + " recovered or restored; moving the replica's directory aside",
                 context.id(),
                 name);
             replicas.setAside(name);
           } else if (new DivergenceNote(GroupFolder.of(context.directory(), name).path())
               .exists()) {
-            LOG.warn("{}: moving the diverged local replica of group {} aside", context.id(), name);
+            LOG.warn(
+                "{}: this node's replica of group {} has diverged from the other"
+                    + " replicas; moving its directory aside",
+                context.id(),
+                name);
             replicas.setAside(name);
           } else {
             LOG.info(
@@ -434,9 +440,9 @@ public final class Reconciler {
       throw new GroupExistsException(
           "group "
               + name
-              + " has routes, but none of "
+              + " already has routes, but none of "
               + members
-              + " has its data: start the nodes that host it, or restore a backup");
+              + " has the group's data: start the nodes that host the group, or restore a backup");
     }
     return Optional.empty();
   }
@@ -482,7 +488,9 @@ public final class Reconciler {
               && isPlaced()
               && sharding.knownPlacement().wants(name, context.id())) {
             throw new InvalidArgumentException(
-                "the cluster has placed group " + name + " on this node: drain the node instead");
+                "cannot remove the replica, because the cluster has placed group "
+                    + name
+                    + " on this node: drain the node instead");
           } else if (deleteData) {
             replicas.delete(name);
           } else {
@@ -672,14 +680,15 @@ public final class Reconciler {
                 + node
                 + " could strand the groups "
                 + stranded
-                + ", in which no majority is reachable: start their members first. If all disks"
-                + " of a group are permanently lost, start "
+                + ", which have no majority reachable; start their members first. If a group"
+                + " has permanently lost all its disks, start "
                 + node
-                + ", on an empty directory if need be, and remove it while it runs");
+                + ", on an empty directory if necessary, and remove that node while it is"
+                + " running");
       }
     } else if (!counting.isEmpty()) {
       throw new InvalidArgumentException(
-          "node "
+          "cannot remove the node, because node "
               + node
               + " is a member of the groups "
               + counting.stream().map(ClusterView.Configuration::group).toList()

@@ -51,7 +51,11 @@ public record Audit(String node, String cluster, Ticker ticker) {
 
   /** Says that only this process has the line of an event. */
   public void warnUnreported(AuditEvent event, String why) {
-    LOG.warn("no node confirmed that it logged this audit event ({}): {}", why, line(event));
+    LOG.warn(
+        "an audit event may be missing from the nodes' audit logs, because no node"
+            + " confirmed it ({}). The event: {}",
+        why,
+        line(event));
   }
 
   /**

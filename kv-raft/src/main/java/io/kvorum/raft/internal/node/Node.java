@@ -171,7 +171,7 @@ public final class Node<E extends NodeExtension> {
   private void finishCallbacks() throws InterruptedException {
     if (!context.threads().end(CALLBACK_SECONDS)) {
       LOG.warn(
-          "{}: callbacks of asynchronous calls were still running {} s after closing",
+          "{}: callbacks of asynchronous calls were still running {} s after the node was closed",
           context.id(),
           CALLBACK_SECONDS);
     }

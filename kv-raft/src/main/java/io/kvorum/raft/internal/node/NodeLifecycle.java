@@ -200,7 +200,11 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
         founder.kv().redirect(member.kv());
       }
     } catch (RuntimeException | Error e) {
-      LOG.error("{}: could not join the group of {}", settings.self().id(), call.caller(), e);
+      LOG.error(
+          "{}: could not join the group that replica {} belongs to",
+          settings.self().id(),
+          call.caller(),
+          e);
       boolean unused = founder.lifecycle().fail(e);
       boolean unusedToo = node().lifecycle().fail(e);
       Optional.ofNullable(settings.node().listener()).ifPresent(listener -> listener.failed(e));
@@ -267,8 +271,8 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
                 + settings.dataDir()
                 + " is damaged: "
                 + t.getMessage()
-                + "; move the data directory away and start the replica again: it gets a copy from"
-                + " the other replicas",
+                + "; move the data directory away and start the replica again to fetch a copy"
+                + " of the data from the other replicas",
             failure);
       }
     }
@@ -279,7 +283,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
             + settings.dataDir()
             + " could not be started: "
             + failure.getMessage()
-            + "; fix the cause and start it again. Run kv check to see whether its files are"
+            + "; fix the cause and start it again. Run 'kv check' to see whether its files are"
             + " damaged",
         failure);
   }

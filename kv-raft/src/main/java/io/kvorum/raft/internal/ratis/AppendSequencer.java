@@ -341,7 +341,8 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
       }
       if (TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begin) >= maxWaitMillis) {
         LOG.warn(
-            "pending log appends did not finish within {} ms; the leader will retry",
+            "this follower's pending writes to the Raft log did not finish within {} ms;"
+                + " the leader will send its newer entries again",
             maxWaitMillis);
         // An error would not tell the leader which request failed, and the leader would go on after
         // that request.

@@ -629,7 +629,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
   @Override
   public void run() {
     throw new UnsupportedOperationException(
-        "this log appender does not run in a thread of its own");
+        "internal error: this log appender does not run in a thread of its own");
   }
 
   @Override

@@ -111,7 +111,7 @@ final class CatchUp implements AutoCloseable {
       beginRound();
     }
     if (follower.getLastRpcResponseTime().elapsedTimeMs() > AWAY_MILLIS) {
-      LOG.info("{}: the follower is unreachable again", follower.getName());
+      LOG.info("{}: the follower became unreachable while it was catching up", follower.getName());
       close();
     }
     if (held != null) {
@@ -183,8 +183,8 @@ final class CatchUp implements AutoCloseable {
       return;
     }
     LOG.info(
-        "{}: the follower is so far behind that the log does not reach it; sending the"
-            + " checkpoint at log index {}",
+        "{}: the follower needs log entries that were already purged; sending the"
+            + " checkpoint at log index {} instead",
         follower.getName(),
         newest.snapshot().getIndex());
     problem =

@@ -107,7 +107,7 @@ final class CheckpointCopy implements StreamObserver<InstallSnapshotReplyProto>,
   @Override
   public void onCompleted() {
     end.completeExceptionally(
-        new IllegalStateException("the follower closed the checkpoint stream"));
+        new IllegalStateException("could not send the checkpoint: the follower closed the stream"));
   }
 
   /** Cancels the copy, unless it has ended. */

@@ -172,7 +172,9 @@ public final class Heartbeats implements AutoCloseable {
       ByteString id = append.getServerRequest().getRaftGroupId().getId();
       RatisGroup group = groups.apply(RaftGroupId.valueOf(id).getUuid());
       if (group == null || append.getEntriesCount() > 0 || !guard.test(append, sender)) {
-        throw new IOException("the message is not a heartbeat from a group member");
+        throw new IOException(
+            "rejected a message on the heartbeat connection: it is not a heartbeat from a"
+                + " group member");
       }
       return group.hear(append);
     } catch (IOException | RuntimeException e) {

@@ -36,7 +36,8 @@ final class LogBackends {
         default -> Optional.empty();
       };
     } catch (ReflectiveOperationException | IOException | IllegalArgumentException e) {
-      LOG.warn("could not adjust the log levels of Ratis; set org.apache.ratis to WARN", e);
+      LOG.warn(
+          "could not adjust the log levels of Ratis; set the logger org.apache.ratis to WARN", e);
       return Optional.empty();
     }
   }

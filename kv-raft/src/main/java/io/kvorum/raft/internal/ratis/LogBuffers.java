@@ -96,7 +96,7 @@ final class LogBuffers {
       } else if (borrowed != null && !writer.hasOpenFile()) {
         // Ratis ignores an error while it closes a file, and then checks its own buffer alone.
         throw new IllegalStateException(
-            "a Raft log file was closed before its last entries were written");
+            "internal error: a Raft log file was closed before its last entries were written");
       }
     }
   }

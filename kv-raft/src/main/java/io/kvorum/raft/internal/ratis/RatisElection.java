@@ -274,7 +274,8 @@ final class RatisElection {
       if (e.getCause() instanceof Error error) {
         throw error;
       }
-      throw new IllegalStateException(method.getName() + " has failed", e.getCause());
+      throw new IllegalStateException(
+          "the call of the Ratis method " + method.getName() + " has failed", e.getCause());
     }
   }
 }

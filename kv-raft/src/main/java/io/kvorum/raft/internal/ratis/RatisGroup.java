@@ -344,7 +344,9 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
         || !addresses(now.getCurrentPeers(RaftPeerRole.LISTENER)).equals(from.learners())) {
       return CompletableFuture.failedFuture(
           new IOException(
-              "the members were changed concurrently and are now " + configuration().voters()));
+              "cannot change the membership: the members were changed concurrently and"
+                  + " are now "
+                  + configuration().voters()));
     }
     SetConfigurationRequest.Arguments arguments =
         SetConfigurationRequest.Arguments.newBuilder()

@@ -329,7 +329,9 @@ final class RatisInternals {
   private static void missed(String consequence, Exception cause) {
     if (MISSED.add(consequence)) {
       LOG.warn(
-          "Kvorum cannot adjust Ratis, so {}. On JDK 26 and later, pass --enable-final-field-mutation=ALL-UNNAMED",
+          "Kvorum could not tune the internals of Ratis, its Raft library. As a result,"
+              + " {}. On JDK 26 and later, start the JVM with"
+              + " --enable-final-field-mutation=ALL-UNNAMED",
           consequence,
           cause);
     }

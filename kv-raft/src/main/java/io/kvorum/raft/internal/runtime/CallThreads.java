@@ -183,8 +183,9 @@ public final class CallThreads implements UserCode {
                     new UnavailableException(
                         "all "
                             + users.getPoolSize()
-                            + " threads for callbacks of asynchronous calls are busy with slow"
-                            + " or blocking callbacks; run such callbacks on your own executor",
+                            + " threads for callbacks of asynchronous calls are busy, because"
+                            + " some callbacks are slow or blocked; run such callbacks on your"
+                            + " own executor",
                         null)));
     try {
       users.execute(

@@ -173,7 +173,7 @@ public final class Watchdog implements AutoCloseable {
   private void stop(Subject subject, Throwable cause) {
     if (reason == null) {
       reason = new StoreFailedException(explain(cause), cause);
-      LOG.error("{}: the node is stopping permanently", node, reason);
+      LOG.error("{}: the node is stopping permanently because of a fatal error", node, reason);
     }
     subject.stop(reason);
   }

@@ -78,7 +78,9 @@ public final class GroupOutcomes {
     Throwable cause = CompletionCause.of(error);
     return cause instanceof OutcomeUnknownException
         ? new UnavailableException(
-            "no answer about the write's outcome before the deadline; try again", cause)
+            "could not determine the write's outcome: no answer arrived before the"
+                + " deadline; try again",
+            cause)
         : cause;
   }
 }

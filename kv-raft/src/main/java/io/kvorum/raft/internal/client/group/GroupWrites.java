@@ -296,7 +296,8 @@ public final class GroupWrites {
               if (reply.outcomes().get(0) instanceof Outcome.Leased leased) {
                 return leased.reply();
               }
-              throw new KvException("a lease was refused: " + reply.outcomes().get(0));
+              throw new KvException(
+                  "the group refused a lease operation: " + reply.outcomes().get(0));
             });
   }
 

@@ -68,7 +68,10 @@ public record LargeReads(StoreReader store, BlobSource blobs, BlobReaders reader
       throw new ReadTimestampCompactedException(ts, oldest);
     }
     throw new StoreCorruptException(
-        "a version at timestamp " + ts + " refers to a large value that is missing", null);
+        "stored data is damaged: a version at timestamp "
+            + ts
+            + " refers to a large value that is missing",
+        null);
   }
 
   /** The bytes of a value that are in the store itself; null if they are not there any more. */

@@ -115,7 +115,7 @@ public final class Relocation {
     @Override
     public Request whole(byte[] value) {
       throw new IllegalStateException(
-          "a value that fits in one log entry cannot be moved to blob files");
+          "internal error: tried to move a value to blob files although it fits in one log entry");
     }
 
     @Override

@@ -120,7 +120,8 @@ final class StagedWrite {
   private CompletableFuture<ByteString> send(long name, int offset) {
     if (hasFailed) {
       return CompletableFuture.failedFuture(
-          new UnavailableException("the caller is no longer waiting for the write", null));
+          new UnavailableException(
+              "the write was abandoned because the caller is no longer waiting for it", null));
     } else if (offset == request.size()) {
       return CompletableFuture.completedFuture(
           Commands.request(new Request.Staged(name, offset, ofMove)));
@@ -151,13 +152,13 @@ final class StagedWrite {
           "the group did not answer in time; nothing was written", cause);
     } else if (cause instanceof UpgradeIncompleteException old) {
       return new UpgradeIncompleteException(
-          "below feature level "
+          "the write is too large: below feature level "
               + Request.STAGED_LEVEL
               + " this group takes values of "
               + limits.entryValueBytes()
               + " bytes and writes of "
               + limits.commandBytes()
-              + " bytes at most, and "
+              + " bytes at most; "
               + old.getMessage(),
           old.members());
     }

@@ -21,8 +21,8 @@ public final class StartTooOldException extends KvException {
   /** The exception for the caller when no run came in time. */
   public UnavailableException forCaller() {
     return new UnavailableException(
-        "on every attempt, the transaction's snapshot was too old by the time it"
-            + " committed; shorten the transaction",
+        "the transaction could not commit because its snapshot became too old on every"
+            + " attempt; shorten the transaction",
         this);
   }
 }

@@ -122,13 +122,13 @@ final class StoredValue extends LargeValue {
 
   static IOException closedException(@Nullable Throwable cause) {
     return new IOException(
-        "the value's stream is closed, or its replica was closed or reloaded from another"
-            + " replica; open it again",
+        "cannot read the value: the stream is closed, or the replica was closed or"
+            + " reloaded; to read the value, open it again",
         cause);
   }
 
   private static StoreCorruptException corrupt(String what) {
-    return new StoreCorruptException("a large value " + what, null);
+    return new StoreCorruptException("stored data is damaged: a large value " + what, null);
   }
 
   @Override

@@ -42,8 +42,8 @@ public final class WriteResults {
       throw new StartTooOldException(old.oldest());
     } else if (outcome instanceof Outcome.Fenced) {
       throw new UnavailableException(
-          "the write was not applied and never will be: its outcome was queried before it"
-              + " arrived, which cancelled it",
+          "the write was not applied and never will be: a query for its outcome reached"
+              + " the group first and cancelled the write",
           null);
     }
     if (outcome instanceof Outcome.UploadUnknown) {
@@ -53,7 +53,8 @@ public final class WriteResults {
     }
     if (outcome instanceof Outcome.UploadsOpen open) {
       throw new OverloadedException(
-          open.count()
+          "cannot start the upload: "
+              + open.count()
               + " streams are being written in this group, which is the limit; try again later",
           RETRY_AFTER);
     }

@@ -44,7 +44,8 @@ public enum CallEffect {
     return this == READS || cause instanceof NeverSentException
         ? new UnavailableException(why, cause)
         : new OutcomeUnknownException(
-            "the outcome is unknown, the change may have taken effect: " + why, cause);
+            "the outcome is unknown, so the change may or may not have taken effect: " + why,
+            cause);
   }
 
   /* The address tells the operator which of the nodes has refused. */

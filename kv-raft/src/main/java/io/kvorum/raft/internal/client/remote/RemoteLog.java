@@ -92,7 +92,10 @@ final class RemoteLog implements LogSource, Archivable {
     Lineage now = Lineage.decode(response.getContent().toByteArray());
     known = now;
     if (before != null && !before.histories().isEmpty() && !before.equals(now)) {
-      throw new UnavailableException("the group has been recovered or restored", null);
+      throw new UnavailableException(
+          "cannot continue the backup: the group has been recovered or restored since the"
+              + " backup began",
+          null);
     }
     return now;
   }
@@ -144,7 +147,8 @@ final class RemoteLog implements LogSource, Archivable {
       Lineage unused = sameHistory(response);
       if (response.getPosition().getSecond() < index) {
         throw new UnavailableException(
-            "the replica has not caught up with the archived commits", null);
+            "cannot continue the backup: the replica has not caught up with the archived commits",
+            null);
       }
       page.addAll(response.getLogList());
     }

@@ -60,9 +60,9 @@ public record CurrentTransaction(
       if (body.store == store) {
         throw new IllegalStateException(
             call
-                + " was called on the store inside the body of a transaction, which may run again"
-                + " and would write again; write through the body's Transaction, or after transact"
-                + " has returned");
+                + " was called on the store inside the body of a transaction. This is not"
+                + " allowed, because a retry of the body would repeat the write; write through"
+                + " the body's Transaction, or after transact has returned");
       }
     }
   }

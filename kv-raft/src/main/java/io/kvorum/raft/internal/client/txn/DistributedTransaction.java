@@ -207,8 +207,8 @@ public final class DistributedTransaction extends TransactionAttempt {
       return super.copy(from, to);
     } catch (LargeValueException e) {
       throw new InvalidArgumentException(
-          "a large value is copied only within one group, but the two keys belong to the"
-              + " groups "
+          "cannot copy the value: a large value is copied only within one group, but the"
+              + " two keys belong to the groups "
               + routes.groupOf(from)
               + " and "
               + routes.groupOf(to));

@@ -53,7 +53,8 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
     } catch (ReadTimestampCompactedException e) {
       throw new StartTooOldException(open.readTimestamp() + 1);
     } catch (LargeValueException e) {
-      throw new InvalidArgumentException("an update needs a number, but " + e.getMessage());
+      throw new InvalidArgumentException(
+          "cannot apply the update: the stored value must be a number, but " + e.getMessage());
     }
     return writes.checkExpiries(
         open.withOwnExpiry(), open.readTimestamp(), open.millisOpen(), deadline);

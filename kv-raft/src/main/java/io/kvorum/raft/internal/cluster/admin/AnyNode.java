@@ -49,7 +49,7 @@ record AnyNode(List<String> given, Supplier<Collection<String>> others) {
             () ->
                 new UnavailableException(
                     reasons.isEmpty()
-                        ? "no member is known yet"
+                        ? "cannot send the request: no member of the cluster is known yet"
                         : String.join("; ", reasons.values()),
                     null));
   }

@@ -144,7 +144,7 @@ public record PrefixSizes(
 
   private byte @Nullable [] edge(KeyRange keys, boolean isLast) {
     if (deadline.hasPassed()) {
-      throw new UnavailableException("not all prefixes could be read in time", null);
+      throw new UnavailableException("timed out measuring the sizes of the key prefixes", null);
     }
     try (MvccCursor cursor = store.openCursor(keys, ts, isLast)) {
       return cursor.next() ? cursor.key() : null;

@@ -49,7 +49,10 @@ public final class GroupRestore {
     first.state().lifecycle().check();
     if (!sharding.isRouted(name)) {
       throw new InvalidArgumentException(
-          "group " + name + " has no routes; restore its backup as a new cluster");
+          "group "
+              + name
+              + " has no routes, so it cannot be restored into this sharded store; restore its"
+              + " backup as a new cluster");
     }
     first
         .writes()

@@ -133,7 +133,8 @@ public final class Restore {
       try {
         DurableFiles.deleteTree(directory);
       } catch (IOException e) {
-        throw new StoreFailedException(directory + " was not deleted: " + DiskError.reason(e), e);
+        throw new StoreFailedException(
+            "could not delete " + directory + ": " + DiskError.reason(e), e);
       }
     }
   }
@@ -183,7 +184,7 @@ public final class Restore {
     fillBlobs(store, blobs, folder, base);
     plan.damaged()
         .values()
-        .forEach(damage -> LOG.warn("the restore continued despite this problem: {}", damage));
+        .forEach(damage -> LOG.warn("the restore skipped a damaged backup: {}", damage));
     return walk.end();
   }
 
@@ -219,7 +220,8 @@ public final class Restore {
     List<String> reasons = new ArrayList<>(plan.damaged().values());
     reasons.add(why);
     return new StoreCorruptException(
-        String.join("; ", reasons) + ". kv check prints the times that can be restored", null);
+        String.join("; ", reasons) + ". Run 'kv check' to list the times that can be restored",
+        null);
   }
 
   private static void fillBlobs(
@@ -256,7 +258,8 @@ public final class Restore {
       BackupStream.read(in, store, blobs);
     } catch (SnapshotFormatException e) {
       throw new StoreCorruptException(
-          "the backup " + file + " cannot be restored: " + e.getMessage() + "; use another one", e);
+          "the backup " + file + " cannot be restored: " + e.getMessage() + "; use another backup",
+          e);
     } catch (IOException e) {
       throw new KvException("the backup cannot be read: " + DiskError.reason(e), e);
     }

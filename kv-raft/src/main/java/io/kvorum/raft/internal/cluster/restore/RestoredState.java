@@ -165,10 +165,10 @@ public final class RestoredState implements AutoCloseable {
       }
     }
     throw new InvalidArgumentException(
-        "no group in "
+        "no group backed up in "
             + source
-            + " held all of these keys at that time. Specify the backup folder of all groups;"
-            + " if the keys were being moved, choose an earlier time");
+            + " held all of the requested keys at the requested time. Specify the backup folder"
+            + " of all groups; if the keys were being moved, choose an earlier time");
   }
 
   private static List<Holdings.Part> newestParts(StoreReader store, KeyRange range) {
@@ -191,7 +191,8 @@ public final class RestoredState implements AutoCloseable {
             false,
             Set::of,
             (peer, request) -> {
-              throw new IllegalStateException("there is no other node");
+              throw new IllegalStateException(
+                  "cannot fetch a missing blob from another node while reading a backup");
             });
     return new LargeReads(store, own, blobs.readers(), scheduler).open(key, store.lastCommitTs());
   }

@@ -191,8 +191,8 @@ public final class NodeServices implements NodeExtension {
     ArgumentChecks.notNull(routes, "routes");
     if (routes.groups().contains(Sharding.FIRST) && routes.groups().size() > 1) {
       throw new InvalidArgumentException(
-          "the first group must initially own all keys: call route(Routes.all(FIRST)),"
-              + " and then move keys");
+          "invalid routes: if the first group has a route, it must initially own all"
+              + " keys: call route(Routes.all(FIRST)), and then move keys");
     }
     List<String> additional =
         routes.groups().stream()
@@ -293,8 +293,8 @@ public final class NodeServices implements NodeExtension {
         .orElseThrow(
             () ->
                 new InvalidArgumentException(
-                    "a node can read only the bucket that is configured for its cluster's"
-                        + " backups"));
+                    "cannot read the bucket: a node can read only the bucket that is"
+                        + " configured for its cluster's backups"));
   }
 
   /** The groups as a new backup sees them. */

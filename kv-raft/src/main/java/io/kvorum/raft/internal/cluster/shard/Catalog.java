@@ -164,7 +164,7 @@ final class Catalog {
         .orElseThrow(
             () ->
                 new KvException(
-                    "the routes are missing from the catalog although they were saved"));
+                    "internal error: the routes were saved, but are missing from the catalog"));
   }
 
   /** The catalog of placement, as far as it was applied here. */

@@ -65,7 +65,9 @@ public final class GroupForks {
                 ticker.deadline(timeout));
       } catch (TryLaterException | OutcomeUnknownException e) {
         LOG.info(
-            "the catalog has not yet recorded the recovery of group {}: {}", group, e.getMessage());
+            "could not yet record in the catalog that group {} was recovered or restored: {}",
+            group,
+            e.getMessage());
       }
     }
   }
@@ -122,9 +124,9 @@ public final class GroupForks {
 
   private static InvalidArgumentException otherRanges(String group, String why) {
     return new InvalidArgumentException(
-        "the backup does not hold the ranges that group "
+        "the backup does not hold the key ranges that are now routed to group "
             + group
-            + " has now: "
+            + ": "
             + why
             + "; use a newer backup of this group, or restore the whole store");
   }

@@ -60,8 +60,8 @@ final class LockResolver {
                 found.orElseThrow(
                     () ->
                         new UnavailableException(
-                            "the group that coordinates the transaction is missing from"
-                                + " the routes",
+                            "cannot determine the outcome of a cross-group transaction:"
+                                + " the group that coordinates it is missing from the routes",
                             null)))
         .thenCompose(coordinator -> settle(group, coordinator, id, deadline));
   }

@@ -146,7 +146,8 @@ final class MigrationScheduler {
       }
       if (table.wanted().stream().noneMatch(one -> one.number() == number)) {
         throw new KvException(
-            "this move was superseded by a later move of some of its keys to another group");
+            "the move of the key range did not finish, because a later request moves some"
+                + " of the same keys to another group");
       }
       if (deadline.remainingNanos() <= 2 * POLL_NANOS) { // a pause, and time to poll once more
         throw new UnavailableException(
@@ -171,7 +172,8 @@ final class MigrationScheduler {
               if (next.splits().stream().mapToInt(split -> Integer.BYTES + split.length).sum()
                   > SPLITS_BYTES) {
                 throw new InvalidArgumentException(
-                    "the split keys may total at most "
+                    "cannot split the range: all split keys together would exceed the"
+                        + " limit of "
                         + SPLITS_BYTES
                         + " bytes; split at a shorter key, or merge other ranges");
               }
@@ -207,15 +209,17 @@ final class MigrationScheduler {
   private void join(String group, Deadline deadline) {
     if (group.equals(Sharding.FIRST)) {
       throw new InvalidArgumentException(
-          "the first group is a separate store and is not part of these routes");
+          "cannot move keys to the first group: it is a separate store and is not part of"
+              + " the sharded store");
     }
     try {
       hold(shards.get(group), List.of(), deadline);
     } catch (WriteConflictException e) {
       throw new InvalidArgumentException(
-          "group "
+          "cannot move keys to group "
               + group
-              + " holds data of its own, or did until recently; move the keys to a new group");
+              + ": it holds, or recently held, data of its own outside the sharded store; move"
+              + " the keys to a new group");
     }
   }
 
@@ -424,8 +428,8 @@ final class MigrationScheduler {
     }
     if (RouteFormat.encode(afterwards).length > InterpreterLimits.ROUTES_BYTES - ROOM_BYTES) {
       throw new UnavailableException(
-          "the route catalog is full; try again when earlier moves are older than the"
-              + " retention period",
+          "cannot move more keys: the route catalog is full of records of earlier moves;"
+              + " try again after the retention period",
           null);
     }
   }

@@ -162,8 +162,8 @@ final class RangeMigration {
     } catch (RuntimeException e) {
       why.addSuppressed(e);
       LOG.info(
-          "could not reopen a key range after a failed move; it stays closed until the"
-              + " next attempt: {}",
+          "moving a key range failed, and the range could not be reopened; its keys stay"
+              + " unavailable until the move is retried: {}",
           e.getMessage());
     }
   }
@@ -182,12 +182,15 @@ final class RangeMigration {
         return OptionalLong.of(takenAt());
       }
       throw new UnavailableException(
-          "group " + from.name() + ", which holds some of the keys, has no leader", null);
+          "cannot move the key range: group "
+              + from.name()
+              + ", which holds some of the keys, has no leader",
+          null);
     }
     if (!isClosedAgain()) {
       if (to.leader().isEmpty()) {
         throw new UnavailableException(
-            "group "
+            "cannot move the key range: group "
                 + to.name()
                 + ", which may already have received some of the keys, has no leader",
             null);

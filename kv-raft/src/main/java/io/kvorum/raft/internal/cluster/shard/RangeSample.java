@@ -89,7 +89,7 @@ public record RangeSample(
     long nextPoll = sampleBytes / POLLS;
     while (cursor.next()) {
       if (deadline.hasPassed()) {
-        throw new UnavailableException("not all keys could be read in time", null);
+        throw new UnavailableException("timed out sampling the keys of a range", null);
       }
       byte[] key = cursor.key();
       first = first == null ? key : first;

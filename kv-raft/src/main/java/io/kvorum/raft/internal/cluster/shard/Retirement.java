@@ -66,7 +66,10 @@ final class Retirement {
 
   private InvalidArgumentException withoutRoutes() {
     return new InvalidArgumentException(
-        "group " + group + " has no routes; remove it with groups().remove on its members");
+        "group "
+            + group
+            + " has no routes, so it cannot be retired; call groups().remove on each of its"
+            + " members instead");
   }
 
   private void checkEmpty(RouteTable table) {
@@ -74,12 +77,16 @@ final class Retirement {
       throw withoutRoutes();
     } else if (table.routes().groups().contains(group)) {
       throw new InvalidArgumentException(
-          "group " + group + " still has a range of keys; move all its ranges to other groups");
+          "group "
+              + group
+              + " still has a range of keys, so it cannot be retired; move all its ranges to"
+              + " other groups");
     } else if (table.wanted().stream().anyMatch(wish -> table.nameOf(wish.to()).equals(group))) {
       throw new InvalidArgumentException(
           "keys are moving to group "
               + group
-              + "; to cancel the move, move them back to the group that holds them");
+              + ", so it cannot be retired; to cancel the move, move the keys back to their"
+              + " current group");
     }
   }
 

@@ -294,7 +294,8 @@ public final class Sharding {
     } catch (WriteConflictException e) {
       table = catalog.awaitNewest(deadline).orElseThrow();
       if (!table.first().equals(routes)) {
-        throw new GroupExistsException("other routes are already defined: " + table.first());
+        throw new GroupExistsException(
+            "cannot set the routes: other routes are already defined: " + table.first());
       }
     }
     migrations.holdFirst(table, deadline);
@@ -309,8 +310,8 @@ public final class Sharding {
     long ts = first.readTimestamps().awaitNewest(deadline);
     if (shards.get(FIRST).held().stamp() != 0 && catalog.load().isEmpty()) {
       throw new InvalidArgumentException(
-          "the first group was restored from one group of a sharded store, so it cannot"
-              + " be sharded");
+          "cannot shard this store: the first group was restored from the backup of just"
+              + " one group of a sharded store");
     }
     return ts;
   }

@@ -65,11 +65,15 @@ final class StrayKeys {
                 + shard.name()
                 + " has the key "
                 + shown(stray.get())
-                + " of its own, and "
+                + " of its own, written outside the sharded store, and "
                 + harm);
       }
       if (deadline.hasPassed()) {
-        throw new UnavailableException("group " + shard.name() + " is busy with other moves", null);
+        throw new UnavailableException(
+            "cannot check the keys of group "
+                + shard.name()
+                + " because other key ranges are being moved; try again",
+            null);
       }
       shard.scheduler().pause(PAUSE_NANOS, "while moving keys");
     }

@@ -276,7 +276,9 @@ final class TwoPhaseCommit {
     try {
       Commit commit = WriteResults.commit(reply.position(), outcome);
       return new KvException(
-          "a group committed its part of a transaction before preparing it: " + commit);
+          "internal error: a group committed its part of a transaction before preparing"
+              + " it: "
+              + commit);
     } catch (RuntimeException e) {
       return e;
     }
@@ -348,7 +350,9 @@ final class TwoPhaseCommit {
   private synchronized CompletableFuture<Reply> sendDecision() {
     if (givenUp) {
       return CompletableFuture.failedFuture(
-          new UnavailableException("the caller is no longer waiting for the transaction", null));
+          new UnavailableException(
+              "the transaction was abandoned because the caller is no longer waiting for it",
+              null));
     }
     try {
       Request request =

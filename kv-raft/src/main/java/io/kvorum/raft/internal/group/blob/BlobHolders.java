@@ -54,9 +54,10 @@ public record BlobHolders(Peers peers) {
                 nothing ->
                     end.completeExceptionally(
                         new UnavailableException(
-                            "no majority of "
+                            "the blobs of large values are not yet all stored on a"
+                                + " majority of "
                                 + all
-                                + " has all blobs of large values yet: "
+                                + ": "
                                 + failures,
                             null)));
     return end;

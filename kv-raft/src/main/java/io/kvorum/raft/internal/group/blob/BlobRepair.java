@@ -232,7 +232,8 @@ public final class BlobRepair implements AutoCloseable {
       closedBefore = closed;
       if (!closed.isEmpty()) {
         LOG.info(
-            "unused blobs will not be deleted until {}, which has data on this node, is open",
+            "the cleanup of unused blobs is paused until the groups {} are running on"
+                + " this node, because they may still need some of the blobs",
             closed);
       }
     }

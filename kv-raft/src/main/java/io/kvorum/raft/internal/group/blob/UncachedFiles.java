@@ -49,7 +49,10 @@ final class UncachedFiles {
         writePast(file, content);
         return;
       } catch (IOException | UnsupportedOperationException e) {
-        LOG.info("files in {} are written through the page cache: {}", file.getParent(), e);
+        LOG.info(
+            "direct I/O failed in {}; using ordinary buffered writes instead: {}",
+            file.getParent(),
+            e);
         possible = false;
         content = again; // if the disk is the cause, the error comes again
       }

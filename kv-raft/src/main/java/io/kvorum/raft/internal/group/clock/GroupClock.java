@@ -116,7 +116,10 @@ public final class GroupClock {
     Reading log = logAhead;
     if (log != null && time >= log.slowedAt(now)) {
       logAhead = null;
-      LOG.info("{}: the clocks have caught up with the time of the log", self);
+      LOG.info(
+          "{}: the clocks have caught up with the time of the log; values and locks"
+              + " expire at normal speed again",
+          self);
     } else if (millis - time > TOLERANCE_MILLIS && (log == null || millis > log.slowedAt(now))) {
       logAhead = new Reading(millis, now, 0);
       if (log == null) {
@@ -173,13 +176,15 @@ public final class GroupClock {
     if (isOff && !wasOff) {
       offSince = now;
       LOG.warn(
-          "{}: the clock of this host is {} s {} {}. Until it is corrected, the expiry of"
-              + " values and locks follows {}. Synchronize the clock, for example with NTP",
+          "{}: the clock of this host is {} s {} {}. Synchronize the clock, for example"
+              + " with NTP. Until then, the expiry of values and locks is timed by {}",
           self,
           Math.abs(ahead) / 1_000,
           ahead > 0 ? "ahead of" : "behind",
-          isAlone ? "the time expected from its previous reading" : "those of the other replicas",
-          isAlone ? "this process's monotonic clock, for at most 10 s" : "theirs");
+          isAlone ? "the expected time (the clock has jumped)" : "those of the other replicas",
+          isAlone
+              ? "this process's monotonic clock, for at most 10 s"
+              : "the other replicas' clocks");
     } else if (wasOff && !isOff) {
       LOG.info("{}: the clock of this host is back in sync", self);
     }

@@ -199,7 +199,10 @@ public final class FileMaintenance implements Scrubber.Owner, AutoCloseable {
         })) {
       storeBytes = 0;
       LOG.info(
-          "{}: table files were compacted from {} to {} bytes", name, before, store.fileBytes());
+          "{}: compaction changed the total size of the RocksDB table files from {} to {} bytes",
+          name,
+          before,
+          store.fileBytes());
     }
   }
 

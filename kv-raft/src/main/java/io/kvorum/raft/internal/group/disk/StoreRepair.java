@@ -72,8 +72,8 @@ public record StoreRepair(
     }
     throw new IOException(
         failures.isEmpty()
-            ? "there is no other replica; restore a backup"
-            : "could not get a copy from any other replica: " + failures);
+            ? "there is no other replica to repair the store from; restore a backup"
+            : "could not get a copy of the store from any other replica: " + failures);
   }
 
   /** Deletes the remains of a repair. */
@@ -117,7 +117,9 @@ public record StoreRepair(
         return;
       } else if (deadline.hasPassed()) {
         throw new IOException(
-            "this replica is " + -behind + " log entries behind the copy fetched for the repair");
+            "the repair timed out: this replica is still "
+                + -behind
+                + " log entries behind the copy of the store that it fetched");
       } else {
         ticker.pause(POLL_NANOS, "during a repair");
       }

@@ -35,15 +35,19 @@ public final class LostLeases {
           case REVOKED -> "its release was forced, or its key was overwritten";
         };
     count(loss);
-    LOG.warn("{}: a lease has lost a lock, because {}: {}", replica, reason, plain(details));
+    LOG.warn(
+        "{}: a lock holder in this process has lost its lock because {} ({})",
+        replica,
+        reason,
+        plain(details));
   }
 
   /** This replica leads, and its log has ended a lease. */
   public void expired(String replica, ExpiredLease lease) {
     count(Loss.EXPIRED);
     LOG.warn(
-        "{}: a lease of {} has expired because it was not renewed for {} ms; it owned {}"
-            + " locks, lock requests and registrations",
+        "{}: a lease of {} has expired because it was not renewed for {} ms; its {}"
+            + " locks, lock requests and announcements are released",
         replica,
         plain(lease.owner()),
         lease.timeToLiveMillis(),

@@ -183,7 +183,8 @@ public final class ProgressCheck {
     }
     if (current.overtakings.get() >= OVERTAKINGS) {
       scheduler.fail(
-          new IllegalStateException(name + ": " + current.reason() + " and commits entries"));
+          new IllegalStateException(
+              name + " is stalled: " + current.reason() + " and commits entries"));
     } else if (ticks % PROBE_TICKS == 0 && current.work != Work.LOG) {
       group.probe(current.work);
       if (current.isCertain()) {

@@ -66,7 +66,8 @@ public final class RaftLogTail {
         return false;
       }
       LOG.warn(
-          "{}: dropping {} log files that conflict with a checkpoint; no committed entry is lost",
+          "{}: deleting {} obsolete Raft log files that conflict with a checkpoint; no"
+              + " committed entry is lost",
           directory,
           dead);
       if (dead == segments.size()) {
@@ -156,14 +157,14 @@ public final class RaftLogTail {
     SegmentScan.Verdict verdict = new SegmentScan(bytes, maxEntryBytes).run();
     if (verdict.end() == SegmentScan.End.TOO_LONG) {
       throw new InvalidArgumentException(
-          "the Raft log file "
+          "cannot read the Raft log file "
               + segment.file()
-              + " has an entry at offset "
+              + ": the entry at offset "
               + verdict.offset()
-              + " that is longer than the "
+              + " is longer than the "
               + maxEntryBytes
-              + " bytes allowed by this replica's maxValueBytes; start it with the"
-              + " maxValueBytes it had before, and lower the setting after the next checkpoint");
+              + " bytes allowed by maxValueBytes. Start the replica with the maxValueBytes it"
+              + " had before, and lower the setting after the next checkpoint");
     }
     if (!segment.isOpen()) {
       if (verdict.end() != SegmentScan.End.CLEAN) {
@@ -201,8 +202,8 @@ public final class RaftLogTail {
     }
     if (cut > 0) {
       LOG.warn(
-          "{}: truncated {} bytes at offset {}, after {} valid entries, because the last"
-              + " write was interrupted",
+          "{}: the last write to this Raft log file was interrupted; truncated {} bytes"
+              + " at offset {} and kept the {} valid entries",
           file,
           cut,
           verdict.offset(),
@@ -218,8 +219,8 @@ public final class RaftLogTail {
             + offset
             + ": "
             + what
-            + ". Move this replica's data directory away and start it again: it gets a copy from"
-            + " the other replicas",
+            + ". Move this replica's data directory away and restart the replica; it will fetch"
+            + " a copy of the data from the other replicas",
         null);
   }
 }

@@ -85,8 +85,9 @@ public final class StoredMembers {
     return new StoreCorruptException(
         file
             + " is damaged: it does not list the members of the group; move the data directory"
-            + " away and start the replica again: it gets a copy from the other replicas. If"
-            + " the replica has always been alone, delete only this file",
+            + " away and start the replica again to fetch a copy of the data from the other"
+            + " replicas. If the replica has always been the group's only member, delete only"
+            + " this file",
         cause);
   }
 

@@ -67,7 +67,8 @@ public final class OutageGate {
     return isHeldBack()
         ? CompletableFuture.failedFuture(
             new NotLeaderHereException(
-                "the leader is renewing sessions after an outage; try again"))
+                "the leader is not accepting writes yet because it is still recovering"
+                    + " from an outage; try again"))
         : log.apply(command);
   }
 

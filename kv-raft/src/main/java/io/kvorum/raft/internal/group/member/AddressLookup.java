@@ -87,7 +87,7 @@ public final class AddressLookup implements AutoCloseable {
     String complaint = failure == null ? "" : ApplicationCode.describe(failure);
     String before = warnings.put(member, complaint);
     if (!complaint.isEmpty() && !complaint.equals(before)) {
-      LOG.warn("{}: the address of {} was not found: {}", self, member, complaint);
+      LOG.warn("{}: could not look up the address of {}: {}", self, member, complaint);
     }
   }
 

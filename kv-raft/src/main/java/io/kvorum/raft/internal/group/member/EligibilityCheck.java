@@ -351,9 +351,10 @@ public final class EligibilityCheck implements AutoCloseable {
     return new StoreFailedException(
         "the data directory of replica "
             + self
-            + " is an older copy from when the replica was the only voter: "
+            + " is an older copy and cannot be used: it dates from when the replica was the"
+            + " only voter, and "
             + peer
-            + " has seen a more recent run of this replica. Move the directory away and restart"
+            + " has since seen the replica with newer data. Move the directory away and restart"
             + " the replica",
         null);
   }
@@ -457,15 +458,15 @@ public final class EligibilityCheck implements AutoCloseable {
     }
     additionalGroups.forEach(EligibilityCheck::followNode);
     LOG.warn(
-        "{}: the data directory is an older copy of this replica's data; it votes again"
-            + " only after it has caught up",
+        "{}: the data directory is an older copy of this replica's data; the replica will"
+            + " not vote until it has caught up",
         self);
     if (leads.getAsBoolean()) { // peers that did not know better have elected it
       throw new StoreFailedException(
           "the data directory of replica "
               + self
-              + " is an older copy, which another replica has just detected; restart the"
-              + " replica, and it will catch up before it votes",
+              + " is an older copy of its data, as another replica has just reported; restart"
+              + " the replica, and it will catch up before it votes",
           null);
     }
   }
@@ -549,7 +550,8 @@ public final class EligibilityCheck implements AutoCloseable {
 
   private void learn(Worker worker) {
     LOG.info(
-        "{}: the data directory is new, but the group already exists: catching up before voting",
+        "{}: the data directory is new, but the group already exists; this replica will"
+            + " not vote until it has caught up",
         self);
     while (!worker.isStopping()) {
       try {
@@ -619,21 +621,25 @@ public final class EligibilityCheck implements AutoCloseable {
       silent.forEach((peer, error) -> reasons.put(peer, CompletionCause.reason(error)));
       if (objection.isPresent()) {
         LOG.warn(
-            "{}: no member has data; refusing to found a new cluster: {}", self, objection.get());
+            "{}: no member has data, but this node will not create a new cluster: {}",
+            self,
+            objection.get());
         return;
       } else if (memory.isAfterRemoval()) {
         LOG.warn(
-            "{}: this node deleted its data of the group and is waiting for the other"
-                + " members. The group resumes if enough of them have data, or restarts empty"
-                + " if none has. Members with data: {}; unreachable: {}",
+            "{}: this node deleted its replica of the group earlier, and is now waiting"
+                + " for the other members. If enough members have data, the group will resume;"
+                + " if none has, it will start empty. Members with data: {}; unreachable"
+                + " members: {}",
             self,
             new TreeSet<>(remembering()),
             reasons);
         return;
       }
       LOG.warn(
-          "{}: the data directory is new, so this replica may have lost acknowledged"
-              + " writes; waiting for more members before voting: {}",
+          "{}: the data directory is new. If it replaces an earlier directory, this"
+              + " replica may have lost acknowledged writes, so it will not vote until more"
+              + " members answer. No answer from: {}",
           self,
           reasons);
     }

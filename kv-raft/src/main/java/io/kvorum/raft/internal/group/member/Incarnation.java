@@ -43,7 +43,7 @@ public record Incarnation(long made, long number, long mark) {
   public static Incarnation parse(String text) {
     String[] parts = text.split("/", -1);
     if (parts.length != 3) {
-      throw new IllegalArgumentException("malformed record of a replica's start: " + text);
+      throw new IllegalArgumentException("cannot parse the identifier of a replica's run: " + text);
     }
     return new Incarnation(
         Long.parseLong(parts[0]), Long.parseLong(parts[1]), Long.parseUnsignedLong(parts[2], 16));

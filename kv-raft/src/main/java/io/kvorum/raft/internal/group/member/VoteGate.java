@@ -254,7 +254,8 @@ public final class VoteGate {
           "this replica cannot start an election until it is admitted to the group");
     } else if (request.isPreVote() && eligibility.standsBack()) {
       throw new IOException(
-          "this replica is unfit to lead and is delaying its election in favor of the others");
+          "this replica is not starting an election yet, because it is unfit to lead and"
+              + " another replica may be healthier");
     } else if (!eligibility.isAnsweredBy(peer, Stream::empty)) {
       throw new IOException(
           "replica " + peer + " has not yet completed the handshake with this replica");
@@ -280,7 +281,8 @@ public final class VoteGate {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the election is over");
+      throw new InterruptedIOException(
+          "the vote request was cancelled because the election is over");
     }
     return line.send(request);
   }

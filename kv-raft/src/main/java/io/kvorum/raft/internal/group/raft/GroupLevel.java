@@ -263,7 +263,7 @@ public final class GroupLevel {
     return new UnavailableException(
         "the first group has not confirmed feature level "
             + level
-            + " in time; it may still rise, and the call can be repeated",
+            + " in time; the level may still be raised, and it is safe to repeat the call",
         null);
   }
 

@@ -99,10 +99,16 @@ public final class GroupMembers {
     if (!Collections.disjoint(before.keySet(), to.keySet())
         || !Collections.disjoint(learners.keySet(), from.keySet())) {
       return CompletableFuture.failedFuture(
-          new IOException("the learners were changed concurrently and are now " + before));
+          new IOException(
+              "cannot change the membership: the learners were changed concurrently and"
+                  + " are now "
+                  + before));
     } else if (!now.voters().equals(from)) {
       return CompletableFuture.failedFuture(
-          new IOException("the members were changed concurrently and are now " + now.voters()));
+          new IOException(
+              "cannot change the membership: the members were changed concurrently and"
+                  + " are now "
+                  + now.voters()));
     }
     SortedMap<String, String> added = union(List.of(to, learners));
     added.keySet().removeAll(from.keySet());

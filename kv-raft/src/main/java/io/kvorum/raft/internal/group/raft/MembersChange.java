@@ -88,10 +88,10 @@ public record MembersChange(
   public void replace(String old, String id, String address, Duration timeout) {
     if (old.equals(id)) {
       throw new InvalidArgumentException(
-          "replica "
+          "the old and the new id are both "
               + id
-              + " does not replace itself: just restart it, on an empty directory if its data"
-              + " is lost");
+              + ", but a replica does not replace itself; restart the replica instead, on an"
+              + " empty directory if its data is lost");
     }
     Deadline deadline = ticker.deadline(timeout);
     add(id, address, timeout);

@@ -81,7 +81,8 @@ public record Newcomer(String id, String address) {
         throw new UnavailableException(
             "replica "
                 + id
-                + " has not contacted the leader yet; it expects the members at "
+                + " cannot be added yet because it has not contacted the leader; it is looking"
+                + " for the members at "
                 + reply.addresses(),
             null);
       }

@@ -33,7 +33,8 @@ public final class ForkCheck {
         throw new ReadTimestampCompactedException(
             "timestamp "
                 + ts
-                + " is of another history: the group was founded later, at timestamp "
+                + " is of another history and cannot be read: this group was founded later, at"
+                + " timestamp "
                 + history.foundedTs(),
             history.foundedTs());
       }
@@ -52,7 +53,8 @@ public final class ForkCheck {
         throw new ReadTimestampCompactedException(
             "timestamp "
                 + ts
-                + " is of another history: the store was restored or recovered to timestamp "
+                + " is of another history and cannot be read: the store was restored or"
+                + " recovered to timestamp "
                 + history.parentTs()
                 + " and continues from "
                 + history.beginTs(),

@@ -186,7 +186,9 @@ final class EventReader implements CommitReader {
     byte[] value = store.getAt(key, commitTs);
     if (value == null) {
       throw new StoreCorruptException(
-          "a commit record refers to a missing value at timestamp " + commitTs, null);
+          "stored data is damaged: a commit record refers to a missing value at timestamp "
+              + commitTs,
+          null);
     }
     return value;
   }

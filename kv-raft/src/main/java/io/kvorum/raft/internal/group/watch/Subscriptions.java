@@ -105,7 +105,8 @@ public class Subscriptions {
     if (count.incrementAndGet() > MOST) {
       subscription.end(
           new OverloadedException(
-              MOST
+              "cannot open another watch: "
+                  + MOST
                   + " watches are open on this replica, which is the limit; cancel one, or use"
                   + " another replica",
               Duration.ofSeconds(1)));

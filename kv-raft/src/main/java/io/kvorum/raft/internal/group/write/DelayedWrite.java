@@ -63,7 +63,9 @@ final class DelayedWrite implements PendingWrite {
     if (submitted != null) {
       return submitted.giveUp(why, cause);
     }
-    KvException end = new UnavailableException(why + "; the write was not proposed", cause);
+    KvException end =
+        new UnavailableException(
+            why + "; the write was not proposed to the group, so nothing was written", cause);
     reply.completeExceptionally(end);
     return end;
   }

@@ -122,7 +122,8 @@ public final class DiskReserve {
     low = found < reserveBytes;
     if (low && !wasLow) {
       LOG.warn(
-          "{}: {} bytes are left on the disk, {} are kept in reserve: writes are refused",
+          "{}: the disk is almost full, so writes are refused: {} bytes are left on the"
+              + " disk, {} are kept in reserve",
           node,
           found,
           reserveBytes);

@@ -54,7 +54,8 @@ final class InFlight {
           requests < total.maxRequests / OWN_SHARE && size <= total.maxBytes / OWN_SHARE - bytes;
       if (requests > 0 && !fitsNode && !fitsShare) {
         throw new OverloadedException(
-            total.requests
+            "too many concurrent writes: "
+                + total.requests
                 + " writes of "
                 + total.bytes
                 + " bytes in total are in flight on this node, and maxInFlight allows "

@@ -145,7 +145,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       refuse(
           new NotLeaderHereException(
               "this replica is not the leader; "
-                  + leader.map(id -> id + " does").orElse("no leader is known")));
+                  + leader.map(id -> "the leader is " + id).orElse("no leader is known")));
     } else if (leader.isEmpty() || leader.get().equals(route.self())) {
       tryLater("no leader is known");
     } else {
@@ -371,7 +371,11 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   @Override
   public KvException giveUp(String why, @Nullable Throwable cause) {
-    return end(new UnavailableException(why + "; the write was not proposed", cause), why, cause);
+    return end(
+        new UnavailableException(
+            why + "; the write was not proposed to the group, so nothing was written", cause),
+        why,
+        cause);
   }
 
   @Override
@@ -384,7 +388,8 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     KvException unused =
         end(
             new UnavailableException(
-                cause + "; the write was not proposed before its deadline", null),
+                cause + "; the write was not proposed before its deadline, so nothing was written",
+                null),
             cause + "; the deadline passed after the write was proposed, and it may still commit",
             null);
   }

@@ -154,7 +154,7 @@ public final class Submitter {
               + commandBytes
               + " bytes long as a log entry, but the longest entries allowed are "
               + maxCommandBytes
-              + " bytes; split it, or raise maxValueBytes on every replica");
+              + " bytes; split the write, or raise maxValueBytes on every replica");
     }
   }
 

@@ -224,7 +224,7 @@ public final class LegacyClient {
       return PeerAnswer.Refused.of(
           refused.why().endsWith(LARGE)
               ? new InvalidArgumentException(
-                  "the node runs version 0.2.0, which does not send large values; upgrade it")
+                  "the node runs version 0.2.0, which cannot send large values; upgrade it")
               : new KvException(refused.why()));
     }
     return answer;

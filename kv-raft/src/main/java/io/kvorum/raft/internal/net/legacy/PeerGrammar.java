@@ -452,7 +452,7 @@ final class PeerGrammar {
   private static PeerAnswer refusedOf(ByteString bytes) throws IOException {
     int code = bytes.size() > HEAD_BYTES ? bytes.byteAt(HEAD_BYTES) : -1;
     if (code < 0 || code >= REFUSALS.size()) {
-      throw new IOException("received a refusal of unknown kind " + code);
+      throw new IOException("the peer rejected the request with an error of unknown kind " + code);
     }
     Refusal refusal = REFUSALS.get(code);
     return new PeerAnswer.Refused(

@@ -251,7 +251,8 @@ public final class Wire {
   private static String name(String text) throws IOException {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) == ' ' || Character.isISOControl(text.charAt(i))) {
-        throw new IOException("malformed message: a name with a space or a control character");
+        throw new IOException(
+            "malformed message: it contains a name with a space or a control character");
       }
     }
     return text;
@@ -263,7 +264,8 @@ public final class Wire {
         return new PeerRequest.Turn(step, turn.getNumber(), turn.getKey(), turn.getAgeNanos());
       }
     }
-    throw new IOException("malformed request: unknown operation on the wait queue of a key");
+    throw new IOException(
+        "malformed request: unknown operation for transactions that wait on the same key");
   }
 
   private static Blob blob(ByteString encoded) throws IOException {

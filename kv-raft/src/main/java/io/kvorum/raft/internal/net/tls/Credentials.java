@@ -60,13 +60,16 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
               + key
               + " does not belong to the certificate in "
               + certificate
-              + "; each certificate needs the key that it was requested with");
+              + "; use the private key with which the certificate was requested");
     }
     Credentials credentials = new Credentials(keys(name, secret, chain), trust(believed));
     String flaw = Distrust.ofOwn(chain, credentials.trust);
     if (flaw != null) {
       throw new InvalidArgumentException(
-          "other replicas would refuse the certificate in " + certificate + ": " + flaw);
+          "cannot set up TLS, because other replicas would refuse the certificate in "
+              + certificate
+              + ": "
+              + flaw);
     }
     return credentials;
   }

@@ -77,7 +77,7 @@ final class Pem {
       return new Part(label, header, Base64.getDecoder().decode(base64));
     } catch (IllegalArgumentException e) {
       throw new InvalidArgumentException(
-          what + " " + file + " is damaged in its " + label + "; copy the file again");
+          what + " " + file + " is damaged in its " + label + " block; copy the file again");
     }
   }
 

@@ -226,7 +226,11 @@ final class DivergenceCheck {
     } catch (IOException e) {
       failure.addSuppressed(e);
     }
-    LOG.error("{}: stopped permanently", self, failure);
+    LOG.error(
+        "{}: this replica has stopped permanently because its data has diverged from the"
+            + " other replicas",
+        self,
+        failure);
   }
 
   private final class Round {
@@ -344,10 +348,10 @@ final class DivergenceCheck {
         scheduler.start("kvorum-" + self + "-diverged", () -> stop(finding));
       } else if (differences.putIfAbsent(peer, index) == null) {
         LOG.warn(
-            "{}: the replica in {} and that of {} have applied different log entries, at"
-                + " or before index {}. The replica that differs from the majority will stop"
-                + " once enough voters are reachable. Do not replace any replica until then;"
-                + " see kv status",
+            "{}: replicas have diverged: the local replica in {} and replica {} have"
+                + " applied different log entries at or before index {}. Once enough voters are"
+                + " reachable, the replica that differs from the majority will stop. Do not"
+                + " replace any replica until then; run 'kv status' for details",
             self,
             note.directory(),
             peer,

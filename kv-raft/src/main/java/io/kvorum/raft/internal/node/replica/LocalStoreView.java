@@ -94,6 +94,6 @@ public final class LocalStoreView extends StoreView {
     return new KvException(
         method
             + " is only for the replicated store; the local store has no log, so nothing"
-            + " replays it here: use the direct methods, such as applyMutations");
+            + " replays it here after a crash. Use the direct methods, such as applyMutations");
   }
 }

@@ -372,7 +372,9 @@ public final class Membership {
     } else if (to.isEmpty()) {
       return CompletableFuture.failedFuture(
           new InvalidArgumentException(
-              "replica " + remove.id() + " is the last member of its group: close it instead"));
+              "replica "
+                  + remove.id()
+                  + " is the last member of its group and cannot be removed; close it instead"));
     }
     Set<String> left = new TreeSet<>(to.keySet());
     left.removeAll(links.unreachable().keySet());
@@ -459,7 +461,7 @@ public final class Membership {
                     ? ", and is " + learner.entriesBehind().getAsLong() + " log entries behind"
                     : "")
                 + learner.trouble().map(why -> " (" + why + ")").orElse("")
-                + "; it votes as soon as it has caught up",
+                + "; it will vote as soon as it has caught up",
         cause);
   }
 

@@ -670,7 +670,7 @@ public final class Replica implements Watchdog.Part {
     try {
       if (!readSide.watches.awaitEnd(TimeUnit.SECONDS.toMillis(SUBSCRIBER_SECONDS))) {
         LOG.warn(
-            "{}: a watch subscriber was still running {} s after closing",
+            "{}: a watch subscriber was still running {} s after the replica was closed",
             context.id(),
             SUBSCRIBER_SECONDS);
       }

@@ -63,7 +63,8 @@ public final class ReplicatedStoreView extends StoreView {
   KvException refused(String method) {
     return new KvException(
         method
-            + " on a replica's own store would make it differ from the other replicas: write"
-            + " through kv(), or keep node-local data in localStore()");
+            + " is not allowed on a replica's own store, because the data would then differ"
+            + " from the other replicas; write through kv(), or keep node-local data in"
+            + " localStore()");
   }
 }

@@ -202,8 +202,8 @@ public final class WriteBarrier {
 
   private static UnavailableException wasTooLong() {
     return new UnavailableException(
-        "the group resumed writes or changed its leader before a consistent snapshot was"
-            + " taken; try again",
+        "could not take a consistent snapshot: the group resumed writes too early or"
+            + " changed its leader; try again",
         null);
   }
 

@@ -100,8 +100,9 @@ public final class DataDirectory implements AutoCloseable {
         }
       }
       LOG.warn(
-          "{}: restarting the copy of the data from the other replicas; delete {} when the"
-              + " replica is ready",
+          "{}: an earlier attempt to fetch the data from the other replicas did not"
+              + " finish; fetching the data again. The incomplete files were moved to {}, which"
+              + " you can delete once the replica is ready",
           identity.replica(),
           aside);
     }

@@ -40,10 +40,11 @@ public record DivergenceNote(Path directory) {
   public StoreCorruptException failure(String finding) {
     return new StoreCorruptException(
         finding
-            + ". Its files are kept. If the other replicas still take writes, stop this node, move "
+            + ". This replica's files are kept. If the other replicas still accept writes, stop"
+            + " this node, move "
             + directory
-            + " away and start it again: it gets a copy from them. To recover the group from this"
-            + " replica's data instead, first delete "
+            + " away and restart the node to fetch a copy of their data. To recover the group"
+            + " from this replica's data instead, first delete "
             + file(),
         null);
   }

@@ -104,7 +104,13 @@ public final class Founding {
       }
       found
           .objection()
-          .ifPresent(why -> LOG.warn("{} is starting without data, although {}", dataDir, why));
+          .ifPresent(
+              why ->
+                  LOG.warn(
+                      "starting with the empty data directory {}, but could not check for"
+                          + " existing backups: {}",
+                      dataDir,
+                      why));
     }
   }
 

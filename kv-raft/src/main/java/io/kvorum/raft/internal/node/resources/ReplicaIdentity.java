@@ -127,7 +127,8 @@ public final class ReplicaIdentity implements AdmissionState {
       } else if (settings.bootstrap() == Bootstrap.NAMED
           && replica.equals(properties.getProperty(MEMBERS))) {
         throw new InvalidArgumentException(
-            directory
+            "cannot join: "
+                + directory
                 + " holds the data of a standalone replica, which does not join another group;"
                 + " remove the join setting, or move the directory away");
       }
@@ -135,8 +136,9 @@ public final class ReplicaIdentity implements AdmissionState {
     } else if (lock.isMarked()) {
       throw new StoreCorruptException(
           file
-              + " is missing, although the directory has been used before; move the directory away"
-              + " and start the replica again: it gets a copy from the other replicas",
+              + " is missing, although the directory has been used before; move the directory"
+              + " away and start the replica again to fetch a copy of the data from the other"
+              + " replicas",
           null);
     } else {
       properties.setProperty(CLUSTER, settings.cluster());
@@ -211,9 +213,10 @@ public final class ReplicaIdentity implements AdmissionState {
       if (!Files.exists(part)) {
         throw new StoreCorruptException(
             part
-                + " is missing, although the directory has been used before; put it back, or move"
-                + " the whole data directory away and start the replica again: it gets a copy from"
-                + " the other replicas, but loses its node-local store",
+                + " is missing, although the directory has been used before; put it back, or"
+                + " move the whole data directory away and start the replica again. The replica"
+                + " then fetches a copy of the data from the other replicas, but loses its"
+                + " node-local store",
             null);
       }
     }
@@ -322,8 +325,8 @@ public final class ReplicaIdentity implements AdmissionState {
               + history
               + ", but the store belongs to history "
               + id
-              + ": the directory holds files of two groups. Move it away and start the replica"
-              + " again: it gets a copy from the other replicas",
+              + ": the directory holds files of two groups. Move the directory away and start"
+              + " the replica again to fetch a copy of the data from the other replicas",
           null);
     }
     properties.setProperty(HISTORY, id.toString());
@@ -380,11 +383,12 @@ public final class ReplicaIdentity implements AdmissionState {
             + replica()
             + " has run standalone, but replica "
             + caller
-            + " lists it as a member of another group. The writes that it acknowledged while"
-            + " standalone are kept in "
+            + " lists it as a member of another group. The writes acknowledged while standalone"
+            + " are kept in "
             + file.getParent()
-            + ", and kv export --dir reads them. To join the other group, move the directory away"
-            + " and start the replica again. To keep it as a group of its own, run kv recover",
+            + "; read them with 'kv export --dir'. To join the other group, move the directory"
+            + " away and start the replica again. To keep the replica as a group of its own,"
+            + " run 'kv recover'",
         null);
   }
 
@@ -607,9 +611,10 @@ public final class ReplicaIdentity implements AdmissionState {
               + known.replace(" ", ", ")
               + ", but is now configured with "
               + text(members).replace(" ", ", ")
-              + ". A restart cannot change the members of a group: start this replica as before,"
-              + " and each new one with join(\"host:port\"), the address of a member. The usual"
-              + " way is to give all replicas the same seeds and replicas(3)");
+              + ". A restart cannot change the members of a group: start this replica as"
+              + " before, and start each new replica with join(\"host:port\") set to the"
+              + " address of a member. The usual way is to give all replicas the same seeds and"
+              + " replicas(3)");
     }
   }
 
@@ -650,8 +655,8 @@ public final class ReplicaIdentity implements AdmissionState {
     return new StoreCorruptException(
         file
             + " does not identify the replica: the file is truncated, modified or missing; move"
-            + " the directory away and start the replica again: it gets a copy from the other"
-            + " replicas",
+            + " the directory away and start the replica again to fetch a copy of the data from"
+            + " the other replicas",
         cause);
   }
 }

@@ -48,7 +48,8 @@ public record StoppedReplica(
               + identity.replica()
               + " in "
               + dir
-              + " was still receiving its copy of the data: recover from another replica");
+              + " cannot be used for recovery because it was still receiving its copy of the"
+              + " data; recover from another replica");
     }
     // An interrupted recovery leaves the old log, the new one, or none.
     Path log =

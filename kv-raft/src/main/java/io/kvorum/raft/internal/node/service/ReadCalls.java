@@ -152,8 +152,8 @@ public final class ReadCalls implements AutoCloseable {
                   () -> {
                     if (deadline.hasPassed()) { // the client has asked another member by now
                       throw new UnavailableException(
-                          "the read was queued for too long behind other reads from the"
-                              + " same client",
+                          "the read timed out: it was queued for too long behind other"
+                              + " reads from the same client",
                           null);
                     }
                     return reading.apply(read, ts).build();

@@ -84,7 +84,8 @@ public final class DefaultId {
     Path note = settings.dataDir().resolve(OUTGROWN);
     if (Files.exists(note)) {
       throw new InvalidArgumentException(
-          settings.dataDir()
+          "cannot start: "
+              + settings.dataDir()
               + " belongs to a standalone node, but an earlier start met another cluster at the"
               + " seeds. To join that cluster, move the directory away. To build the cluster"
               + " from this directory instead, set the id to "
@@ -136,9 +137,9 @@ public final class DefaultId {
                         + seed.self()
                         + " at "
                         + address
-                        + " already has a cluster. Only one directory can grow into the"
-                        + " cluster: move the other data directories away so that their nodes"
-                        + " join it");
+                        + " already has a cluster. Only one directory can grow into a cluster,"
+                        + " because data cannot be merged. Keep one data directory, and move"
+                        + " the others away so that their nodes can join");
               }
             });
   }

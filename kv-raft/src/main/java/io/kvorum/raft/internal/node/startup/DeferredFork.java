@@ -180,9 +180,10 @@ public final class DeferredFork {
       return OptionalLong.empty();
     } else if (StateReads.hasUncountedLeases(store)) {
       throw new InvalidArgumentException(
-          root
-              + " was restored from a newer backup by release 0.2, which damaged its leases;"
-              + " restore it again with this release, into an empty directory");
+          "cannot use "
+              + root
+              + ": release 0.2 restored it from a backup of a newer release and damaged the"
+              + " stored leases; restore it again with this release, into an empty directory");
     }
     return OptionalLong.of(Math.max(history.beginTs(), lastChange(store)));
   }
@@ -215,7 +216,9 @@ public final class DeferredFork {
         settings.node().environment());
     identity.endRecovery();
     LOG.info(
-        "{}: {} was restored or recovered, and begins a new history", identity.replica(), root);
+        "{}: the data in {} was restored or recovered, so the group begins a new history",
+        identity.replica(),
+        root);
   }
 
   private static void write(Path file, long timestamp) throws IOException {
@@ -227,7 +230,10 @@ public final class DeferredFork {
       return Long.parseLong(new String(Files.readAllBytes(file), US_ASCII).strip());
     } catch (NumberFormatException e) {
       throw new StoreCorruptException(
-          file + " holds no timestamp; restore or recover the directory again", e);
+          file
+              + " is damaged: it does not contain a valid timestamp; restore or recover the"
+              + " directory again",
+          e);
     }
   }
 }

@@ -116,7 +116,7 @@ final class Formation {
         if (members != null) {
           if (!members.isEmpty()) {
             LOG.info(
-                "{}: joining the cluster of {}",
+                "{}: joining the cluster with the members {}",
                 settings.self().id(),
                 String.join(" ", members.keySet()));
           }
@@ -259,7 +259,10 @@ final class Formation {
             .toList();
     obstacle = differing + " do not see the seeds " + seeds.keySet() + " yet";
     if (differing.isEmpty()) {
-      LOG.info("{}: the seeds {} are all empty: founding the cluster", seeds.firstKey(), own);
+      LOG.info(
+          "{}: none of the seed nodes {} has data, so this node is founding the cluster",
+          seeds.firstKey(),
+          own);
     }
     return differing.isEmpty();
   }

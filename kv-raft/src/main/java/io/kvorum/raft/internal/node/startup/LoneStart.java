@@ -69,8 +69,8 @@ public final class LoneStart {
       throw DataDirectory.unusable(settings.dataDir(), e);
     }
     LOG.warn(
-        "{}: {} lists this replica as a member, and nothing was written locally; joining"
-            + " that group at {}",
+        "{}: replica {} lists this standalone node as a member of its group. Since"
+            + " nothing was written on this node, it is joining the group at {}",
         settings.self().id(),
         call.caller(),
         call.addresses());
@@ -88,9 +88,9 @@ public final class LoneStart {
           throw new UnavailableException(
               "replica "
                   + settings.self().id()
-                  + " has an empty directory, but replica "
+                  + " cannot start standalone: it has an empty directory, but replica "
                   + caller
-                  + " lists it as a member of an existing group; start it with"
+                  + " lists it as a member of an existing group; start the node with"
                   + " seeds(\"host:port\") set to the members' addresses, and normally with"
                   + " replicas(3)",
               null);
@@ -114,8 +114,8 @@ public final class LoneStart {
     caller = by;
     if (!addresses.isEmpty() && members.complete(addresses)) {
       LOG.warn(
-          "{}: the data directory is empty, and {} lists this replica as a member;"
-              + " joining that group at {}",
+          "{}: this node has no data, and replica {} lists it as a member of an existing"
+              + " group; joining the group at {}",
           settings.self().id(),
           by,
           addresses);

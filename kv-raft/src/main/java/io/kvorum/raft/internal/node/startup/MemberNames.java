@@ -158,9 +158,13 @@ public final class MemberNames {
       if (clash == null) {
         return;
       } else if (!isDnsName(clash.one()) || !isDnsName(clash.other()) || fresh.hasPassed()) {
-        throw new InvalidArgumentException(clash + "; give each a port or a machine of its own");
+        throw new InvalidArgumentException(
+            clash + "; give each replica a port or a machine of its own");
       } else if (tries == 0) {
-        LOG.warn("{}: {}; waiting for DNS to change", self, clash);
+        LOG.warn(
+            "{}: {}; a DNS record may be stale, so this node is waiting for it to be updated",
+            self,
+            clash);
       }
       scheduler.pause(scheduler.backoffNanos(PAUSES, tries), "while waiting for DNS");
     }

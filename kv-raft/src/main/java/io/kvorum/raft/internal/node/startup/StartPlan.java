@@ -86,7 +86,8 @@ public record StartPlan(GroupSettings settings, boolean grows) {
     }
     if (ReplicaIdentity.find(settings.dataDir()).isPresent()) {
       throw new InvalidArgumentException(
-          settings.dataDir()
+          "cannot found a group: "
+              + settings.dataDir()
               + " already holds the data of a replica; a group is founded once, not at each"
               + " start");
     }
