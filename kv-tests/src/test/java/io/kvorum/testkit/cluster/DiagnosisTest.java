@@ -11,6 +11,7 @@ import io.kvorum.api.LockBusyException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
+import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
@@ -33,7 +34,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -209,6 +212,29 @@ final class DiagnosisTest {
           .atMost(PATIENCE)
           .pollInterval(Duration.ofSeconds(5))
           .until(() -> client.diagnose().problems().isEmpty());
+    }
+  }
+
+  @Test
+  void aHotKeyWhoseConflictsNeverReachTheLog() {
+    try (LocalCluster cluster = start()) {
+      ReplicatedKv kv = cluster.awaitFollower().kv();
+      AtomicInteger reruns = new AtomicInteger();
+      Function<Transaction, Integer> body =
+          tx -> {
+            tx.get(bytes("sum"));
+            tx.put(bytes("sum"), bytes("1"));
+            return reruns.incrementAndGet();
+          };
+
+      while (reruns.get() < 130) {
+        CompletableFuture<Integer> other = kv.transactAsync(body);
+        kv.transact(body);
+        other.join();
+        reruns.addAndGet(-2);
+      }
+
+      awaitOnly(cluster, "The key \"sum\" is hot: .*");
     }
   }
 

@@ -196,6 +196,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
             return proceed(() -> run);
           }
           retries.lostEarly(key.get());
+          backend.groupOf(key.get()).turns().lostEarly(key.get());
           return runAt(backend.beginFirst(deadline));
         });
   }

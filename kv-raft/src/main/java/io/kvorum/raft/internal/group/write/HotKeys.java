@@ -86,11 +86,15 @@ public final class HotKeys {
   void countConflicts(Reply reply) {
     for (Outcome outcome : reply.outcomes()) {
       if (outcome instanceof Outcome.Conflict conflict) {
-        add(ByteString.copyFrom(conflict.key()), 1, 0, 0);
+        countConflict(ByteString.copyFrom(conflict.key()));
       } else if (outcome instanceof Outcome.Locked locked) {
-        add(ByteString.copyFrom(locked.key()), 1, 0, 0);
+        countConflict(ByteString.copyFrom(locked.key()));
       }
     }
+  }
+
+  void countConflict(ByteString key) {
+    add(key, 1, 0, 0);
   }
 
   /** Counts a turn that this replica has granted. */

@@ -32,6 +32,9 @@ final class KeyWaitCoordinator {
   /** How long a key counts as contended after a node has lost in its own turn. */
   private static final long CONTENDED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** The end of a turn with this number reports a conflict. Releases before 0.6 ignore it. */
+  private static final long NO_TURN = 0;
+
   private final LeaderRoute route;
   private final HotKeys hotKeys;
   private final Scheduler scheduler;
@@ -87,7 +90,7 @@ final class KeyWaitCoordinator {
    */
   CompletableFuture<Runnable> take(ByteString key, long since) {
     String leader = route.leader().orElse(route.self());
-    long number = scheduler.random().nextLong();
+    long number = scheduler.random().nextLong() | 1; // never NO_TURN
     Runnable end = () -> tell(leader, new PeerRequest.Turn(Step.END, number, key));
     CompletableFuture<Runnable> granted = new CompletableFuture<>();
     Future<?> late = scheduler.after(TIMEOUT_NANOS, () -> granted.complete(end));
@@ -106,6 +109,11 @@ final class KeyWaitCoordinator {
     tell(route.leader().orElse(route.self()), new PeerRequest.Turn(Step.LOST, 0, key));
   }
 
+  /** Has the leader count a conflict that did not reach the log. */
+  void lostEarly(ByteString key) {
+    tell(route.leader().orElse(route.self()), new PeerRequest.Turn(Step.END, NO_TURN, key));
+  }
+
   private void tell(String node, PeerRequest.Turn request) {
     CompletableFuture<PeerAnswer> unused = ask(node, request); // a turn also ends by itself
   }
@@ -122,7 +130,12 @@ final class KeyWaitCoordinator {
         endWith(asker, key, asked);
         return asked.grant();
       }
-      case END -> end(key, request.number());
+      case END -> {
+        if (request.number() == NO_TURN) {
+          hotKeys.countConflict(key);
+        }
+        end(key, request.number());
+      }
       case LOST -> {
         mark(key);
         route.others().forEach(node -> tell(node, new PeerRequest.Turn(Step.CONTENDED, 0, key)));

@@ -92,6 +92,11 @@ public final class KeyWaitQueue {
     grants.lostInTurn(ByteString.copyFrom(key));
   }
 
+  /** A transaction has lost before it reached the log, and still counts towards {@link HotKeys}. */
+  public void lostEarly(byte[] key) {
+    grants.lostEarly(ByteString.copyFrom(key));
+  }
+
   /** Answers another node or a client, whose requests for turns end with it. */
   public CompletableFuture<PeerAnswer> answer(PeerRequest.Turn request, Owner asker) {
     return grants.answer(request, asker);
