@@ -102,6 +102,6 @@ public record ScanToken(KeyRange remaining, long timestamp, boolean reverse) {
 
   private static InvalidArgumentException damaged() {
     return new InvalidArgumentException(
-        "the bytes are not a scan token of version " + VERSION + "; begin the scan anew");
+        "invalid scan token (expected format version " + VERSION + "); begin the scan anew");
   }
 }

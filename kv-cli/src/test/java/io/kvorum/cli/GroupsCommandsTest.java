@@ -130,7 +130,7 @@ final class GroupsCommandsTest {
       assertThat(Run.of("backup", backups, "--at", address, "--sharded").out())
           .contains("holds all groups");
       assertThat(Run.of("groups", "restore", "b", backups, "--at", address).err())
-          .contains("a majority of group b answers");
+          .contains("a majority of group b is still reachable");
       assertThat(Run.of("groups", "join", "b", "--at", address).code()).isEqualTo(DONE);
       Path restored = folder.resolve("restored");
       assertThat(Run.of("restore", backups, restored.toString()).code()).isEqualTo(DONE);

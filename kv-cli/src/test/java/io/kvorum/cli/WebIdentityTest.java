@@ -77,7 +77,7 @@ class WebIdentityTest {
       assertThat(new String(process.getInputStream().readAllBytes(), UTF_8)).contains("403");
       assertThat(requests)
           .isNotEmpty()
-          .allMatch(request -> request.matches("/backups/orders.*=LENT/.*"));
+          .allMatch(request -> request.matches("/backups\\?.*prefix=orders%2F .*=LENT/.*"));
     } finally {
       process.destroyForcibly();
       server.stop(0);

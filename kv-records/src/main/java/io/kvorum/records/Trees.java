@@ -85,7 +85,8 @@ final class Trees {
                                   .collect(Collectors.joining(", "))));
       String twin = givenNames.put(stored, name);
       if (twin != null) {
-        throw new FieldException(prefix + name, "is another name of " + twin + "; give only one");
+        throw new FieldException(
+            prefix + name, "refers to the same field as " + twin + "; give only one");
       }
     }
     Map<String, Object> record = new LinkedHashMap<>(old);

@@ -70,9 +70,9 @@ final class TableUndo {
             then -> then.closure() == Closure.RESET || (then.isClosed() && then.isQueue()))
         .isPresent()) {
       throw new InvalidInputException(
-          "cannot undo to the requested time: an undo of "
+          "cannot revert "
               + table
-              + " was in progress at that time; choose an earlier one");
+              + " to the requested time, because a previous 'kv undo' was changing it then; choose an earlier time");
     } else if (closure == Closure.RESET && !states.overwrites()) {
       throw needsOverwrite(table, "an undo with --overwrite was interrupted");
     }

@@ -79,7 +79,7 @@ final class PendingVersions {
   private OlderVersions older() {
     if (storedNewest == null) {
       throw new IllegalStateException(
-          "internal error: cannot read older versions of a key that has no stored version");
+          "internal error: older versions were requested for a key that is not in the store");
     }
     return new OlderVersions(stored, key, storedNewest);
   }
