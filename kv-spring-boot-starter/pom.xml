@@ -127,7 +127,10 @@
             <configuration>
               <skipExec>${kvorum.skipSpringBoot3}</skipExec>
               <includes combine.self="override"><include>io/kvorum/spring/*Test.java</include></includes>
-              <excludes><exclude>**/ShedLockSuiteTest.java</exclude></excludes>
+              <excludes>
+                <exclude>**/ShedLockSuiteTest.java</exclude>
+                <exclude>**/AdapterErrorsTest.java</exclude> <!-- loads the classes for Spring Boot 4 too -->
+              </excludes>
               <reportNameSuffix>boot3</reportNameSuffix>
               <systemPropertyVariables>
                 <expected.spring.boot>${spring.boot3.version}</expected.spring.boot>

@@ -63,7 +63,7 @@ public final class S3Folder implements AutoCloseable {
       // The URL is not repeated: a key may have been put into it.
       throw new InvalidArgumentException(
           "a folder in a bucket must have the form s3://BUCKET/PREFIX, without"
-              + " credentials or options; the name of a bucket must have 3 to 63 lowercase"
+              + " keys or options; the name of a bucket must have 3 to 63 lowercase"
               + " letters, digits, dots and hyphens");
     }
     return new Builder(parts.group(1), parts.group(2));
@@ -136,7 +136,7 @@ public final class S3Folder implements AutoCloseable {
       }
       throw new InvalidArgumentException(
           "the endpoint of a bucket must be https://HOST:PORT or http://HOST:PORT,"
-              + " without credentials");
+              + " without keys");
     }
 
     /** Sets the region of the bucket. Most servers without regions take {@code us-east-1}. */
@@ -153,7 +153,7 @@ public final class S3Folder implements AutoCloseable {
     public Builder keys(String accessKey, String secretKey) {
       if (!isKey(accessKey) || !isKey(secretKey)) {
         throw new InvalidArgumentException(
-            "a bucket needs both an access key and a secret key, in ASCII and without spaces");
+            "a bucket needs both an access key and a secret key, each one word of ASCII");
       }
       keys = AwsBasicCredentials.create(accessKey.strip(), secretKey.strip());
       return this;
@@ -210,7 +210,7 @@ public final class S3Folder implements AutoCloseable {
         throw new InvalidArgumentException(
             "the commit interval of a bucket is "
                 + interval
-                + "; it must be between 1 second and 1 minute");
+                + "; it must be from 1 second to 1 minute");
       }
       commitInterval = interval;
       return this;

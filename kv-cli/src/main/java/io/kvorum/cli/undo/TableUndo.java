@@ -72,7 +72,7 @@ final class TableUndo {
       throw new InvalidInputException(
           "cannot revert "
               + table
-              + " to the requested time, because a previous 'kv undo' was changing it then; choose an earlier time");
+              + " to the requested time, because a previous 'kv undo' was changing it then; choose an earlier one");
     } else if (closure == Closure.RESET && !states.overwrites()) {
       throw needsOverwrite(table, "an undo with --overwrite was interrupted");
     }
