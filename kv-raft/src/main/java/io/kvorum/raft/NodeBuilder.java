@@ -448,7 +448,7 @@ final class NodeBuilder
       throw new UnavailableException(
           "replica "
               + id
-              + " was not started because the calling thread is interrupted; start it from"
+              + " cannot start: the thread that starts it is interrupted; start it from"
               + " another thread, or clear the flag with Thread.interrupted()",
           null);
     }

@@ -70,7 +70,7 @@ class SourceTest {
     refused("title\nkey,value\n\"a\nb\",1\n,2\n", "line 5: the key is empty");
     refused("key,value\na,1\nb\n", "line 3: there is no value");
     refused("key,value\na,\"1\nb,2\n", "line 2: a quoted cell is malformed");
-    refused("key,value_hex\n\na,0g\n", "line 3: the value_hex cannot be used: it is not hex");
+    refused("key,value_hex\n\na,0g\n", "line 3: the value_hex cannot be used: the text is not hex");
     refused("key,key_hex,value\na,00,1\n", "line 1: two columns hold the key");
     refused("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\"}", "line 2: there is no value");
     refused("{\"key\":\"a\",\"value\":1}\n", "line 1: the value is not a string");

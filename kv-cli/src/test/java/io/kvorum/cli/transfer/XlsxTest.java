@@ -226,7 +226,7 @@ class XlsxTest {
 
   @Test
   void malformedSheetsAreRefused() throws IOException {
-    refused(workbook(HEADER + "<row>"), "xl/s0.xml is no XML");
+    refused(workbook(HEADER + "<row>"), "xl/s0.xml is not an XML document");
     refused(workbook(HEADER + "<row r=\"1\"/>"), "has rows out of order");
     refused(workbook("<row><c r=\"B1\"/><c r=\"A1\"/></row>"), "has cells out of order in row 1");
     refused(workbook("<row><c r=\"1A\"/></row>"), "has a wrong address");

@@ -64,7 +64,7 @@ class HostProcessTest {
     Thread.currentThread().interrupt();
     assertThatThrownBy(() -> KvNode.open(dir))
         .isInstanceOf(UnavailableException.class)
-        .hasMessageContaining("the calling thread is interrupted");
+        .hasMessageContaining("the thread that starts it is interrupted");
     assertThat(Thread.interrupted()).isTrue();
     assertThat(dir).isEmptyDirectory();
     KvNode.open(dir).close();
