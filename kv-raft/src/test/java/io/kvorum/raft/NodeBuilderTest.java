@@ -56,9 +56,9 @@ class NodeBuilderTest {
         "n1=127.0.0.1:1,; is not of the form id=host:port",
         "127.0.0.1:1; is not of the form id=host:port",
         "n1=127.0.0.1; is not of the form host:port",
-        "n1=127.0.0.1:0; allowed are 1 to 65535",
-        "n1=127.0.0.1:65536; allowed are 1 to 65535",
-        "n1=127.0.0.1:x; allowed are 1 to 65535",
+        "n1=127.0.0.1:0; must be between 1 and 65535",
+        "n1=127.0.0.1:65536; must be between 1 and 65535",
+        "n1=127.0.0.1:x; must be between 1 and 65535",
         "n1=::1:80; write IPv6 as",
         "n 1=127.0.0.1:80; peer id"
       })

@@ -51,9 +51,9 @@ final class LogGrowthTest {
   void aScheduleOfNothingIsRefused() {
     assertThatThrownBy(() -> new CheckpointSchedule(0, 1))
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("entries 0");
+        .hasMessageContaining("entries is 0");
     assertThatThrownBy(() -> new CheckpointSchedule(1, 0))
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("bytes 0");
+        .hasMessageContaining("bytes is 0");
   }
 }

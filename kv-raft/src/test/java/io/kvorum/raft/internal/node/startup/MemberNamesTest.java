@@ -64,7 +64,7 @@ class MemberNamesTest {
     Member named = Member.of("n1", "kv-1:7101");
 
     assertThat(MemberNames.loopbackByName(named, ofDebian).orElseThrow())
-        .contains("kv-1 is 127.0.1.1", "bind to 0.0.0.0:7101");
+        .contains("kv-1 resolves to 127.0.1.1", "bind to 0.0.0.0:7101");
     assertThat(
             MemberNames.loopbackByName(named, InetAddress.getByAddress(new byte[] {10, 0, 0, 1})))
         .isEmpty();
