@@ -359,7 +359,7 @@ final class NodeBuilder
     ArgumentChecks.notNull(given, what);
     if (given.compareTo(lowest) < 0 || given.compareTo(highest) > 0) {
       throw new InvalidArgumentException(
-          what + " is " + given + ", but must be between " + lowest + " and " + highest);
+          what + " is " + given + ", allowed are " + lowest + " to " + highest);
     }
   }
 

@@ -85,13 +85,11 @@ class NodeBuilderTest {
     refused(b -> b.requestTimeout(Duration.ofHours(2)), "requestTimeout");
     refused(b -> b.checkpointEvery(0), "checkpointEvery");
     refused(b -> b.checkpointBytes(1_000), "checkpointBytes is 1000, but must be at least 1048576");
-    refused(
-        b -> b.retention(Duration.ofMillis(999)),
-        "retention is PT0.999S, but must be between PT1S");
+    refused(b -> b.retention(Duration.ofMillis(999)), "retention is PT0.999S, allowed are PT1S");
     refused(b -> b.retention(Duration.ofDays(40_000)), "retention");
     refused(
         b -> b.uploadTimeToLive(Duration.ofMillis(999)),
-        "uploadTimeToLive is PT0.999S, but must be between PT1S and PT24H");
+        "uploadTimeToLive is PT0.999S, allowed are PT1S to PT24H");
     refused(b -> b.maxInFlight(0, 1), "maxInFlight");
     refused(b -> b.cluster(" "), "cluster");
     refused(

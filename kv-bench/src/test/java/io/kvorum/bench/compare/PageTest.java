@@ -227,7 +227,7 @@ final class PageTest {
 
     assertThatThrownBy(() -> page.write(tree, target))
         .isInstanceOf(BenchmarkFailedException.class)
-        .hasMessageContaining("lacks <!-- measured: machine -->");
+        .hasMessageContaining("lacks the marker <!-- measured: machine -->");
     assertThat(target).doesNotExist();
   }
 

@@ -77,14 +77,12 @@ public final class AppendHistory {
     calls.add(call);
   }
 
-  /** Returns how many calls there are. */
+  /** How many calls there are. */
   public int size() {
     return calls.size();
   }
 
-  /**
-   * Returns an anomaly that no strictly serializable store could produce; empty if there is none.
-   */
+  /** An anomaly that no strictly serializable store could produce; empty if there is none. */
   public Optional<String> flaw() {
     try {
       new Judgement(List.copyOf(calls)).judge();
@@ -118,7 +116,7 @@ public final class AppendHistory {
         next.add(new HashSet<>());
         for (Map.Entry<String, String> append : calls.get(i).appends().entrySet()) {
           if (appenders.put(append.getKey() + "/" + append.getValue(), i) != null) {
-            throw new IllegalArgumentException("the same element was appended twice: " + append);
+            throw new IllegalArgumentException("appended twice: " + append);
           }
         }
       }
@@ -149,10 +147,7 @@ public final class AppendHistory {
               .forEach(
                   (name, read) -> {
                     if (!lists.getOrDefault(name, List.of()).subList(0, read.size()).equals(read)) {
-                      throw new FlawException(
-                          name
-                              + " has two pasts: reads disagree on the order of its elements: "
-                              + call);
+                      throw new FlawException(name + " had two pasts: " + call);
                     }
                   });
         }
@@ -199,8 +194,7 @@ public final class AppendHistory {
           .forEach(
               (name, element) -> {
                 if (!lists.getOrDefault(name, List.of()).contains(element)) {
-                  throw new FlawException(
-                      name + " has lost the element " + element + ", appended by " + call);
+                  throw new FlawException(name + " has lost " + element + " of " + call);
                 }
               });
     }
@@ -261,10 +255,7 @@ public final class AppendHistory {
         }
       }
       if (left > 0) {
-        throw new FlawException(
-            "no order of these calls explains their results, because their dependencies"
-                + " form a cycle: "
-                + shortestCycle(incoming));
+        throw new FlawException("these calls have no order: " + shortestCycle(incoming));
       }
     }
 

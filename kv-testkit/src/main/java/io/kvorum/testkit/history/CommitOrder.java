@@ -97,11 +97,11 @@ final class CommitOrder {
             Words.who(commit)
                 + " was committed at "
                 + commit.commitTs()
-                + ", below the timestamp "
+                + ", below "
                 + earliest.commitTs()
-                + " of "
+                + ", which "
                 + Words.who(earliest)
-                + ", which was acknowledged before that call began",
+                + " was acknowledged with before it began",
             List.of(commit, earliest));
       }
       if (commit.outcome() == Outcome.OK

@@ -86,12 +86,12 @@ final class LinearizationSearch {
       }
       if (!(op.promise() instanceof ReadPromise.Linearizable) && !op.observations().isEmpty()) {
         throw new IllegalArgumentException(
-            "only linearizable reads can be checked without commit timestamps: " + op);
+            "only linearizable reads can be judged without commit timestamps: " + op);
       }
       calls.add(op);
     }
     if (!history.watches().isEmpty()) {
-      throw new IllegalArgumentException("watches cannot be checked without commit timestamps");
+      throw new IllegalArgumentException("watches cannot be judged without commit timestamps");
     }
     for (List<Operation> part : KeyParts.of(calls)) {
       Verdict verdict = new LinearizationSearch(part).search();

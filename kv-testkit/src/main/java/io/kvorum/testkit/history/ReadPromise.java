@@ -29,7 +29,7 @@ public sealed interface ReadPromise {
   /** Shows a state that was current at most {@code maxAgeNanos} before the read began. */
   record Stale(long maxAgeNanos) implements ReadPromise {}
 
-  /** Returns the promise of a read with these options. */
+  /** The promise of a read with these options. */
   static ReadPromise of(ReadOptions options) {
     if (options instanceof ReadOptions.AtLeast read) {
       return new AtLeast(read.commitTs());

@@ -29,7 +29,7 @@ public record WatchRun(
   }
 
   /**
-   * The changes of one commit within the range.
+   * One commit, as far as it lies in the range.
    *
    * @param arrivedAt {@link System#nanoTime} when it was delivered
    */

@@ -251,7 +251,7 @@ final class CatalogTest {
     kv.put(bytes("lost/schema"), first);
 
     assertThatThrownBy(() -> indexed.put(new User(1, "", "")))
-        .hasMessageContaining("without index \"city\"; restart");
+        .hasMessageContaining("without index \"city\", which this instance needs; restart");
     assertThatThrownBy(() -> wider.put(new Newer(1, "", "", 0)))
         .hasMessageContaining("without field points");
     old.put(new User(1, "", ""));

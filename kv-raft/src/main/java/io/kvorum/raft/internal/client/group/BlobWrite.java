@@ -127,8 +127,7 @@ final class BlobWrite {
       ended = next.length < BlobStore.BLOB_BYTES;
       return next;
     } catch (IOException e) {
-      throw new UncheckedIOException(
-          "reading the value's input stream failed; nothing was written", e);
+      throw new UncheckedIOException("the value's stream failed; nothing was written", e);
     }
   }
 

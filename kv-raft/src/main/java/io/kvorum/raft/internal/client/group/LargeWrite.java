@@ -89,8 +89,7 @@ public final class LargeWrite {
         }
       }
     } catch (IOException e) {
-      throw new UncheckedIOException(
-          "reading the value's input stream failed; nothing was written", e);
+      throw new UncheckedIOException("the value's stream failed; nothing was written", e);
     }
     return part;
   }
