@@ -2,7 +2,7 @@
 /**
  * Optimistic transactions: {@code OpenTransaction} is the view of a body, and records its reads and
  * writes. The state machine decides, when it applies the entry, whether the reads are still valid
- * ({@code io.kvorum.fsm.interpret}); nothing here checks for conflicts.
+ * ({@code io.kvorum.fsm.interpret}); {@code EarlyConflicts} only predicts some of its refusals.
  *
  * <p>Why that is serializable. All reads come from one snapshot at the read timestamp. If no key
  * and no range that was read has a version above that timestamp when the entry is applied, and no
@@ -17,8 +17,8 @@
  * committed and not applied yet: a snapshot that is not the newest only makes a conflict likely. A
  * leader begins at its applied state. So does the first run on a follower that keeps up. Any other
  * run asks for a linearizable read timestamp. Where nothing is committed, because the body wrote
- * nothing or threw, such a timestamp is asked for afterwards: if it equals the read timestamp, the
- * run counts, and otherwise the body runs once more, at the new timestamp.
+ * nothing or threw, such a timestamp is asked for afterwards: if the reads are known to be
+ * unchanged up to it, the run counts, and otherwise the body runs once more, at the new timestamp.
  */
 @NullMarked
 package io.kvorum.raft.internal.client.txn;
