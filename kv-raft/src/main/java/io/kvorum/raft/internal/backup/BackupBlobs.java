@@ -150,7 +150,8 @@ public final class BackupBlobs {
 
   /** Names the keys whose large values a backup lacks, for a message. */
   public static String lacking(List<byte[]> keys) {
-    return "lacks large values whose bytes were on no replica, of the keys " + KeyList.shown(keys);
+    return "lacks some large values because no replica had their data. Affected keys: "
+        + KeyList.shown(keys);
   }
 
   /** The directories with blobs of a backup, or of a folder of backups of one group or of all. */

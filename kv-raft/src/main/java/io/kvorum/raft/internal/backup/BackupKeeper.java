@@ -290,7 +290,7 @@ public final class BackupKeeper extends ClusterBackup {
               one::close);
     }
     LOG.info(
-        "{}: this node is now the keeper, which writes the backups of {} to {}",
+        "{}: this node is now the backup keeper and will back up {} to {}",
         node,
         isOfAll ? "all groups" : "the store",
         folder);
@@ -389,7 +389,7 @@ public final class BackupKeeper extends ClusterBackup {
 
   private void resign(String why) {
     if (isKeeper()) {
-      LOG.info("{}: handing the backups in {} over to another node because {}", node, folder, why);
+      LOG.info("{}: stepping down as keeper of the backups in {} because {}", node, folder, why);
     }
     try (BackupStorage.Lock held = lock) {
       closeArchiver();

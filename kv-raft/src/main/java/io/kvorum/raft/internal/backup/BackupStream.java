@@ -57,9 +57,7 @@ public final class BackupStream {
       if (!wanted.isEmpty()) {
         Set<Blob> lost = write(wanted, blobs, new DataOutputStream(out));
         if (!lost.isEmpty()) {
-          LOG.warn(
-              "the backup that is being streamed {}",
-              BackupBlobs.lacking(BlobReads.keys(store, lost)));
+          LOG.warn("the streamed backup {}", BackupBlobs.lacking(BlobReads.keys(store, lost)));
         }
       }
       snapshot.writeTo(out);

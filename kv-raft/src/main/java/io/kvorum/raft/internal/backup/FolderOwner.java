@@ -96,7 +96,7 @@ final class FolderOwner {
           plan.folder(),
           "holds the backups of another group, up to "
               + CommitTimes.time(newest.commit().timestamp())
-              + ". If this group has lost its data, restore it from there");
+              + ". If this group has lost its data, restore it from those backups");
     } else if (isGivenBack(plan) && !plan.histories().isAssignedTo(writer)) {
       throw unassigned(plan.folder(), writer, "was given back to an unsharded store");
     } else if (owner.equals(writer)) {
@@ -133,9 +133,9 @@ final class FolderOwner {
       throw unassigned(
           folder,
           history,
-          "belongs to a cluster that was still writing to it at "
+          "belongs to another cluster, which was still writing backups at "
               + CommitTimes.time(kept)
-              + ", after this cluster was restored or recovered from it");
+              + ", after this cluster was restored or recovered");
     }
   }
 

@@ -324,7 +324,7 @@ public final class GroupsArchiver extends GroupsBackup {
       }
     }
     throw new UnavailableException(
-        "cannot record a restore point: every time that was tried falls into a gap in the"
+        "cannot record a restore point: every candidate timestamp fell into a gap in the"
             + " archived commits of a group",
         null);
   }

@@ -246,7 +246,7 @@ public final class LogArchiver extends ContinuousBackup {
       LogReplay.Entry entry = source.entry(current.last().index() + 1);
       if (entry == null || !isKept(entry, current)) {
         LOG.warn(
-            "{}: could not archive the commits after log position {} in {}, because a log"
+            "{}: could not archive the commits after log position {} to {}, because a required log"
                 + " entry or large value was already deleted; starting a new full backup",
             replica,
             current.last(),

@@ -84,7 +84,7 @@ public final class KnownCluster {
       throw refusal("it is of cluster " + cluster + ", not of " + name);
     } else if (own != null && !reported.equals(own.toString())) {
       throw refusal(
-          "it has another history than the one this client has used, or has no history yet");
+          "the node does not match this client's cluster: it has another history, or none yet");
     } else if (longest != null
         && valueBytes > Math.max(Integer.parseInt(longest), StoreOptions.DEFAULT_MAX_VALUE_BYTES)) {
       // The node's port would end the connection at such a value.
@@ -115,7 +115,7 @@ public final class KnownCluster {
     if (history != null) {
       return;
     } else if (lineage.current().filter(last -> last.id().toString().equals(reported)).isEmpty()) {
-      throw refusal("it has not caught up with its cluster yet");
+      throw refusal("the node has not caught up with its cluster yet");
     }
     history =
         lineage.histories().stream()

@@ -117,7 +117,7 @@ public final class GroupClock {
     if (log != null && time >= log.slowedAt(now)) {
       logAhead = null;
       LOG.info(
-          "{}: the clocks have caught up with the time of the log; values and locks"
+          "{}: the clocks have caught up with log time; values and locks"
               + " expire at normal speed again",
           self);
     } else if (millis - time > TOLERANCE_MILLIS && (log == null || millis > log.slowedAt(now))) {

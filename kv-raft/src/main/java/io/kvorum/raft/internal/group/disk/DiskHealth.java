@@ -187,7 +187,7 @@ public final class DiskHealth {
     if (unfit.isPresent() != wasUnfit) {
       wasUnfit = unfit.isPresent();
       LOG.warn(
-          "{}: {}",
+          "{}: this replica is {}",
           group.self(),
           unfit.map(why -> "unfit to lead: " + why).orElse("fit to lead again"));
     }

@@ -32,7 +32,7 @@ public final class LostLeases {
         switch (loss) {
           case NOT_RENEWED -> "no renewal was confirmed in time";
           case EXPIRED -> "the group had already ended the lease";
-          case REVOKED -> "its release was forced, or its key was overwritten";
+          case REVOKED -> "the lock was forcibly released or its key was overwritten";
         };
     count(loss);
     LOG.warn(
@@ -46,7 +46,7 @@ public final class LostLeases {
   public void expired(String replica, ExpiredLease lease) {
     count(Loss.EXPIRED);
     LOG.warn(
-        "{}: a lease of {} has expired because it was not renewed for {} ms; its {}"
+        "{}: a lease held by {} has expired because it was not renewed for {} ms; its {}"
             + " locks, lock requests and announcements are released",
         replica,
         plain(lease.owner()),

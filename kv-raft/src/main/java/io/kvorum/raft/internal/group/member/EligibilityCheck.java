@@ -351,10 +351,10 @@ public final class EligibilityCheck implements AutoCloseable {
     return new StoreFailedException(
         "the data directory of replica "
             + self
-            + " is an older copy and cannot be used: it dates from when the replica was the"
-            + " only voter, and "
+            + " is an older copy and cannot be used. The copy lists no other members to catch up"
+            + " from, and replica "
             + peer
-            + " has since seen the replica with newer data. Move the directory away and restart"
+            + " has seen a newer state of this replica. Move the directory away and restart"
             + " the replica",
         null);
   }
@@ -465,8 +465,8 @@ public final class EligibilityCheck implements AutoCloseable {
       throw new StoreFailedException(
           "the data directory of replica "
               + self
-              + " is an older copy of its data, as another replica has just reported; restart"
-              + " the replica, and it will catch up before it votes",
+              + " is an older copy: another member has seen a newer state of this replica."
+              + " Restart the replica so that it can catch up",
           null);
     }
   }
@@ -627,9 +627,9 @@ public final class EligibilityCheck implements AutoCloseable {
         return;
       } else if (memory.isAfterRemoval()) {
         LOG.warn(
-            "{}: this node deleted its replica of the group earlier, and is now waiting"
-                + " for the other members. If enough members have data, the group will resume;"
-                + " if none has, it will start empty. Members with data: {}; unreachable"
+            "{}: waiting for the other members, because this node's replica of the group was"
+                + " deleted earlier. The group will resume if enough members have data, or"
+                + " start empty if none has. Members with data: {}; unreachable"
                 + " members: {}",
             self,
             new TreeSet<>(remembering()),
@@ -637,8 +637,8 @@ public final class EligibilityCheck implements AutoCloseable {
         return;
       }
       LOG.warn(
-          "{}: the data directory is new. If it replaces an earlier directory, this"
-              + " replica may have lost acknowledged writes, so it will not vote until more"
+          "{}: the data directory is new. If an earlier directory was lost, acknowledged writes"
+              + " may be missing here. To be safe, this replica will not vote until more"
               + " members answer. No answer from: {}",
           self,
           reasons);

@@ -43,7 +43,7 @@ public record Incarnation(long made, long number, long mark) {
   public static Incarnation parse(String text) {
     String[] parts = text.split("/", -1);
     if (parts.length != 3) {
-      throw new IllegalArgumentException("cannot parse the identifier of a replica's run: " + text);
+      throw new IllegalArgumentException("cannot parse the startup id of a replica: " + text);
     }
     return new Incarnation(
         Long.parseLong(parts[0]), Long.parseLong(parts[1]), Long.parseUnsignedLong(parts[2], 16));

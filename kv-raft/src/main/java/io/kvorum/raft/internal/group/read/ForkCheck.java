@@ -33,7 +33,7 @@ public final class ForkCheck {
         throw new ReadTimestampCompactedException(
             "timestamp "
                 + ts
-                + " is of another history and cannot be read: this group was founded later, at"
+                + " is part of another history and cannot be read: this group was founded later, at"
                 + " timestamp "
                 + history.foundedTs(),
             history.foundedTs());
@@ -53,7 +53,7 @@ public final class ForkCheck {
         throw new ReadTimestampCompactedException(
             "timestamp "
                 + ts
-                + " is of another history and cannot be read: the store was restored or"
+                + " is part of another history and cannot be read: the store was restored or"
                 + " recovered to timestamp "
                 + history.parentTs()
                 + " and continues from "

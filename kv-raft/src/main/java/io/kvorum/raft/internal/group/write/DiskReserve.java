@@ -123,12 +123,12 @@ public final class DiskReserve {
     if (low && !wasLow) {
       LOG.warn(
           "{}: the disk is almost full, so writes are refused: {} bytes are left on the"
-              + " disk, {} are kept in reserve",
+              + " disk, which is below the reserve of {} bytes",
           node,
           found,
           reserveBytes);
     } else if (wasLow && !low) {
-      LOG.info("{}: {} bytes are left on the disk: writes are accepted again", node, found);
+      LOG.info("{}: writes are accepted again; the disk has {} bytes free", node, found);
     }
   }
 

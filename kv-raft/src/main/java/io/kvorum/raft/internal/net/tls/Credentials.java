@@ -107,7 +107,7 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
               what
                   + " "
                   + file
-                  + " is damaged in certificate "
+                  + " is damaged: cannot parse certificate number "
                   + (certificates.size() + 1)
                   + "; copy the file again");
         }

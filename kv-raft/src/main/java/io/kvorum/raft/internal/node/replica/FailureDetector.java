@@ -199,7 +199,7 @@ final class FailureDetector {
       LOG.warn(
           "{}: {}",
           server.self(),
-          server.isElected() ? "all is well again" : "there is a leader again, " + leader.get());
+          server.isElected() ? "all is well again" : "there is a leader again: " + leader.get());
     } else {
       LOG.warn("{}: {}", server.self(), problem);
     }

@@ -93,7 +93,7 @@ public final class LocalStoreView extends StoreView {
   KvException refused(String method) {
     return new KvException(
         method
-            + " is only for the replicated store; the local store has no log, so nothing"
-            + " replays it here after a crash. Use the direct methods, such as applyMutations");
+            + " is not allowed on the node-local store, which has no Raft log: if a crash loses"
+            + " the write, nothing replays it here. Use a direct method, such as applyMutations");
   }
 }

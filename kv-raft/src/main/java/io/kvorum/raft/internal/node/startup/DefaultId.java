@@ -137,7 +137,7 @@ public final class DefaultId {
                         + seed.self()
                         + " at "
                         + address
-                        + " already has a cluster. Only one directory can grow into a cluster,"
+                        + " is already in a cluster. Only one directory can grow into a cluster,"
                         + " because data cannot be merged. Keep one data directory, and move"
                         + " the others away so that their nodes can join");
               }

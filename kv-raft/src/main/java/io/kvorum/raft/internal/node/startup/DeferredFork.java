@@ -182,8 +182,8 @@ public final class DeferredFork {
       throw new InvalidArgumentException(
           "cannot use "
               + root
-              + ": release 0.2 restored it from a backup of a newer release and damaged the"
-              + " stored leases; restore it again with this release, into an empty directory");
+              + ": its leases were damaged when release 0.2 restored a newer release's backup;"
+              + " use this release to restore it again into an empty directory");
     }
     return OptionalLong.of(Math.max(history.beginTs(), lastChange(store)));
   }

@@ -232,7 +232,7 @@ final class Formation {
               + " instances, but the seeds resolve only to "
               + empty.keySet());
     } else if (!hasListened) {
-      return without("it is still checking for an existing cluster");
+      return without("this node is still checking for an existing cluster");
     }
     return founds(empty) ? Map.of() : null;
   }
