@@ -143,7 +143,7 @@ public final class Kv implements Runnable {
         .orElseThrow(
             () ->
                 new TypeConversionException(
-                    "\"" + text + "\" is no sync mode, accepted are sync, nosync and nowal"));
+                    "\"" + text + "\" is no sync mode; use one of sync, nosync or nowal"));
   }
 
   private CommandSpec spec() {

@@ -260,7 +260,8 @@ final class Backlog {
       next = queue.kv.transact(tx -> recurring.enqueueIfDue(tx, job.getKey()));
     } catch (SchemaException unreadable) {
       LOG.warn(
-          "this instance cannot schedule a recurring job, and leaves it to other workers: {}",
+          "this instance cannot schedule a recurring job, so the job is left to other"
+              + " instances: {}",
           unreadable.getMessage());
       next = now + UNREADABLE_SCHEDULE_MILLIS;
     }

@@ -150,7 +150,7 @@ final class Binder {
       if (twin != null) {
         throw refusal(
             prefix + field.name(),
-            "is another name of " + twin.name() + "; a name cannot be reused");
+            "refers to the same stored field as " + twin.name() + "; a name cannot be reused");
       }
     }
     Set<String> gone = new HashSet<>();
@@ -272,7 +272,7 @@ final class Binder {
           path,
           "has the default "
               + quoted(shape.defaultValue)
-              + "; another default would change stored rows");
+              + ", which must stay the same: a different default would change stored rows");
     }
   }
 

@@ -54,7 +54,8 @@ final class PayloadReader<J> {
           throw deferral(
               "the job sets field "
                   + String.join(", ", unknown)
-                  + ", so it waits for a version that knows the field, or declares it as removed");
+                  + ", which this version of the application does not know; the job waits"
+                  + " for a version that knows the field or declares it as removed");
         }
       }
       try {
@@ -103,7 +104,8 @@ final class PayloadReader<J> {
               + type.getSimpleName()
               + "."
               + name
-              + ", so it waits for a version that knows this constant");
+              + ", which this version of the application does not know; the job waits for a"
+              + " version that knows this constant");
     }
   }
 

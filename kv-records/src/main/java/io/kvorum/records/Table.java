@@ -389,7 +389,7 @@ public final class Table<K, R extends Record> {
               + opened().store.name
               + "\" declares no index \""
               + index
-              + "\", only "
+              + "\"; its indexes are "
               + opened().indexes.keySet());
     }
     return declared;

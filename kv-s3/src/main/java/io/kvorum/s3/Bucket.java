@@ -221,7 +221,7 @@ final class Bucket implements AutoCloseable {
       throw failed(
           "listed",
           last.prefix(),
-          "the server truncated the listing, but named no next page",
+          "the server truncated the listing, but sent no valid continuation token",
           null);
     }
     listing.continuationToken(token);
@@ -244,7 +244,7 @@ final class Bucket implements AutoCloseable {
   private static ListObjectsV2Response whole(ListObjectsV2Response page) {
     if (page.isTruncated() == null && page.name() == null) {
       throw SdkClientException.create(
-          "no list", new EOFException("the response of the S3 server is truncated"));
+          "the listing failed", new EOFException("the response of the S3 server is truncated"));
     }
     return page;
   }

@@ -135,8 +135,8 @@ public final class S3Folder implements AutoCloseable {
         // Refused below, without the message that quotes the URL.
       }
       throw new InvalidArgumentException(
-          "the endpoint of a bucket must be https://HOST:PORT or http://HOST:PORT,"
-              + " without keys");
+          "the endpoint of a bucket must be https://HOST:PORT or http://HOST:PORT, without"
+              + " credentials");
     }
 
     /** Sets the region of the bucket. Most servers without regions take {@code us-east-1}. */
@@ -153,7 +153,8 @@ public final class S3Folder implements AutoCloseable {
     public Builder keys(String accessKey, String secretKey) {
       if (!isKey(accessKey) || !isKey(secretKey)) {
         throw new InvalidArgumentException(
-            "a bucket needs both an access key and a secret key, each one word of ASCII");
+            "a bucket needs both an access key and a secret key; each must be one word of"
+                + " ASCII characters");
       }
       keys = AwsBasicCredentials.create(accessKey.strip(), secretKey.strip());
       return this;

@@ -66,8 +66,8 @@ final class BackupSettings implements AutoCloseable {
         return listed(values.withClaimed());
       } catch (InvalidArgumentException e) {
         LOG.warn(
-            "Kvorum backups are disabled: kvorum.ignore-unknown lists backup.folder, and"
-                + " the backup settings are not valid for Kvorum: {}",
+            "Kvorum backups are disabled, because the backup settings are invalid: {}."
+                + " Startup continues, because kvorum.ignore-unknown lists backup.folder",
             e.getMessage());
       }
     }
@@ -78,7 +78,7 @@ final class BackupSettings implements AutoCloseable {
     BackupSettings settings = new BackupSettings(values);
     if (settings.folder != null) {
       if (settings.folder.holdsOtherFiles()) {
-        throw refused("backup.folder", "holds other files");
+        throw refused("backup.folder", "holds files that are not Kvorum backups");
       }
       LOG.warn(
           "Kvorum writes backups to kvorum.backup.folder, although that property is"

@@ -82,7 +82,8 @@ record HandlerMethod(Object bean, Method method, WorkQueue<?> queue, int threads
         || AnnotatedElementUtils.hasAnnotation(type, Async.class)) {
       throw invalid(
           method,
-          "must return void, and be neither @Async nor suspending, because its return completes the job");
+          "must return void, and be neither @Async nor suspending, because the job is"
+              + " completed when the method returns");
     } else if (method.getParameterCount() != 1) {
       throw invalid(method, "must have one parameter: the Job or its payload");
     } else if (annotation.threads() < 1 || annotation.threads() > MAX_THREADS) {
@@ -117,7 +118,7 @@ record HandlerMethod(Object bean, Method method, WorkQueue<?> queue, int threads
               + all
               + (matches.isEmpty()
                   ? "; declare the queue as a bean"
-                  : "; set the attribute queue"));
+                  : "; choose one with the annotation's queue attribute"));
     }
     return matches.get(0);
   }

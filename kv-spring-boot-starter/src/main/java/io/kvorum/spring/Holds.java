@@ -186,7 +186,7 @@ final class Holds<C> {
       KvException failure = attempt(write, isNeeded, then);
       if (failure != null) {
         LOG.warn(
-            "{} has failed, and will be retried while the store is running: {}",
+            "{} has failed and will be retried in the background: {}",
             what,
             failure.toString());
       }

@@ -150,7 +150,7 @@ public final class KvorumLockRegistry
 
   private static long nanos(@Nullable Duration timeToLive) {
     if (timeToLive == null || timeToLive.isNegative() || timeToLive.isZero()) {
-      throw new InvalidArgumentException("ttl is " + timeToLive + ", it must be positive");
+      throw new InvalidArgumentException("ttl is " + timeToLive + "; it must be positive");
     }
     return Math.min(TimeUnit.NANOSECONDS.convert(timeToLive), Long.MAX_VALUE / 2);
   }

@@ -223,7 +223,8 @@ public final class KvorumSessionRepository
                     : split.save(tx, changes));
     if (!isSaved && !changes.written().isEmpty()) {
       LOG.info(
-          "A session expired or was deleted during a request; the changes to {} were not saved",
+          "A session expired or was deleted during a request; the changes to its attributes"
+              + " {} were not saved",
           changes.written().keySet());
     }
     own.saved();

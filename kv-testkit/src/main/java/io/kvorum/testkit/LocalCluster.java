@@ -87,7 +87,7 @@ public final class LocalCluster implements AutoCloseable {
   private static LocalCluster start(
       Path folder, int replicas, boolean hasSeeds, Consumer<KvNode.Builder> settings) {
     if (replicas < 1) {
-      throw new IllegalArgumentException("replicas is " + replicas + ", it must be positive");
+      throw new IllegalArgumentException("replicas is " + replicas + "; it must be positive");
     }
     for (int attempt = 1; ; attempt++) {
       LocalCluster cluster =

@@ -83,10 +83,11 @@ public final class RestoreCommand implements Callable<Integer> {
 
   private int restore(Path backup) {
     if (!Files.exists(backup)) {
-      throw new InvalidInputException("there is no backup " + backup);
+      throw new InvalidInputException("there is no backup at " + backup);
     }
     if (time != null && timestamp != null) {
-      throw new InvalidInputException("--time and --timestamp exclude each other; give only one");
+      throw new InvalidInputException(
+          "--time and --timestamp are mutually exclusive; give only one");
     }
     Commit last = restore(builder(), backup);
     Instant moment = Instant.ofEpochMilli(LogTime.millisOf(last.timestamp()));

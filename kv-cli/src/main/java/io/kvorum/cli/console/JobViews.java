@@ -103,7 +103,7 @@ record JobViews(Connection connection, boolean allowsChanges) {
             tx -> {
               if (!change.apply(jobs, tx, id)) {
                 throw new InvalidInputException(
-                    "Nothing was changed: the job is gone, or in another state.");
+                    "Nothing was changed: the job is gone, or its state has changed.");
               }
             })
         .orElseThrow()

@@ -30,7 +30,8 @@ public final class MomentOptions {
   /** The last commit timestamp of the moment; empty if none was named. */
   public OptionalLong timestamp() {
     if (time != null && timestamp != null) {
-      throw new InvalidInputException("--time and --timestamp exclude each other; give only one");
+      throw new InvalidInputException(
+          "--time and --timestamp are mutually exclusive; give only one");
     } else if (timestamp != null) {
       return OptionalLong.of(checked(timestamp));
     }

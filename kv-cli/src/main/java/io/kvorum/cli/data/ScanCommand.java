@@ -45,7 +45,7 @@ public final class ScanCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (limit < 1) {
-      throw new InvalidInputException("--limit is " + limit + ", it must be positive");
+      throw new InvalidInputException("--limit is " + limit + "; it must be positive");
     }
     Terminal terminal = Terminal.of(spec);
     KeyRange keys = range.range(forms);

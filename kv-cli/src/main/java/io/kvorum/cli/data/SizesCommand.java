@@ -65,7 +65,7 @@ public final class SizesCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (limit < 1) {
-      throw new InvalidInputException("--limit is " + limit + ", it must be positive");
+      throw new InvalidInputException("--limit is " + limit + "; it must be positive");
     } else if (sharded && group.name() != null) {
       throw new InvalidInputException(
           "--sharded covers all groups, so it cannot be combined with --group");

@@ -99,7 +99,8 @@ record CellValues(String key, NumberText numbers, TimeText times) {
     BigDecimal number = new BigDecimal(text, NumberText.SPREADSHEET);
     if (number.precision() - number.scale() > NumberText.SPREADSHEET.getPrecision()) {
       throw new IllegalArgumentException(
-          "has more digits than a spreadsheet keeps; give the cell the format Text, and type it again");
+          "has more digits than a spreadsheet keeps; format the cell as Text, and type its"
+              + " value again");
     }
     return number.stripTrailingZeros().toPlainString();
   }

@@ -244,7 +244,7 @@ final class CsvFile {
                 + (text == null ? " is not text" : " has control characters")
                 + "; add --"
                 + what
-                + "s base64, or export JSON lines, which can hold both");
+                + "s base64, or export JSON lines, which can hold any bytes");
       }
       return text;
     }

@@ -100,7 +100,8 @@ final class NumberText {
     String number = mark == Mark.POINT ? withPoint : withComma;
     if (number == null) {
       throw new IllegalArgumentException(
-          "does not fit the decimal " + mark + " of this file; correct it, or set --decimal");
+          "does not match the decimal " + mark + " used in this file; correct the number,"
+              + " or set --decimal");
     }
     return number;
   }

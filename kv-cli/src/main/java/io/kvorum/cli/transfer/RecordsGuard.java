@@ -98,7 +98,7 @@ final class RecordsGuard {
                 + owner
                 + ", so nothing was written; use "
                 + (owner.isQueue() ? "kv queues" : "kv tables export and kv tables import")
-                + ", or kv undo for an earlier state");
+                + ". To restore an earlier state, use kv undo");
       }
       unfinished.putIfAbsent(owner, place);
     }
@@ -118,7 +118,7 @@ final class RecordsGuard {
             throw place.refused(
                 "the key belongs to "
                     + owner
-                    + ", whose import has not finished; import its whole export again");
+                    + ", whose import has not finished; import the whole export again");
           }
         });
     if (!wholes.isEmpty()) {
@@ -241,7 +241,8 @@ final class RecordsGuard {
     }
     if (!repairs.isEmpty()) {
       throw new KvException(
-          "a queue was used during the import, and stays closed; stop its producers and workers, and run "
+          "a queue stays closed because it was used during the import; stop its producers"
+              + " and workers, and run "
               + String.join(" and ", repairs));
     }
   }

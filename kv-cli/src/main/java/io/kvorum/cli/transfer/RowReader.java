@@ -203,7 +203,7 @@ final class RowReader implements Source.Content {
     return new InvalidInputException(
         Shown.sentence(
             file
-                + ": no header names the primary key "
+                + ": the header is missing: no line names the primary key "
                 + table.keyField()
                 + " and the other columns; "
                 + fieldList()));

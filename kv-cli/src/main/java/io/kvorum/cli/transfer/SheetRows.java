@@ -170,7 +170,7 @@ final class SheetRows implements Closeable {
 
   private String shared(int index) throws IOException {
     if (index >= strings.count()) {
-      throw xml.damaged("refers to a text that is missing in row " + lastRow);
+      throw xml.damaged("refers to a missing shared string in row " + lastRow);
     }
     return strings.get(index);
   }
@@ -178,7 +178,7 @@ final class SheetRows implements Closeable {
   private Matcher address(String text) {
     Matcher address = ADDRESS.matcher(text);
     if (!address.matches()) {
-      throw xml.damaged("has a wrong address for a cell");
+      throw xml.damaged("has an invalid cell address");
     }
     return address;
   }

@@ -63,7 +63,7 @@ final class Target {
 
   private static <T> T toFile(Writing<T> writing, Path target) throws IOException {
     if (Files.exists(target)) {
-      throw new InvalidInputException(target + " exists already; name a new file");
+      throw new InvalidInputException(target + " already exists; name a new file");
     }
     Path unfinished = target.resolveSibling(target.getFileName() + ".unfinished");
     try {

@@ -91,7 +91,7 @@ final class XlsxArchive implements Closeable {
     } catch (ZipException | EOFException e) {
       throw new InvalidInputException(
           file
-              + " is no workbook, or a damaged one: "
+              + " is damaged or is not a workbook: "
               + Shown.text(String.valueOf(e.getMessage())));
     } finally {
       opened.close();
@@ -105,7 +105,8 @@ final class XlsxArchive implements Closeable {
             .orElseThrow(
                 () ->
                     new InvalidInputException(
-                        file + " is an archive, but no .xlsx workbook; save it as .xlsx or .csv"));
+                        file + " is an archive, but not an .xlsx workbook; save it as .xlsx"
+                            + " or .csv"));
     Map<String, Relation> relations = relations(workbook);
     try (XmlPart xml = part(workbook, SMALL_BYTES)) {
       while (xml.next()) {
@@ -203,7 +204,7 @@ final class XlsxArchive implements Closeable {
               + Shown.text(name)
               + " unpacks to "
               + entry.getSize()
-              + " bytes, which is too much for a workbook of this length; save the sheet as .csv");
+              + " bytes, which is too much for a workbook of this size; save the sheet as .csv");
     }
     roomBytes -= entry.getSize();
     return new XmlPart(file, zip, entry);

@@ -45,7 +45,7 @@ final class XlsxFile implements CsvFile.Rows {
     if (start(file).equals(COMPOUND_FILE)) {
       throw new InvalidInputException(
           name
-              + " is protected by a password, or of the older format .xls; save it as .xlsx"
+              + " is protected by a password or uses the older .xls format; save it as .xlsx"
               + " without a password");
     }
   }
@@ -105,7 +105,7 @@ final class XlsxFile implements CsvFile.Rows {
               + place.line()
               + " holds "
               + cell.kind().words
-              + ", not text; give it the format Text and type it again");
+              + ", not text; format the cell as Text, and type its value again");
     }
     reading
         .notices()

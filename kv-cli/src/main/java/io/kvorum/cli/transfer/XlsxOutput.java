@@ -46,9 +46,9 @@ final class XlsxOutput implements EntryOutput {
   public void add(KeyValue entry, @Nullable Instant expiry) throws IOException {
     if (sheet.rows() == mostRows) {
       throw new InvalidInputException(
-          "a sheet holds "
+          "too many entries to export: a sheet holds "
               + (mostRows - 1)
-              + " entries, and there are more; export them in parts with --prefix, or as JSON"
+              + " entries at most; export them in parts with --prefix, or as JSON"
               + " lines");
     }
     List<String> texts =
@@ -69,7 +69,7 @@ final class XlsxOutput implements EntryOutput {
               + Shown.bytes(entry.key())
               + " has "
               + text.length()
-              + " characters, and a cell holds "
+              + " characters, but a cell holds at most "
               + SheetWriter.MAX_CELL_CHARS
               + "; export JSON lines");
     }

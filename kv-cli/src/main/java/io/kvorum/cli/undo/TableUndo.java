@@ -72,7 +72,8 @@ final class TableUndo {
       throw new InvalidInputException(
           "cannot revert "
               + table
-              + " to the requested time, because a previous 'kv undo' was changing it then; choose an earlier one");
+              + " to the requested time, because a previous 'kv undo' was changing it at"
+              + " that time; choose an earlier one");
     } else if (closure == Closure.RESET && !states.overwrites()) {
       throw needsOverwrite(table, "an undo with --overwrite was interrupted");
     }
@@ -204,7 +205,7 @@ final class TableUndo {
                     : "Repeat the undo that was interrupted, or use kv tables repair --reopen"));
       }
     } else if (kept > 0 && (changes > 0 || reversal.changesSchema())) {
-      throw needsOverwrite(table, "it has been used since");
+      throw needsOverwrite(table, "it has been used since the requested time");
     }
   }
 

@@ -138,7 +138,7 @@ public final class UndoCommand implements Callable<Integer> {
 
   private int run(byte[] keys, long before, long after, @Nullable Path folder) {
     if (folder != null && !Files.exists(folder)) {
-      throw new InvalidInputException("there is no backup " + folder);
+      throw new InvalidInputException("there is no backup at " + folder);
     }
     RunFolder scratch = RunFolder.temporaryIn(tempDir, "kv-undo");
     try (Cleanup unused = Cleanup.ofFolder(scratch);
@@ -246,7 +246,7 @@ public final class UndoCommand implements Callable<Integer> {
           DiskError.reason(e)
               + " ("
               + writer.summary()
-              + "; run the command again to go on"
+              + "; run the command again to continue"
               + (e instanceof ReadTimestampCompactedException ? ", with --backups FOLDER)" : ")"),
           e);
     }

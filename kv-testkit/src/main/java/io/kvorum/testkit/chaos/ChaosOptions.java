@@ -35,7 +35,7 @@ public record ChaosOptions(
       throw new InvalidArgumentException("the list of faults is empty; specify at least one");
     }
     if (time.isNegative() || time.isZero()) {
-      throw new InvalidArgumentException("time is " + time + ", it must be positive");
+      throw new InvalidArgumentException("time is " + time + "; it must be positive");
     }
     if (callsPerSecond < 1 || callsPerSecond > MOST_CALLS_PER_SECOND) {
       throw new InvalidArgumentException(

@@ -70,9 +70,9 @@ final class Expiring implements Client {
         : answered < value.endMillis() - EARLY_MILLIS) {
       throw new AssertionError(
           new String(value.key(), UTF_8)
-              + (found ? " is still there " : " is gone ")
+              + (found ? " was still present " : " was already gone ")
               + Math.abs(answered - value.endMillis())
-              + (found ? " ms after it has expired" : " ms before it expires"));
+              + (found ? " ms after its expiry time" : " ms before its expiry time"));
     }
   }
 }

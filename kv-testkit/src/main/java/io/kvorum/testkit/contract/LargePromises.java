@@ -274,7 +274,7 @@ final class LargePromises {
 
   private static LargeValue opened(@Nullable LargeValue value) {
     if (value == null) {
-      throw new AssertionError("there is no value");
+      throw new AssertionError("expected a large value, but the key was not found");
     }
     return value;
   }
