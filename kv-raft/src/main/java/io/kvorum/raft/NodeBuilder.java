@@ -448,7 +448,7 @@ final class NodeBuilder
       throw new UnavailableException(
           "replica "
               + id
-              + " cannot start: the thread that starts it is interrupted; start it from"
+              + " cannot start: the thread that starts it is interrupted; start the replica from"
               + " another thread, or clear the flag with Thread.interrupted()",
           null);
     }
@@ -464,8 +464,8 @@ final class NodeBuilder
   GroupSettings settings() {
     if (NodeBuilder.class.getClassLoader().getResource("org/rocksdb/RocksDB.class") == null) {
       throw new InvalidArgumentException(
-          "a node needs org.rocksdb:rocksdbjni on the class path, which kv-client excludes;"
-              + " start a KvorumClient (kvorum.client=true), or depend on kv-raft instead");
+          "a node needs org.rocksdb:rocksdbjni on the class path, but kv-client excludes it; start"
+              + " a KvorumClient (kvorum.client=true), or depend on kv-raft instead");
     }
     Path dir = dataDir;
     if (dir == null) {

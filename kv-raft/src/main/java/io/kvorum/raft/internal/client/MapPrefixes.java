@@ -28,9 +28,9 @@ public final class MapPrefixes {
     String other = nestedWith(prefix);
     if (other != null) {
       LOG.warn(
-          "the maps \"{}\" and \"{}\" overlap: the map with the shorter prefix shows the"
-              + " entries of the other map, and its clear() removes them; give each map a"
-              + " prefix of its own",
+          "the maps \"{}\" and \"{}\" overlap: the map with the shorter prefix also contains the"
+              + " other map's entries, and clear() would delete them. Give each map a prefix of its"
+              + " own",
           other,
           prefix);
     }

@@ -680,8 +680,8 @@ public final class Reconciler {
                 + node
                 + " could strand the groups "
                 + stranded
-                + ", which have no majority reachable; start their members first. If a group"
-                + " has permanently lost all its disks, start "
+                + ", which have no reachable majority; start their members first. If a group has"
+                + " permanently lost all its disks, start "
                 + node
                 + ", on an empty directory if necessary, and remove that node while it is"
                 + " running");
@@ -704,7 +704,7 @@ public final class Reconciler {
     String move =
         "call groups().join("
             + name
-            + ") on another node, wait until that is ready, and remove "
+            + ") on another node, wait until that node is ready, and remove "
             + node
             + " from the group";
     return group.members().size() == 1 && !routed.contains(group.group())

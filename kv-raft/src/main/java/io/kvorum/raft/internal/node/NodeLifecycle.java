@@ -224,7 +224,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       return; // the close waits for this thread
     }
     if (!Waiting.untilDone(closed, CLOSE_SECONDS, scheduler)) {
-      throw new KvException("replica " + id + " has not closed within " + CLOSE_SECONDS + " s");
+      throw new KvException("replica " + id + " did not close within " + CLOSE_SECONDS + " s");
     }
     if (isFirst && closed.isCompletedExceptionally()) {
       var unused = Waiting.until(scheduler.passed(), closed, KvException::new);

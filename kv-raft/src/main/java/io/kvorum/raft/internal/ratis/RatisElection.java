@@ -103,7 +103,8 @@ final class RatisElection {
       setRaftConf = RatisInternals.method(state.getClass(), "setRaftConf", RaftConfiguration.class);
     } catch (ReflectiveOperationException | RuntimeException e) {
       throw new IOException(
-          "the Ratis on the class path is not the version that Kvorum was built with: " + e, e);
+          "the Ratis library on the class path is not the version that Kvorum was built with: " + e,
+          e);
     }
   }
 
@@ -275,7 +276,7 @@ final class RatisElection {
         throw error;
       }
       throw new IllegalStateException(
-          "the call of the Ratis method " + method.getName() + " has failed", e.getCause());
+          "the call to the Ratis method " + method.getName() + " has failed", e.getCause());
     }
   }
 }

@@ -45,7 +45,7 @@ final class RatisInternals {
   private static final Logger LOG = LoggerFactory.getLogger(RatisInternals.class);
   private static final String SEGMENTS =
       "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache$";
-  private static final String OWN_CACHES = "each group keeps a whole cache of its log on the heap";
+  private static final String OWN_CACHES = "each group keeps a full-size log cache on the heap";
 
   static final String NO_WRITER =
       "each group keeps a large direct buffer, and writes wait during a membership change";
@@ -63,7 +63,7 @@ final class RatisInternals {
       field(updater.getClass(), "awaitForSignal").set(updater, signal);
       return true;
     } catch (ReflectiveOperationException | RuntimeException e) {
-      missed("an entry may be applied 100 ms late, and its commit changes threads", e);
+      missed("an entry may be applied 100 ms late, and commits need an extra thread switch", e);
       return false;
     }
   }
@@ -294,7 +294,7 @@ final class RatisInternals {
     try {
       method(follower.getClass(), "catchUp").invoke(follower);
     } catch (ReflectiveOperationException | RuntimeException e) {
-      missed("a learner that is away holds up changes of the members", e);
+      missed("an unreachable learner delays membership changes", e);
     }
   }
 
@@ -305,7 +305,7 @@ final class RatisInternals {
       ((AtomicReference<Timestamp>) valueOf(follower, "lastRpcResponseTime"))
           .set(Timestamp.currentTime().addTimeMs(-millis));
     } catch (ReflectiveOperationException | RuntimeException e) {
-      missed("a new voter that dies holds up changes of the members for a minute", e);
+      missed("a new voter that dies delays membership changes for a minute", e);
     }
   }
 

@@ -154,7 +154,7 @@ final class StagedWrite {
       return new UpgradeIncompleteException(
           "the write is too large: below feature level "
               + Request.STAGED_LEVEL
-              + " this group takes values of "
+              + ", this group takes values of "
               + limits.entryValueBytes()
               + " bytes and writes of "
               + limits.commandBytes()

@@ -42,8 +42,8 @@ public final class WriteResults {
       throw new StartTooOldException(old.oldest());
     } else if (outcome instanceof Outcome.Fenced) {
       throw new UnavailableException(
-          "the write was not applied and never will be: a query for its outcome reached"
-              + " the group first and cancelled the write",
+          "the write was not applied and never will be: it was cancelled by an outcomeOf call that"
+              + " reached the group first",
           null);
     }
     if (outcome instanceof Outcome.UploadUnknown) {

@@ -186,8 +186,8 @@ public final class OpenTransaction extends TransactionAttempt {
   private int count(KeyRange range, int most, Deadline deadline) {
     if (deadline.hasPassed()) {
       throw new UnavailableException(
-          "the transaction timed out while its scanned ranges were being prepared for the"
-              + " commit; nothing was written",
+          "the transaction timed out while preparing its scanned ranges for the commit; nothing was"
+              + " written",
           null);
     }
     int count = 0;

@@ -191,8 +191,8 @@ public final class NodeServices implements NodeExtension {
     ArgumentChecks.notNull(routes, "routes");
     if (routes.groups().contains(Sharding.FIRST) && routes.groups().size() > 1) {
       throw new InvalidArgumentException(
-          "invalid routes: if the first group has a route, it must initially own all"
-              + " keys: call route(Routes.all(FIRST)), and then move keys");
+          "invalid routes: if the first group has a route, it must initially own all keys. Call"
+              + " route(Routes.all(FIRST)), and then move keys");
     }
     List<String> additional =
         routes.groups().stream()

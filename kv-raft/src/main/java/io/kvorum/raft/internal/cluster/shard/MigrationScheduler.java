@@ -428,8 +428,8 @@ final class MigrationScheduler {
     }
     if (RouteFormat.encode(afterwards).length > InterpreterLimits.ROUTES_BYTES - ROOM_BYTES) {
       throw new UnavailableException(
-          "cannot move more keys: the route catalog is full of records of earlier moves;"
-              + " try again after the retention period",
+          "cannot move more keys: the route catalog has no room to record another move; try again"
+              + " after the retention period",
           null);
     }
   }

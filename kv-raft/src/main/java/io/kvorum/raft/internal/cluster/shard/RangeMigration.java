@@ -162,8 +162,8 @@ final class RangeMigration {
     } catch (RuntimeException e) {
       why.addSuppressed(e);
       LOG.info(
-          "moving a key range failed, and the range could not be reopened; its keys stay"
-              + " unavailable until the move is retried: {}",
+          "could not reopen a key range after a failed move; its keys stay unavailable until the"
+              + " move is retried: {}",
           e.getMessage());
     }
   }

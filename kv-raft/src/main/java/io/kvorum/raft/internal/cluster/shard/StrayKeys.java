@@ -33,9 +33,9 @@ final class StrayKeys {
         refuseAny(
             shard,
             part.range(),
-            "these routes assign it to group "
+            "These routes assign it to group "
                 + part.group()
-                + "; delete it, or route it to its own group and move it afterwards",
+                + "; delete the key, or route it to its current group and move it afterwards",
             deadline);
       }
     }
@@ -46,7 +46,7 @@ final class StrayKeys {
     refuseAny(
         target,
         keys,
-        "the move would delete it; read it from that group alone, and move the range to"
+        "The move would delete it; read the key directly from that group, and move the range to"
             + " another group",
         deadline);
   }
@@ -65,7 +65,7 @@ final class StrayKeys {
                 + shard.name()
                 + " has the key "
                 + shown(stray.get())
-                + " of its own, written outside the sharded store, and "
+                + ", which was written outside the sharded store. "
                 + harm);
       }
       if (deadline.hasPassed()) {

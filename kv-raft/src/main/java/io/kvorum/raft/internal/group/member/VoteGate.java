@@ -254,8 +254,8 @@ public final class VoteGate {
           "this replica cannot start an election until it is admitted to the group");
     } else if (request.isPreVote() && eligibility.standsBack()) {
       throw new IOException(
-          "this replica is not starting an election yet, because it is unfit to lead and"
-              + " another replica may be healthier");
+          "this replica is postponing its election because it is unfit to lead and another replica"
+              + " may be healthier");
     } else if (!eligibility.isAnsweredBy(peer, Stream::empty)) {
       throw new IOException(
           "replica " + peer + " has not yet completed the handshake with this replica");

@@ -87,8 +87,8 @@ public record Newcomer(String id, String address) {
             null);
       }
       throw refused(
-          "knows no member of this group: start it on an empty directory, with join(\"host:port\"),"
-              + " the address of a member");
+          "knows no member of this group: start it on an empty directory with join(\"host:port\")"
+              + " set to the address of a member");
     } else if (reply.level() < level) {
       throw refused("runs a release that is too old for this group: upgrade it first");
     }

@@ -225,9 +225,9 @@ final class Subscription implements Flow.Subscription, Runnable {
       signal(() -> aware.onSkipped(skippedTs));
     } else {
       LOG.warn(
-          "a watch that started at timestamp 0 missed the commits up to {}, because they"
-              + " were already compacted. To be notified of skipped commits, implement"
-              + " WatchSubscriber in {}. To get an error instead, start the watch at timestamp 1",
+          "a watch that started at timestamp 0 missed the commits up to {}, because they were"
+              + " already compacted. To be notified of skipped commits, make {} implement"
+              + " WatchSubscriber. To get an error instead, start the watch at timestamp 1",
           skippedTs,
           known.getClass().getName());
     }

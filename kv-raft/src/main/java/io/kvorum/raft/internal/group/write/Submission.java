@@ -59,6 +59,11 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     }
   }
 
+  private static final String NOT_PROPOSED =
+      "; the write was not proposed before its deadline, so nothing was written";
+  private static final String MAY_COMMIT =
+      "; the deadline passed after the write was proposed, and it may still commit";
+
   private final Submitter submitter;
   private final Kind kind;
   private final ByteString content;
@@ -381,17 +386,12 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   @Override
   protected void expire() {
     LeaderRoute route = submitter.route();
+    // The leader's timeout ends with its own verdict, which this replica's verdict replaces.
+    String problem = progress.problem().replace(NOT_PROPOSED, "").replace(MAY_COMMIT, "");
     String cause =
-        route
-            .absence()
-            .orElse(route.leader().isEmpty() ? "no leader is known" : progress.problem());
+        route.absence().orElse(route.leader().isEmpty() ? "no leader is known" : problem);
     KvException unused =
-        end(
-            new UnavailableException(
-                cause + "; the write was not proposed before its deadline, so nothing was written",
-                null),
-            cause + "; the deadline passed after the write was proposed, and it may still commit",
-            null);
+        end(new UnavailableException(cause + NOT_PROPOSED, null), cause + MAY_COMMIT, null);
   }
 
   /* Ends the call as never proposed if that is certain, else with an unknown outcome. */

@@ -265,7 +265,7 @@ public final class Wire {
       }
     }
     throw new IOException(
-        "malformed request: unknown operation for transactions that wait on the same key");
+        "malformed request: unknown operation on the wait queue of a contended key");
   }
 
   private static Blob blob(ByteString encoded) throws IOException {

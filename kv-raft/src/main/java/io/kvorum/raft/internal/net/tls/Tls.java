@@ -144,9 +144,9 @@ public final class Tls {
       warned = now;
       LOG.warn(
           now.isBefore(end)
-              ? "the TLS certificate expires on {}: renew it, no restart is needed"
-              : "the TLS certificate has expired on {}, and new connections are refused: renew it,"
-                  + " no restart is needed",
+              ? "the TLS certificate expires on {}: renew it (no restart is needed)"
+              : "the TLS certificate expired on {}, so new connections are refused: renew it (no"
+                  + " restart is needed)",
           end);
     }
   }

@@ -129,8 +129,8 @@ public final class ReplicaIdentity implements AdmissionState {
         throw new InvalidArgumentException(
             "cannot join: "
                 + directory
-                + " holds the data of a standalone replica, which does not join another group;"
-                + " remove the join setting, or move the directory away");
+                + " holds the data of a standalone replica. A standalone replica does not join"
+                + " another group; remove the join setting, or move the directory away");
       }
       checkParts(directory, log, properties, settings.profile().hasLocalStore());
     } else if (lock.isMarked()) {
@@ -381,14 +381,13 @@ public final class ReplicaIdentity implements AdmissionState {
     return new StoreFailedException(
         "replica "
             + replica()
-            + " has run standalone, but replica "
+            + " was started as a standalone node, but replica "
             + caller
-            + " lists it as a member of another group. The writes acknowledged while standalone"
-            + " are kept in "
+            + " lists it as a member of another group. Its earlier writes are kept in "
             + file.getParent()
-            + "; read them with 'kv export --dir'. To join the other group, move the directory"
-            + " away and start the replica again. To keep the replica as a group of its own,"
-            + " run 'kv recover'",
+            + "; read them with 'kv export --dir'. To join the other group, move the directory away"
+            + " and start the replica again. To keep the replica as a group of its own, run"
+            + " 'kv recover'",
         null);
   }
 

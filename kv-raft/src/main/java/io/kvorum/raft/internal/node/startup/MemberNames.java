@@ -162,7 +162,7 @@ public final class MemberNames {
             clash + "; give each replica a port or a machine of its own");
       } else if (tries == 0) {
         LOG.warn(
-            "{}: {}; a DNS record may be stale, so this node is waiting for it to be updated",
+            "{}: {}; a DNS record may be stale, so this node is waiting for DNS to update",
             self,
             clash);
       }
