@@ -169,7 +169,7 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
       return bytes;
     }
     throw new InvalidArgumentException(
-        "the text holds half a surrogate pair, which UTF-8 cannot encode");
+        "cannot encode the text as UTF-8: it contains an incomplete surrogate pair");
   }
 
   private static String fromUtf8(ByteBuffer in) {

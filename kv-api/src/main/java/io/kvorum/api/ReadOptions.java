@@ -113,7 +113,7 @@ public sealed interface ReadOptions {
     public Stale {
       Preconditions.notNull(maxAge, "maxAge");
       if (maxAge.isNegative()) {
-        throw new InvalidArgumentException("maxAge is " + maxAge + ", it must be 0 or more");
+        throw new InvalidArgumentException("maxAge is " + maxAge + ", but must not be negative");
       }
     }
   }
@@ -121,7 +121,7 @@ public sealed interface ReadOptions {
   private static void checkTimestamp(long ts) {
     if (ts < 0) {
       throw new InvalidArgumentException(
-          "a read timestamp is " + ts + ", allowed are 0 to " + Long.MAX_VALUE);
+          "the read timestamp is " + ts + ", but must be between 0 and " + Long.MAX_VALUE);
     }
   }
 }

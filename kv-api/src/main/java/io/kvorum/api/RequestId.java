@@ -57,7 +57,7 @@ public record RequestId(long session, long sequence) implements Serializable {
   }
 
   private static InvalidArgumentException notOne(String text) {
-    return new InvalidArgumentException("\"" + text + "\" is no request id; it is " + FORM);
+    return new InvalidArgumentException("\"" + text + "\" is not a request id; expected " + FORM);
   }
 
   @Override

@@ -63,11 +63,14 @@ public record StoreOptions(
     Preconditions.notNull(flushSchedule, "flushSchedule");
     if (maxValueBytes < 1 || maxValueBytes > HIGHEST_MAX_VALUE_BYTES) {
       throw new InvalidArgumentException(
-          "maxValueBytes is " + maxValueBytes + ", allowed are 1 to " + HIGHEST_MAX_VALUE_BYTES);
+          "maxValueBytes is "
+              + maxValueBytes
+              + ", but must be between 1 and "
+              + HIGHEST_MAX_VALUE_BYTES);
     }
     if (memoryBudget != MEMORY_BUDGET_OF_MACHINE && memoryBudget < LOWEST_MEMORY_BUDGET) {
       throw new InvalidArgumentException(
-          "memoryBudget is " + memoryBudget + ", at least " + LOWEST_MEMORY_BUDGET + " are needed");
+          "memoryBudget is " + memoryBudget + ", but must be at least " + LOWEST_MEMORY_BUDGET);
     }
   }
 

@@ -458,7 +458,7 @@ public final class KvStateMachine extends BaseStateMachine {
       }
       if (!checkpointer.close(CLOSE_TIMEOUT_MILLIS)) {
         throw new IOException(
-            "the checkpoint being written was not finished in " + CLOSE_TIMEOUT_MILLIS + " ms");
+            "the checkpoint in progress did not finish within " + CLOSE_TIMEOUT_MILLIS + " ms");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

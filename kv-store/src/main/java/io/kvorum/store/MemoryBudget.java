@@ -57,11 +57,11 @@ public final class MemoryBudget {
       throw new InvalidArgumentException(
           "memoryBudget is "
               + budget
-              + ", at least "
+              + ", but at least "
               + lowest
-              + " are needed for maxValueBytes "
+              + " bytes are needed for maxValueBytes "
               + options.maxValueBytes()
-              + "; raise the one or lower the other");
+              + "; raise memoryBudget or lower maxValueBytes");
     }
     return budget;
   }

@@ -15,9 +15,9 @@ public record ApplyLimits(int maxGroupEntries, long maxGroupBytes) {
   public ApplyLimits {
     if (maxGroupEntries < 1 || maxGroupBytes < 1) {
       throw new InvalidArgumentException(
-          "apply limits must be 1 or more: maxGroupEntries "
+          "both batch size limits must be positive, but maxGroupEntries is "
               + maxGroupEntries
-              + ", maxGroupBytes "
+              + " and maxGroupBytes is "
               + maxGroupBytes);
     }
   }

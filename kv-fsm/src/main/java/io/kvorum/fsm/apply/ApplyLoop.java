@@ -261,8 +261,8 @@ public final class ApplyLoop {
               + held
               + ", but the log has a conflicting entry at "
               + position
-              + ". Move this replica's data directory away and start it again: it gets a copy"
-              + " from the other replicas",
+              + ". Move this replica's data directory away and restart the replica, which will"
+              + " then copy the data from the other replicas",
           null);
     }
     observer.skipped(position);
@@ -303,8 +303,8 @@ public final class ApplyLoop {
               + next
               + ", but the store has applied up to "
               + last
-              + ". Move this replica's data directory away and start it again: it gets a copy"
-              + " from the other replicas",
+              + ". Move this replica's data directory away and restart the replica, which will"
+              + " then copy the data from the other replicas",
           null);
     }
   }

@@ -136,13 +136,13 @@ public final class CheckpointStorage implements StateMachineStorage {
                   + each
                   + " is damaged ("
                   + e.getMessage()
-                  + "), and the store is too old to do without it (applied only up to "
+                  + "), and the store is older than the checkpoint (applied only up to "
                   + held
-                  + "). Move this replica's data directory away and start it again: it gets a"
-                  + " copy from the other replicas",
+                  + "). Move this replica's data directory away and restart the replica, which"
+                  + " will then copy the data from the other replicas",
               e);
         }
-        LOG.warn("the checkpoint {} is damaged and is ignored: {}", each, e.getMessage());
+        LOG.warn("ignoring the damaged checkpoint {}: {}", each, e.getMessage());
       }
     }
     return damaged;

@@ -245,7 +245,7 @@ public final class Checkpointer {
               }
               cutLog();
             } catch (IOException e) {
-              LOG.info("could not take a checkpoint, and will try again: {}", e.getMessage());
+              LOG.info("could not take a checkpoint (will retry): {}", e.getMessage());
               growth.postpone();
             } catch (RuntimeException | Error e) {
               StoreFailedException unused = fail(e); // no caller would hear of the failure here
@@ -263,7 +263,7 @@ public final class Checkpointer {
     try {
       checkpoints.cleanupOldSnapshots(new SnapshotRetentionPolicy() {});
     } catch (IOException e) {
-      LOG.warn("could not delete old checkpoints, and will try again later: {}", e.toString());
+      LOG.warn("could not delete old checkpoints (will retry): {}", e.toString());
     }
   }
 
@@ -506,7 +506,7 @@ public final class Checkpointer {
     try {
       Checkpoint written = checkpoints.write(store);
       LOG.info(
-          "took a checkpoint at log position {} in the background in {} ms",
+          "background checkpoint at log position {} completed in {} ms",
           written.position(),
           TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
     } catch (IOException | RuntimeException | Error e) {
@@ -633,8 +633,8 @@ public final class Checkpointer {
               + newest.dir()
               + " is inconsistent: its store is at another log position, "
               + store.appliedPosition()
-              + ". Move this replica's data directory away and start it again: it gets a copy"
-              + " from the other replicas",
+              + ". Move this replica's data directory away and restart the replica, which will"
+              + " then copy the data from the other replicas",
           null);
     }
   }

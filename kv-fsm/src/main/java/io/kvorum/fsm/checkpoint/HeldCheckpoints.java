@@ -73,8 +73,8 @@ final class HeldCheckpoints {
       if (!full) {
         LOG.warn(
             "disk space is low, so the Raft log is no longer kept for replicas that are"
-                + " catching up ({}). They may need another full copy of the data; free disk"
-                + " space",
+                + " catching up ({}). They may need another full copy of the data. Free up disk"
+                + " space on this node",
             held);
         full = true;
       }

@@ -19,7 +19,7 @@ public record LogRange(long first, long last) {
 
   private static final String ADVICE =
       ". The other replicas have the lost entries: while all of them are running,"
-          + " move this replica's data directory away and start it again; it gets a copy."
+          + " move this replica's data directory away and restart the replica to copy the data."
           + " If the group has only one replica, restore a backup";
 
   /**

@@ -142,11 +142,11 @@ public final class Commands {
     CommandProto command = parse(bytes);
     if (command.getVersion() > VERSION || command.getVersion() < 0) {
       throw new NewerCommandException(
-          "a command of version "
+          "the Raft command has version "
               + Integer.toUnsignedString(command.getVersion())
-              + " is newer than "
+              + ", but this replica supports only versions up to "
               + VERSION
-              + ", the newest this replica knows; upgrade this replica and start it again");
+              + "; upgrade this replica and start it again");
     }
     if (command.getVersion() == 0) {
       throw new MalformedCommandException("malformed Raft command: it has no version", null);
@@ -229,7 +229,7 @@ public final class Commands {
       return command;
     } catch (InvalidProtocolBufferException e) {
       throw new MalformedCommandException(
-          "these " + bytes.size() + " bytes are no command: " + e.getMessage(), e);
+          "cannot decode a Raft command from " + bytes.size() + " bytes: " + e.getMessage(), e);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read from a byte array", e);
     }

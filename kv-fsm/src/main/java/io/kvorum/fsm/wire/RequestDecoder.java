@@ -63,8 +63,8 @@ final class RequestDecoder {
     }
     if (request.hasOnce() || before == null) {
       throw new MalformedCommandException(
-          "malformed Raft command: a request continues "
-              + (before == null ? "no other" : "another, and has a sequence number of its own"),
+          "malformed Raft command: a request has a relative sequence number, but "
+              + (before == null ? "does not follow a numbered request" : "also an absolute one"),
           null);
     }
     NextProto next = request.getNext();

@@ -57,7 +57,7 @@ final class MemoryRecordCursor implements RecordCursor, Handles.Handle {
     checkOpen();
     if (entry == null) {
       throw new IllegalStateException(
-          "the cursor is not positioned on a record: next() must have returned true");
+          "the cursor is not positioned on a record; call next() and check that it returns true");
     }
     return entry;
   }

@@ -131,18 +131,18 @@ final class Engine implements AutoCloseable {
       }
     } else if (format == null) {
       throw new StoreCorruptException(
-          dir + " holds no format version: it is no Kvorum store, or its files are damaged", null);
+          dir + " has no format version: it is not a Kvorum store, or its files are damaged", null);
     } else if (!StoreRecords.isKnownFormat(format)) {
       throw new StoreCorruptException(
           dir
               + " has format version "
               + format[0]
-              + ", this build reads "
+              + ", but this release supports only versions "
               + StoreRecords.FORMAT_VERSION
               + " and "
               + StoreRecords.FORMAT_VERSION_WITH_LEVELS
-              + "; open it with the build that wrote it, write a snapshot, and restore that with"
-              + " this build",
+              + "; open it with the release that wrote it, write a snapshot, and restore the"
+              + " snapshot with this release",
           null);
     }
   }

@@ -130,7 +130,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
     }
     if (bytes == null) {
       throw new IllegalStateException(
-          "the cursor is not positioned on a key: next() must have returned true");
+          "the cursor is not positioned on a key; call next() and check that it returns true");
     }
     return bytes;
   }

@@ -62,7 +62,7 @@ final class RocksRecordCursor implements RecordCursor, Leases.Pinned {
     checkOpen();
     if (!records.isValid()) {
       throw new IllegalStateException(
-          "the cursor is not positioned on a record: next() must have returned true");
+          "the cursor is not positioned on a record; call next() and check that it returns true");
     }
     return records;
   }

@@ -90,8 +90,8 @@ public final class StoreDirectory implements AutoCloseable {
         if (lock.isMarked()) {
           throw new StoreCorruptException(
               pointer
-                  + " is missing, and the store has been in use; restore the directory from a"
-                  + " snapshot or from another replica",
+                  + " is missing, although the store has been used before; restore the directory"
+                  + " from a snapshot or from another replica",
               null);
         }
         return Optional.empty();
@@ -114,8 +114,8 @@ public final class StoreDirectory implements AutoCloseable {
             pointer
                 + " names \""
                 + name
-                + "\", which is no generation here; restore the directory from a snapshot or from"
-                + " another replica",
+                + "\", which is not one of the store's data directories; restore the store from a"
+                + " snapshot or from another replica",
             null);
       }
       return Optional.of(directory.resolve(name));

@@ -99,7 +99,7 @@ public final class WalTail {
               + log
               + " is damaged at offset "
               + end
-              + ": a record is invalid, and not merely cut short by a crash; move the"
+              + ": it has an invalid record that a crash cannot have caused; move the"
               + " directory away and restore it from a snapshot or from another replica",
           null);
     }
