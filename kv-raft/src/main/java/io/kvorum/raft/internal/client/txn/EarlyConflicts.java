@@ -37,31 +37,34 @@ final class EarlyConflicts {
    * @return completes with that key if the commit has defeated the run; null if there is no wait
    */
   @Nullable CompletableFuture<Optional<byte[]>> await(Map<GroupWrites, OpenTransaction> parts) {
-    long millis = Math.min(MAX_MILLIS, deadline.remainingMillis() / TIME_SHARE);
-    if (waits == MAX_WAITS) {
-      return null;
-    }
     for (Map.Entry<GroupWrites, OpenTransaction> part : parts.entrySet()) {
       OpenTransaction run = part.getValue();
       for (byte[] key : run.readKeys()) {
         CompletableFuture<Commit> rival = part.getKey().inFlight().writerOf(key);
-        if (rival != null && run.millisOpen() < millis) {
-          waits++;
-          long readTs = run.snapshotTs();
-          return deadline
-              .ticker()
-              .completeOnTimeout(
-                  rival.handle(
-                      (commit, error) ->
-                          error == null && commit.timestamp() > readTs
-                              ? Optional.of(key)
-                              : Optional.empty()),
-                  Optional.empty(),
-                  millis,
-                  TimeUnit.MILLISECONDS);
+        CompletableFuture<Optional<byte[]>> lostOn =
+            rival == null ? null : await(key, rival, run.snapshotTs(), run.millisOpen());
+        if (lostOn != null) {
+          return lostOn;
         }
       }
     }
     return null;
+  }
+
+  /** Waits for one such commit, unless the run was too long or the call has waited too often. */
+  @Nullable CompletableFuture<Optional<byte[]>> await(
+      byte[] key, CompletableFuture<Commit> rival, long readTs, long runMillis) {
+    long millis = Math.min(MAX_MILLIS, deadline.remainingMillis() / TIME_SHARE);
+    if (waits == MAX_WAITS || runMillis >= millis) {
+      return null;
+    }
+    waits++;
+    CompletableFuture<Optional<byte[]>> lostOn =
+        rival.handle(
+            (commit, error) ->
+                error == null && commit.timestamp() > readTs ? Optional.of(key) : Optional.empty());
+    return deadline
+        .ticker()
+        .completeOnTimeout(lostOn, Optional.empty(), millis, TimeUnit.MILLISECONDS);
   }
 }
