@@ -82,7 +82,8 @@ final class SlowMoveTest {
       kernel.countCalls("the range is copied", "RangeMigration.catchUp");
       kernel.onCount("the range is copied", () -> change(kv));
 
-      node.groups().move(KeyRange.prefix(bytes("v/")), KvGroups.FIRST, PATIENCE);
+      // The move stands still during the changes, so its throttle holds five of them for 5 s each.
+node.groups().move(KeyRange.prefix(bytes("v/")), KvGroups.FIRST, PATIENCE.plusSeconds(25));
 
       assertThat(kv.scan(KeyRange.prefix(bytes("v/")), 9))
           .containsExactly(

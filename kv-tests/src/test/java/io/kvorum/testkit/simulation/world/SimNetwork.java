@@ -51,6 +51,9 @@ public final class SimNetwork {
 
   private record Direction(String from, String to) {}
 
+  /** Raft's messages and the calls between nodes travel on separate connections. */
+  private record Lane(Direction direction, boolean isOfRaft) {}
+
   private static final long CONNECT_NANOS = SECONDS.toNanos(3);
   private static final long RESEND_NANOS = MILLISECONDS.toNanos(200);
 
@@ -66,7 +69,7 @@ public final class SimNetwork {
   private final Map<String, Integer> hidden = new HashMap<>();
   private final Set<String> blocked = new HashSet<>();
   private final Set<Socket> sockets = new LinkedHashSet<>();
-  private final Map<Direction, Long> busyUntil = new HashMap<>();
+  private final Map<Lane, Long> busyUntil = new HashMap<>();
   private int bytesPerMilli; // 0: unlimited
   private long requestBytes;
 
@@ -127,13 +130,13 @@ public final class SimNetwork {
     return bytesPerMilli > 0;
   }
 
-  private void afterTransfer(Endpoint from, Endpoint to, long bytes, Runnable sent) {
+  private void afterTransfer(Endpoint from, Endpoint to, boolean isOfRaft, long bytes, Runnable sent) {
     if (bytes == 0 || !isThrottled()) {
       sent.run();
       return;
     }
-    Direction link = new Direction(from.machine, to.machine);
-    long end =
+    Lane link = new Lane(new Direction(from.machine, to.machine), isOfRaft);
+ long end =
         Math.max(kernel.nanos(), busyUntil.getOrDefault(link, 0L))
             + MILLISECONDS.toNanos(bytes) / bytesPerMilli;
     busyUntil.put(link, end);
@@ -206,7 +209,7 @@ public final class SimNetwork {
       afterTransfer(
           from,
           port.endpoint(),
-          message.body().bytes(),
+          true, message.body().bytes(),
           () -> carry(from, port.endpoint(), arrival));
     }
     return port != null;
@@ -377,7 +380,7 @@ public final class SimNetwork {
       if (on != null) {
         boolean isWrite =
             request instanceof PeerRequest.Submit || request instanceof PeerRequest.SubmitAll;
-        afterTransfer(caller, on.out.to, isWrite ? encoded.size() : 0, () -> send(on, call));
+        afterTransfer(caller, on.out.to, false, isWrite ? encoded.size() : 0, () -> send(on, call));
       }
       return call.answer;
     }
