@@ -217,7 +217,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     // Written so that NaN is refused.
     options.check(
         millis >= 0 && millis <= MAX_DELAY_MILLIS,
-        option + " is " + millis + ", allowed are 0 to 100");
+        option + " is " + millis + "; it must be between 0 and 100");
     return millis;
   }
 

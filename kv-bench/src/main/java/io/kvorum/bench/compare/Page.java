@@ -100,24 +100,13 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
   /** The parts in which a system lacks one of its cases. */
   List<PagePart> incomplete() {
     List<PagePart> parts = new ArrayList<>();
-    if (!isComplete(standard, PagePart.STANDARD)) {
+    if (!PagePart.STANDARD.isComplete(standard)) {
       parts.add(PagePart.STANDARD);
     }
-    if (!isComplete(loopback, PagePart.LOOPBACK)) {
+    if (!PagePart.LOOPBACK.isComplete(loopback)) {
       parts.add(PagePart.LOOPBACK);
     }
     return parts;
-  }
-
-  private static boolean isComplete(CompareReport report, PagePart part) {
-    for (PeerSystem system : part.systems()) {
-      for (LoadCase load : part.cases().of(system)) {
-        if (report.of(system).flatMap(each -> each.of(load)).isEmpty()) {
-          return false;
-        }
-      }
-    }
-    return true;
   }
 
   /** Returns the text of a document with some blocks replaced. */
@@ -248,7 +237,7 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
   private String applyTable() {
     return "| entries a second | sync | nosync | nowal |\n|---|---|---|---|\n"
         + applyRow("raft family, single entries", "single")
-        + applyRow("raft family, groups of 64", "grouped")
+        + applyRow("raft family, batches of 64", "grouped")
         + applyRow("direct family, fsynced in every mode", "direct");
   }
 

@@ -30,8 +30,8 @@ import picocli.CommandLine.ParameterException;
       "Measures the figures of docs/benchmarks.md, and writes them into that page and the README."
           + " Takes about an hour; needs git, etcd on the PATH, and what compare --standard"
           + " needs. Each part keeps its results in a folder, so that one can be repeated."
-          + " The tpcc parts need PostgreSQL, and run only when named. --earlier adds a column to"
-          + " them and to the part loopback."
+          + " By default it measures the parts standard, loopback and apply. The tpcc parts and"
+          + " records need PostgreSQL. --earlier adds a column to loopback and the tpcc parts."
     })
 public final class PageCommand extends BenchCommand implements Callable<Integer> {
 
@@ -48,6 +48,9 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
       description =
           "Measure only these, of: ${COMPLETION-CANDIDATES}. The others keep their saved results.")
   private List<PagePart> parts = List.of();
+
+  @Option(names = "--all", description = "Measure all parts, in about two hours.")
+  private boolean all;
 
   @Option(
       names = "--rounds",
@@ -103,6 +106,10 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
           spec().commandLine(),
           "--saved runs no benchmarks, so it cannot be combined with --parts");
     }
+    if (all && (saved || !parts.isEmpty())) {
+      throw new ParameterException(
+          spec().commandLine(), "--all cannot be combined with --saved or --parts");
+    }
     // Checked here, because a part begins by discarding its saved results.
     check("--rounds", rounds, 1, MAX_ROUNDS);
     check("--seconds", seconds, 1, MAX_SECONDS);
@@ -117,7 +124,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     Path results = out != null ? out : Path.of("bench-out", trial ? "page-trial" : "page");
     try {
       if (!saved) {
-        measure(parts.isEmpty() ? PagePart.DEFAULT : parts, root, results);
+        measure(wantedParts(), root, results);
       }
       write(results, root, trial ? results : root);
       return 0;
@@ -126,12 +133,19 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     }
   }
 
-  /** Writes the documents from saved results. The tpcc parts need no results of the others. */
+  List<PagePart> wantedParts() {
+    if (all) {
+      return List.of(PagePart.values());
+    }
+    return parts.isEmpty() ? PagePart.DEFAULT : parts;
+  }
+
+  /** Writes the documents from saved results. A section needs no results of other parts. */
   void write(Path results, Path root, Path target) throws IOException {
-    List<TpccSection> sections = TpccSection.read(results);
+    List<PageSection> sections = PageSection.read(results);
     List<PagePart> incomplete = new ArrayList<>();
     Path source = root;
-    String written = "only the tpcc parts of " + Page.FILE;
+    String written = "only the measured sections of " + Page.FILE;
     if (sections.isEmpty()
         || PagePart.DEFAULT.stream().allMatch(part -> Page.hasResults(results, part))) {
       Page page = Page.read(results);
@@ -140,7 +154,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
       written = "README.md, " + Page.FILE + " and its plots";
       incomplete.addAll(page.incomplete());
     }
-    for (TpccSection section : sections) {
+    for (PageSection section : sections) {
       section.write(source, target);
       source = target;
       if (!section.isComplete()) {

@@ -45,12 +45,21 @@ enum PagePart {
       "tpcc-standard",
       List.of(KVORUM, PeerSystem.POSTGRES),
       terminals(Workload.TPCC_SPREAD, Workload.TPCC_CLIENT),
-      List.of("--standard"));
+      List.of("--standard")),
+  /* Alone, because other cases would meet its long values. */
+  PUT_4K(
+      "put-4k",
+      List.of(KVORUM_NOWAL, RHEAKV),
+      Cases.alike(List.of(closed(Workload.PUT_4K, 192))),
+      List.of("--standard", "--spread")),
+  RECORDS("records", List.of(KVORUM, PeerSystem.POSTGRES), recordsCases(), List.of());
 
   /** The parts of the {@link Page}, which are measured when none is named. */
   static final List<PagePart> DEFAULT = List.of(STANDARD, LOOPBACK, APPLY);
 
-  /** The parts that have a {@link TpccSection} each. */
+  /** The parts that have a {@link PageSection} each. */
+  static final List<PagePart> SECTIONS = List.of(TPCC_LOOPBACK, TPCC_STANDARD, PUT_4K, RECORDS);
+
   static final List<PagePart> TPCC = List.of(TPCC_LOOPBACK, TPCC_STANDARD);
 
   private final String text;
@@ -85,10 +94,23 @@ enum PagePart {
 
   private static Cases loopbackCases() {
     List<LoadCase> data =
-        List.of(closed(PUT, 256), closed(PUT, 1), closed(GET, 64), closed(COMPARE_AND_SET, 64));
+        List.of(
+            closed(PUT, 256),
+            closed(PUT, 1),
+            closed(GET, 64),
+            closed(COMPARE_AND_SET, 64),
+            closed(Workload.SCAN, 16));
     List<LoadCase> lock = List.of(closed(LOCK, 1));
     List<LoadCase> all = Stream.concat(data.stream(), lock.stream()).toList();
     return new Cases(all, all.subList(1, all.size()), Map.of(RHEAKV, data, ETCD, lock));
+  }
+
+  private static Cases recordsCases() {
+    List<LoadCase> jobs = List.of(closed(Workload.JOBS, 16), closed(Workload.SLOW_JOBS, 16));
+    List<LoadCase> rows =
+        List.of(closed(Workload.TABLE_INSERT, 16), closed(Workload.TABLE_LOOKUP, 16));
+    List<LoadCase> all = Stream.concat(jobs.stream(), rows.stream()).toList();
+    return new Cases(all, all.subList(1, all.size()), Map.of(PeerSystem.POSTGRES, jobs));
   }
 
   private static Cases terminals(Workload... places) {
@@ -103,6 +125,18 @@ enum PagePart {
   /** The rows of the part's tables. */
   Cases cases() {
     return cases;
+  }
+
+  /** Whether each system has a result for each of its cases. */
+  boolean isComplete(CompareReport report) {
+    for (PeerSystem system : systems) {
+      for (LoadCase load : cases.of(system)) {
+        if (report.of(system).flatMap(each -> each.of(load)).isEmpty()) {
+          return false;
+        }
+      }
+    }
+    return true;
   }
 
   /** A new command that measures this part. */

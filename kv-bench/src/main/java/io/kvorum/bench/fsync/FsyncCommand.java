@@ -103,15 +103,19 @@ public final class FsyncCommand extends BenchCommand implements Callable<Integer
 
   private void check() {
     for (int each : replicas) {
-      check(ALLOWED_REPLICAS.contains(each), "--replicas is " + each + ", allowed are 1, 3 and 5");
+      check(ALLOWED_REPLICAS.contains(each), "--replicas is " + each + "; it must be 1, 3 or 5");
     }
     for (int each : writers) {
-      check(each >= 1 && each <= MAX_WRITERS, "--writers is " + each + ", allowed are 1 to 1024");
+      check(
+          each >= 1 && each <= MAX_WRITERS,
+          "--writers is " + each + "; it must be between 1 and 1024");
     }
-    check(rounds >= 1 && rounds <= MAX_ROUNDS, "--rounds is " + rounds + ", allowed are 1 to 100");
+    check(
+        rounds >= 1 && rounds <= MAX_ROUNDS,
+        "--rounds is " + rounds + "; it must be between 1 and 100");
     check(
         seconds >= 1 && seconds <= MAX_SECONDS,
-        "--seconds is " + seconds + ", allowed are 1 to 3600");
+        "--seconds is " + seconds + "; it must be between 1 and 3600");
   }
 
   private void measureAll(Path dir, BlockDevice device, Map<FsyncCase, List<FsyncResult>> results)

@@ -127,7 +127,10 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
     if (!PARTS.containsAll(parts)) {
       throw new ParameterException(
           spec().commandLine(),
-          "--only is " + String.join(",", parts) + ", allowed are " + String.join(", ", PARTS));
+          "--only is "
+              + String.join(",", parts)
+              + "; it must be one of "
+              + String.join(", ", PARTS));
     }
     RunFolders.Places places = folders.prepare();
     try {

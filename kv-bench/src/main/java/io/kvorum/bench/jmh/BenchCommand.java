@@ -24,7 +24,8 @@ public abstract class BenchCommand {
   protected final void check(String option, int value, int least, int most) {
     if (value < least || value > most) {
       throw new ParameterException(
-          spec().commandLine(), option + " is " + value + ", allowed are " + least + " to " + most);
+          spec().commandLine(),
+          option + " is " + value + "; it must be between " + least + " and " + most);
     }
   }
 

@@ -60,7 +60,7 @@ public final class LoadCommand extends BenchCommand implements Callable<Integer>
   public Integer call() {
     options.check();
     options.check(
-        REPLICAS.contains(replicas), "--replicas is " + replicas + ", allowed are 1, 3, 5");
+        REPLICAS.contains(replicas), "--replicas is " + replicas + "; it must be one of 1, 3, 5");
     SyncMode syncMode = syncMode();
     Path folder = options.newFolder("load");
     try {
@@ -106,7 +106,7 @@ public final class LoadCommand extends BenchCommand implements Callable<Integer>
         return each;
       }
     }
-    options.check(false, "--mode is " + mode + ", allowed are sync, nosync, nowal");
+    options.check(false, "--mode is " + mode + "; it must be one of sync, nosync, nowal");
     throw new IllegalStateException();
   }
 }

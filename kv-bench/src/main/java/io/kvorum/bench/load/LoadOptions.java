@@ -143,9 +143,10 @@ public final class LoadOptions {
     // Written so that NaN is refused.
     check(
         seconds >= 0.1 && seconds <= MAX_SECONDS,
-        "--seconds is " + seconds + ", allowed are 0.1 to 3600");
+        "--seconds is " + seconds + "; it must be between 0.1 and 3600");
     check(
-        warmup >= 0 && warmup <= MAX_SECONDS, "--warmup is " + warmup + ", allowed are 0 to 3600");
+        warmup >= 0 && warmup <= MAX_SECONDS,
+        "--warmup is " + warmup + "; it must be between 0 and 3600");
   }
 
   /** Every workload with every load, in the order of the options. */
@@ -220,7 +221,7 @@ public final class LoadOptions {
   private void range(String option, int value, int min, int max) {
     check(
         value >= min && value <= max,
-        option + " is " + value + ", allowed are " + min + " to " + max);
+        option + " is " + value + "; it must be between " + min + " and " + max);
   }
 
   private CommandSpec spec() {

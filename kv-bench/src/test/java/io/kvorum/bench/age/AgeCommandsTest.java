@@ -22,7 +22,7 @@ final class AgeCommandsTest {
   @Test
   void aBadOptionIsRefusedWithASentence() {
     assertThat(run(new CrowdCommand(), "--clients=5", "--paused=5")).isEqualTo(2);
-    assertThat(said.toString()).contains("--paused is 5, allowed are 1 to 4");
+    assertThat(said.toString()).contains("--paused is 5; it must be between 1 and 4");
   }
 
   @Test

@@ -37,17 +37,17 @@ final class CompareCommandTest {
       delimiter = '|',
       value = {
         "--systems=kvorum,nobody | expected one of",
-        "--rounds=0 | --rounds is 0, allowed are 1 to 100",
-        "--warmup-limit=0 | --warmup-limit is 0, allowed are 1 to 3600",
+        "--rounds=0 | --rounds is 0; it must be between 1 and 100",
+        "--warmup-limit=0 | --warmup-limit is 0; it must be between 1 and 3600",
         "--warmup=1 --warmup-limit=9 | --warmup is a fixed time",
         "--earlier=src | --earlier src is no folder with a jar of kv-raft",
         "--workloads=tpcc --rates=10 | and no --rates",
         "--workloads=tpcc --in-flight=129 | 1 to 128 terminals",
         "--warehouses=0 | --warehouses is 0",
         "--rows=101 | --rows is 101",
-        "--round-trip=-1 | --round-trip is -1.0, allowed are 0 to 100",
-        "--fsync=NaN | --fsync is NaN, allowed are 0 to 100",
-        "--fsync=101 | --fsync is 101.0, allowed are 0 to 100",
+        "--round-trip=-1 | --round-trip is -1.0; it must be between 0 and 100",
+        "--fsync=NaN | --fsync is NaN; it must be between 0 and 100",
+        "--fsync=101 | --fsync is 101.0; it must be between 0 and 100",
         "--out=/dev/null/x | --out /dev/null/x is no folder that can be used"
       })
   void aBadOptionIsRefusedWithASentence(String option, String sentence) {

@@ -129,7 +129,7 @@ final class PageTest {
             "| compile time of a replica, s | 20.0 | 10.0 (0.50) | 80.0 (4.00) | 40.0 (2.00) |",
             "| compiling in the worst round, % of a core | 2 | 2 | 2 | 2 |",
             "| stolen in the worst round, % | 0 | 0 | 0 | 30 |",
-            "| disturbed rounds | 0 of 5 | 0 of 4 | 0 of 1 | 1 of 5 |");
+            "| disturbed rounds | 0 of 6 | 0 of 5 | 0 of 1 | 1 of 6 |");
   }
 
   @Test
@@ -268,6 +268,24 @@ final class PageTest {
     assertThat(writeSaved()).contains(expected).contains("- Commit: abc1234.");
     Files.delete(results.resolve("loopback").resolve(Page.COMMIT_FILE));
     assertThat(writeSaved()).contains(expected).doesNotContain("- Commit: abc1234.");
+  }
+
+  @Test
+  void allPartsTogetherWriteEveryTableOfThePage() throws IOException {
+    PageCommand command = new PageCommand();
+    new CommandLine(command).parseArgs("--all");
+    for (PagePart part : command.wantedParts()) {
+      if (part != PagePart.APPLY) {
+        save(part, "compare.json", report(part, part.systems()));
+      }
+    }
+
+    assertThat(writeSaved())
+        .contains(
+            "| put-4k, 192 in flight | 8,000 | 16,000 (0.50) |",
+            "| table-insert, 16 in flight | 4,000 | - |")
+        .doesNotContainPattern("Commit:? (?!abc1234)");
+    assertThat(unmarked(tree.resolve(Page.FILE))).doesNotContain("|---");
   }
 
   @Test

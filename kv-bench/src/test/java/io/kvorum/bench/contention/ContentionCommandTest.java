@@ -29,7 +29,7 @@ final class ContentionCommandTest {
   @Test
   void aBadOptionIsRefusedWithASentence(@TempDir Path folder) {
     assertThat(run("--callers=2", "--out=" + folder)).isEqualTo(2);
-    assertThat(err.toString()).contains("--callers is 2, allowed are 3 to 1024");
+    assertThat(err.toString()).contains("--callers is 2; it must be between 3 and 1024");
   }
 
   @Test

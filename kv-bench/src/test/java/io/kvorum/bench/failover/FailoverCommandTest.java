@@ -28,13 +28,13 @@ final class FailoverCommandTest {
             .setErr(new PrintWriter(err))
             .execute("--tries=" + tries);
     assertThat(exit).isEqualTo(2);
-    assertThat(err.toString()).contains("--tries is " + tries + ", allowed are 1 to 1000");
+    assertThat(err.toString()).contains("--tries is " + tries + "; it must be between 1 and 1000");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "--rate=0, '--rate is 0, allowed are 1 to 100000'",
-    "--rounds=0, '--rounds is 0, allowed are 1 to 1000'",
+    "--rate=0, '--rate is 0; it must be between 1 and 100000'",
+    "--rounds=0, '--rounds is 0; it must be between 1 and 1000'",
     "--earlier=src, is no folder with a jar of kv-raft"
   })
   void soIsABadRollingRestart(String option, String sentence) {

@@ -27,10 +27,10 @@ final class FsyncCommandTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "--replicas=1,2 | --replicas is 2, allowed are 1, 3 and 5",
-        "--writers=0 | --writers is 0, allowed are 1 to 1024",
-        "--rounds=101 | --rounds is 101, allowed are 1 to 100",
-        "--seconds=0 | --seconds is 0, allowed are 1 to 3600",
+        "--replicas=1,2 | --replicas is 2; it must be 1, 3 or 5",
+        "--writers=0 | --writers is 0; it must be between 1 and 1024",
+        "--rounds=101 | --rounds is 101; it must be between 1 and 100",
+        "--seconds=0 | --seconds is 0; it must be between 1 and 3600",
         "--dir=/dev/null/x | --dir /dev/null/x is no folder that can be used",
         "--out=/dev/null/x | --out /dev/null/x is no folder that can be used"
       })

@@ -35,8 +35,8 @@ final class GroupsCommandTest {
 
     assertThat(err.toString())
         .contains(
-            "--groups is 3, allowed are 4 to 100",
-            "--only is scans, allowed are transactions, reads, puts, idle");
+            "--groups is 3; it must be between 4 and 100",
+            "--only is scans; it must be one of transactions, reads, puts, idle");
   }
 
   @Test

@@ -30,7 +30,7 @@ final class MirrorCommandTest {
   @Test
   void aBadOptionIsRefusedWithASentence(@TempDir Path folder) {
     assertThat(run("--entries=0", "--out=" + folder)).isEqualTo(2);
-    assertThat(err.toString()).contains("--entries is 0, allowed are 1 to 10000000");
+    assertThat(err.toString()).contains("--entries is 0; it must be between 1 and 10000000");
   }
 
   @Test

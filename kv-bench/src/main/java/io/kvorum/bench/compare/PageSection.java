@@ -14,19 +14,19 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * One block of docs/benchmarks.md about the workload derived from TPC-C. It names its own commit
- * and machine, so it can be measured without the rest of the {@link Page}.
+ * One block of docs/benchmarks.md. It names its own commit and machine, so it can be measured
+ * without the rest of the {@link Page}.
  */
-record TpccSection(PagePart part, String commit, CompareReport report) {
+record PageSection(PagePart part, String commit, CompareReport report) {
 
   /** Reads the parts that have results, and refuses those of inconsistent tables. */
-  static List<TpccSection> read(Path results) throws IOException {
-    List<TpccSection> sections = new ArrayList<>();
-    for (PagePart part : PagePart.TPCC) {
+  static List<PageSection> read(Path results) throws IOException {
+    List<PageSection> sections = new ArrayList<>();
+    for (PagePart part : PagePart.SECTIONS) {
       if (Page.hasResults(results, part)) {
         CompareReport report = Page.read(results, part, "compare.json", CompareReport.class);
         report.requireConsistency();
-        sections.add(new TpccSection(part, Page.commit(results, part), report));
+        sections.add(new PageSection(part, Page.commit(results, part), report));
       }
     }
     return sections;
@@ -40,25 +40,29 @@ record TpccSection(PagePart part, String commit, CompareReport report) {
   }
 
   boolean isComplete() {
-    return part.systems().stream()
-        .map(system -> report.of(system).map(it -> it.results().size()).orElse(0))
-        .allMatch(measured -> measured == report.cases().size());
+    return part.isComplete(report);
   }
 
   private String text() {
     PageTable table = new PageTable("a second", report, part);
-    report.cases().forEach(table::terminals);
-    table.tpccTotals();
-    String method =
+    String method;
+    if (PagePart.TPCC.contains(part)) {
+      report.cases().forEach(table::terminals);
+      table.tpccTotals();
+      String scale = distinct(system -> Optional.ofNullable(system.tpcc()).map(TpccResult::scale));
+      method = scale + ". " + report.method() + " All consistency conditions held.";
+    } else {
+      report.cases().forEach(table::throughput);
+      method = report.method();
+    }
+    String origin =
         String.format(
             Locale.ROOT,
-            "Commit %s; %s. Versions: %s. %s. %s All consistency conditions held.",
+            "Commit %s; %s. Versions: %s. ",
             commit,
             report.machine().withoutDate(),
-            distinct(system -> Optional.ofNullable(system.settings().get("version"))),
-            distinct(system -> Optional.ofNullable(system.tpcc()).map(TpccResult::scale)),
-            report.method());
-    return String.join("\n\n", method, table.text(), Page.notes(report));
+            distinct(system -> Optional.ofNullable(system.settings().get("version"))));
+    return String.join("\n\n", origin + method, table.text(), Page.notes(report));
   }
 
   private String distinct(Function<SystemResult, Optional<?>> fact) {
