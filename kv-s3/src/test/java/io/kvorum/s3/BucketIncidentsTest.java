@@ -86,7 +86,7 @@ class BucketIncidentsTest {
     assertRestores(folder, "one");
     when(call -> call.is("LIST", ""), Fault.EMPTY_PAGE);
     assertThatThrownBy(() -> BackupFolder.holdsBackups(folder))
-        .hasMessageContaining("no next page");
+        .hasMessageContaining("no valid continuation token");
   }
 
   @Test

@@ -186,9 +186,7 @@ final class Holds<C> {
       KvException failure = attempt(write, isNeeded, then);
       if (failure != null) {
         LOG.warn(
-            "{} has failed and will be retried in the background: {}",
-            what,
-            failure.toString());
+            "{} has failed and will be retried in the background: {}", what, failure.toString());
       }
     } finally {
       if (wasInterrupted) {

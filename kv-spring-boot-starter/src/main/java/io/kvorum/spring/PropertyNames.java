@@ -201,8 +201,12 @@ final class PropertyNames {
           .filter(name -> isMistake(source, name))
           .forEach(
               name ->
-                  found.add(name + " is not a known property (the nearest"
-                      + " is " + full(nearest(name)) + ")"));
+                  found.add(
+                      name
+                          + " is not a known property (the nearest"
+                          + " is "
+                          + full(nearest(name))
+                          + ")"));
     }
     if (!found.isEmpty()) {
       throw new InvalidArgumentException(

@@ -329,7 +329,7 @@ class JobHandlerTest {
             Asynchronous.class, "neither @Async",
             NoParameter.class, "must have one parameter",
             NoThreads.class, "between 1 and 1024 threads",
-            AnyQueue.class, "set the attribute queue",
+            AnyQueue.class, "the annotation's queue attribute",
             Twice.class, "handles the same queue as",
             Prototype.class, "singleton",
             Advised.class, "needs one WorkQueue bean of Report")

@@ -183,12 +183,12 @@ class PropertiesTest {
       delimiter = '|',
       quoteCharacter = '"',
       value = {
-        "node-id: n1 | kvorum.node-id is no property (the nearest is kvorum.id)",
+        "node-id: n1 | kvorum.node-id is not a known property (the nearest is kvorum.id)",
         "peers: [a, b] | the nearest is kvorum.group",
         "gruop: a | the nearest is kvorum.group",
         "tls: {certificate: a} | the nearest is kvorum.tls.cert",
-        "join: {n2: a} | kvorum.join.n2 is no property",
-        "address: [a] | kvorum.address[0] is no property",
+        "join: {n2: a} | kvorum.join.n2 is not a known property",
+        "address: [a] | kvorum.address[0] is not a known property",
         "data-dir: '${NOT_SET}/kv' | a placeholder",
         "seeds: ['${NOT_SET}:1'] | a placeholder",
         "seeds: [no-port] | no-port",
@@ -227,7 +227,7 @@ class PropertiesTest {
   void soIsAMistakenVariable(String name) {
     assertThatThrownBy(() -> bind("id: n1", Map.of(name, "127.0.0.1:1")))
         .rootCause()
-        .hasMessageContaining("is no property");
+        .hasMessageContaining("is not a known property");
   }
 
   @Test

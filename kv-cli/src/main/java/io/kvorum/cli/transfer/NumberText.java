@@ -100,7 +100,9 @@ final class NumberText {
     String number = mark == Mark.POINT ? withPoint : withComma;
     if (number == null) {
       throw new IllegalArgumentException(
-          "does not match the decimal " + mark + " used in this file; correct the number,"
+          "does not match the decimal "
+              + mark
+              + " used in this file; correct the number,"
               + " or set --decimal");
     }
     return number;

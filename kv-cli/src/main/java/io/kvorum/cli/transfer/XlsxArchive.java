@@ -90,9 +90,7 @@ final class XlsxArchive implements Closeable {
       return archive;
     } catch (ZipException | EOFException e) {
       throw new InvalidInputException(
-          file
-              + " is damaged or is not a workbook: "
-              + Shown.text(String.valueOf(e.getMessage())));
+          file + " is damaged or is not a workbook: " + Shown.text(String.valueOf(e.getMessage())));
     } finally {
       opened.close();
     }
@@ -105,7 +103,8 @@ final class XlsxArchive implements Closeable {
             .orElseThrow(
                 () ->
                     new InvalidInputException(
-                        file + " is an archive, but not an .xlsx workbook; save it as .xlsx"
+                        file
+                            + " is an archive, but not an .xlsx workbook; save it as .xlsx"
                             + " or .csv"));
     Map<String, Relation> relations = relations(workbook);
     try (XmlPart xml = part(workbook, SMALL_BYTES)) {

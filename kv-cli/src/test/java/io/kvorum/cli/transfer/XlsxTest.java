@@ -92,7 +92,7 @@ class XlsxTest {
     assertThatThrownBy(() -> out.add(entry("a", "\ud83d\ude00".repeat(16_384)), null))
         .isInstanceOf(InvalidInputException.class)
         .hasMessage(
-            "the value of a has 32768 characters, and a cell holds 32767; export JSON lines");
+            "the value of a has 32768 characters, but a cell holds at most 32767; export JSON lines");
     assertThatThrownBy(() -> out.add(new KeyValue(new byte[] {'a'}, new byte[] {-1}), null))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining("is not text; add --values base64");
@@ -103,7 +103,7 @@ class XlsxTest {
     assertThat(out.warnings()).singleElement().asString().startsWith("2 entries, first b, have");
     assertThatThrownBy(() -> out.add(entry("d", ""), null))
         .isInstanceOf(InvalidInputException.class)
-        .hasMessageStartingWith("a sheet holds 3 entries, and there are more");
+        .hasMessageStartingWith("too many entries to export: a sheet holds 3 entries at most");
   }
 
   @Test
@@ -119,7 +119,7 @@ class XlsxTest {
     assertThat(read(json)).containsExactly("a=1");
     assertThatThrownBy(() -> read(json, FileFormat.XLSX))
         .isInstanceOf(InvalidInputException.class)
-        .hasMessageContaining("is no workbook");
+        .hasMessageContaining("is not a workbook");
   }
 
   @ParameterizedTest
@@ -203,14 +203,14 @@ class XlsxTest {
 
   @Test
   void anotherKindOfFileIsRefusedByItsKind() throws IOException {
-    refused(HexFormat.of().parseHex("d0cf11e0a1b11ae1"), "is protected by a password, or of the");
-    refused(zip(Map.of("content.xml", "<a/>")), "is an archive, but no .xlsx workbook");
+    refused(HexFormat.of().parseHex("d0cf11e0a1b11ae1"), "is protected by a password or uses the");
+    refused(zip(Map.of("content.xml", "<a/>")), "is an archive, but not an .xlsx workbook");
   }
 
   @Test
   void aDamagedWorkbookIsRefusedOrReadRight() throws IOException {
     byte[] whole = saved();
-    refused(Arrays.copyOf(whole, whole.length - 1), "is no workbook, or a damaged one");
+    refused(Arrays.copyOf(whole, whole.length - 1), "is damaged or is not a workbook");
     int refusals = 0;
     for (int at = 0; at < whole.length; at += 13) {
       byte[] damaged = whole.clone();
@@ -229,8 +229,8 @@ class XlsxTest {
     refused(workbook(HEADER + "<row>"), "xl/s0.xml is not an XML document");
     refused(workbook(HEADER + "<row r=\"1\"/>"), "has rows out of order");
     refused(workbook("<row><c r=\"B1\"/><c r=\"A1\"/></row>"), "has cells out of order in row 1");
-    refused(workbook("<row><c r=\"1A\"/></row>"), "has a wrong address");
-    refused(workbook("<row><c t=\"s\"><v>2</v></c></row>"), "refers to a text that is missing");
+    refused(workbook("<row><c r=\"1A\"/></row>"), "has an invalid cell address");
+    refused(workbook("<row><c t=\"s\"><v>2</v></c></row>"), "refers to a missing shared string");
     refused(workbook("<row><c t=\"s\"><v>-1</v></c></row>"), "has a negative index");
     refused(
         zip(Map.of("_rels/.rels", "<!DOCTYPE a [<!ENTITY b \"c\">]><a>&b;</a>")), "document type");
@@ -245,7 +245,7 @@ class XlsxTest {
     refused(workbook("<a>".repeat(200)), "is nested too deeply");
 
     byte[] bomb = workbook(" ".repeat(30 << 20));
-    refused(bomb, "which is too much for a workbook of this length");
+    refused(bomb, "which is too much for a workbook of this size");
     // The sheet is the last entry of the archive's directory, and now claims to be short.
     int length = bomb.length - 22 - "xl/s0.xml".length() - 46 + 24;
     ByteBuffer.wrap(bomb).order(ByteOrder.LITTLE_ENDIAN).putInt(length, 1_000);

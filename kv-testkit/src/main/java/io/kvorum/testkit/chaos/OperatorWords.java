@@ -232,8 +232,10 @@ final class OperatorWords {
   private static void checkKept(boolean hasBegun, Optional<KvException> problem) {
     if (!hasBegun || problem.isPresent()) {
       throw new UnavailableException(
-          problem.map(KvException::toString).orElse("the continuous backup has not stored"
-              + " anything yet"), null);
+          problem
+              .map(KvException::toString)
+              .orElse("the continuous backup has not stored" + " anything yet"),
+          null);
     }
   }
 

@@ -50,7 +50,7 @@ class CertificateWarningsTest {
     assertThat(lines.list)
         .extracting(ILoggingEvent::getFormattedMessage)
         .containsExactly(
-            "the TLS certificate expires on " + end + ": renew it, no restart is needed");
+            "the TLS certificate expires on " + end + ": renew it (no restart is needed)");
   }
 
   @Test
