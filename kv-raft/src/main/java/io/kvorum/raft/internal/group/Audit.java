@@ -52,8 +52,8 @@ public record Audit(String node, String cluster, Ticker ticker) {
   /** Says that only this process has the line of an event. */
   public void warnUnreported(AuditEvent event, String why) {
     LOG.warn(
-        "an audit event may be missing from the nodes' audit logs, because no node"
-            + " confirmed it ({}). The event: {}",
+        "no node acknowledged an audit event ({}), so it may be missing from the audit logs. The"
+            + " event: {}",
         why,
         line(event));
   }

@@ -431,7 +431,9 @@ public final class AdminClient implements AutoCloseable {
         new Moved(result.getMoved().getFirst(), result.getMoved().getSecond(), !result.getMore());
     if (result.hasText()) {
       throw new KvException(
-          moved.values() + " large values were moved before this failure: " + result.getText());
+          moved.values()
+              + " large values were moved to blob files, and then the move failed: "
+              + result.getText());
     }
     return moved;
   }

@@ -105,7 +105,7 @@ record Growth(ByteString prefix, long keys, long bytes, boolean isPart) {
 
   private static void check(Deadline deadline) {
     if (deadline.hasPassed()) {
-      throw new UnavailableException("timed out reading the latest commits", null);
+      throw new UnavailableException("timed out measuring the growth of the key prefixes", null);
     }
   }
 

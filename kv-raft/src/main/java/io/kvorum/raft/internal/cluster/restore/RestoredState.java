@@ -165,10 +165,11 @@ public final class RestoredState implements AutoCloseable {
       }
     }
     throw new InvalidArgumentException(
-        "no group backed up in "
+        "cannot read the requested keys: the backups in "
             + source
-            + " held all of the requested keys at the requested time. Specify the backup folder"
-            + " of all groups; if the keys were being moved, choose an earlier time");
+            + " do not cover all of them at the requested time. Specify the folder that holds the"
+            + " backups of all groups. If the keys were being moved at that time, choose an earlier"
+            + " time");
   }
 
   private static List<Holdings.Part> newestParts(StoreReader store, KeyRange range) {
@@ -192,7 +193,7 @@ public final class RestoredState implements AutoCloseable {
             Set::of,
             (peer, request) -> {
               throw new IllegalStateException(
-                  "cannot fetch a missing blob from another node while reading a backup");
+                  "internal error: unexpected network request while reading a backup");
             });
     return new LargeReads(store, own, blobs.readers(), scheduler).open(key, store.lastCommitTs());
   }

@@ -191,8 +191,8 @@ public final class NodeServices implements NodeExtension {
     ArgumentChecks.notNull(routes, "routes");
     if (routes.groups().contains(Sharding.FIRST) && routes.groups().size() > 1) {
       throw new InvalidArgumentException(
-          "invalid routes: if the first group has a route, it must initially own all keys. Call"
-              + " route(Routes.all(FIRST)), and then move keys");
+          "invalid routes: the initial routes must give the first group either all keys or none."
+              + " Call route(Routes.all(FIRST)), and then move keys to the other groups");
     }
     List<String> additional =
         routes.groups().stream()
@@ -359,7 +359,8 @@ public final class NodeServices implements NodeExtension {
       throw new UnknownGroupException(
           "no node answers for group "
               + name
-              + "; this node hosts "
+              + "; check the group's name and that its nodes are running. Additional groups on this"
+              + " node: "
               + replicas.additional().keySet());
     }
   }

@@ -65,7 +65,8 @@ public final class GroupForks {
                 ticker.deadline(timeout));
       } catch (TryLaterException | OutcomeUnknownException e) {
         LOG.info(
-            "could not yet record in the catalog that group {} was recovered or restored: {}",
+            "could not update the catalog after the recovery or restore of group {};"
+                + " will retry: {}",
             group,
             e.getMessage());
       }
@@ -124,7 +125,7 @@ public final class GroupForks {
 
   private static InvalidArgumentException otherRanges(String group, String why) {
     return new InvalidArgumentException(
-        "the backup does not hold the key ranges that are now routed to group "
+        "cannot restore the backup: its key ranges do not match the current routes of group "
             + group
             + ": "
             + why

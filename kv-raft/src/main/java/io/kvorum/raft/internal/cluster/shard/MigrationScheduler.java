@@ -172,7 +172,7 @@ final class MigrationScheduler {
               if (next.splits().stream().mapToInt(split -> Integer.BYTES + split.length).sum()
                   > SPLITS_BYTES) {
                 throw new InvalidArgumentException(
-                    "cannot split the range: all split keys together would exceed the"
+                    "cannot split the range: the total size of all split keys would exceed the"
                         + " limit of "
                         + SPLITS_BYTES
                         + " bytes; split at a shorter key, or merge other ranges");
@@ -218,8 +218,8 @@ final class MigrationScheduler {
       throw new InvalidArgumentException(
           "cannot move keys to group "
               + group
-              + ": it holds, or recently held, data of its own outside the sharded store; move"
-              + " the keys to a new group");
+              + ": the group has been used as a separate store and may still hold data of its own;"
+              + " move the keys to a new group");
     }
   }
 
@@ -304,7 +304,7 @@ final class MigrationScheduler {
     if (closed) {
       return;
     }
-    LOG.info("{}: moving a key range failed and will be retried: {}", node, why);
+    LOG.info("{}: could not move a key range; will retry: {}", node, why);
     try {
       change(now -> now.failing(why));
     } catch (KvException e) {
@@ -428,8 +428,8 @@ final class MigrationScheduler {
     }
     if (RouteFormat.encode(afterwards).length > InterpreterLimits.ROUTES_BYTES - ROOM_BYTES) {
       throw new UnavailableException(
-          "cannot move more keys: the route catalog has no room to record another move; try again"
-              + " after the retention period",
+          "cannot move more keys: the catalog's list of recent moves is full; try again after the"
+              + " retention period",
           null);
     }
   }
@@ -492,7 +492,7 @@ final class MigrationScheduler {
       }
     } catch (KvException | InvalidArgumentException e) {
       LOG.info(
-          "{}: could not yet delete the keys that were moved out of group {}: {}",
+          "{}: could not delete the old copies of moved keys from group {}; will retry: {}",
           node,
           group,
           e.getMessage());

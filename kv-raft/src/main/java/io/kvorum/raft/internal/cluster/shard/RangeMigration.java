@@ -162,8 +162,8 @@ final class RangeMigration {
     } catch (RuntimeException e) {
       why.addSuppressed(e);
       LOG.info(
-          "could not reopen a key range after a failed move; its keys stay unavailable until the"
-              + " move is retried: {}",
+          "the move of a key range failed and could not be rolled back; the keys are unavailable"
+              + " until the move is retried: {}",
           e.getMessage());
     }
   }
@@ -182,17 +182,13 @@ final class RangeMigration {
         return OptionalLong.of(takenAt());
       }
       throw new UnavailableException(
-          "cannot move the key range: group "
-              + from.name()
-              + ", which holds some of the keys, has no leader",
+          "cannot move the key range: group " + from.name() + " (the source) has no leader",
           null);
     }
     if (!isClosedAgain()) {
       if (to.leader().isEmpty()) {
         throw new UnavailableException(
-            "cannot move the key range: group "
-                + to.name()
-                + ", which may already have received some of the keys, has no leader",
+            "cannot move the key range: group " + to.name() + " (the destination) has no leader",
             null);
       }
       settle(to);

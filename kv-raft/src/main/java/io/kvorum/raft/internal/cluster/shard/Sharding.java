@@ -310,8 +310,8 @@ public final class Sharding {
     long ts = first.readTimestamps().awaitNewest(deadline);
     if (shards.get(FIRST).held().stamp() != 0 && catalog.load().isEmpty()) {
       throw new InvalidArgumentException(
-          "cannot shard this store: the first group was restored from a backup that covers only one"
-              + " group of a sharded store");
+          "cannot shard this store: it was restored from a partial backup (a single group of a"
+              + " sharded store)");
     }
     return ts;
   }

@@ -33,7 +33,7 @@ final class StrayKeys {
         refuseAny(
             shard,
             part.range(),
-            "These routes assign it to group "
+            "The new routes were refused because they assign this key to group "
                 + part.group()
                 + "; delete the key, or route it to its current group and move it afterwards",
             deadline);
@@ -46,8 +46,8 @@ final class StrayKeys {
     refuseAny(
         target,
         keys,
-        "The move would delete it; read the key directly from that group, and move the range to"
-            + " another group",
+        "The move was refused because it would delete this key; move the range to another group."
+            + " You can still read the key directly from its group",
         deadline);
   }
 
@@ -65,7 +65,7 @@ final class StrayKeys {
                 + shard.name()
                 + " has the key "
                 + shown(stray.get())
-                + ", which was written outside the sharded store. "
+                + ", which was written directly to the group, bypassing the routes. "
                 + harm);
       }
       if (deadline.hasPassed()) {

@@ -142,8 +142,8 @@ public final class BlobBacklog {
     heldIndex = Math.max(heldIndex, passIndex);
     if (lost.size() > reportedLost) {
       LOG.warn(
-          "{}: {} blobs of large values are lost: no member has them. The affected values"
-              + " cannot be read; write them again, or delete them",
+          "{}: some large values can no longer be read: {} blobs are missing on all members. Write"
+              + " the affected values again, or delete them",
           replica,
           lost.size());
     }

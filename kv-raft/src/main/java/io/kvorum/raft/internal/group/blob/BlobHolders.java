@@ -54,8 +54,7 @@ public record BlobHolders(Peers peers) {
                 nothing ->
                     end.completeExceptionally(
                         new UnavailableException(
-                            "the blobs of large values are not yet all stored on a"
-                                + " majority of "
+                            "some large values are not yet replicated to a majority of the voters "
                                 + all
                                 + ": "
                                 + failures,

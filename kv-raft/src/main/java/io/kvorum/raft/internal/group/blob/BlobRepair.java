@@ -232,8 +232,8 @@ public final class BlobRepair implements AutoCloseable {
       closedBefore = closed;
       if (!closed.isEmpty()) {
         LOG.info(
-            "the cleanup of unused blobs is paused until the groups {} are running on"
-                + " this node, because they may still need some of the blobs",
+            "the cleanup of unused blobs is paused because the groups {} are not running on this"
+                + " node; it resumes when they start",
             closed);
       }
     }

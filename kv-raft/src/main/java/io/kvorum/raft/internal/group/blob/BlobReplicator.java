@@ -139,7 +139,9 @@ public final class BlobReplicator {
     byte[] content = node.store().read(held.blob());
     if (content == null) {
       throw new UnavailableException(
-          "a blob of the value is no longer on this node; the value was not written", null);
+          "the large value was not written: this node could not read back part of the upload to"
+              + " replicate it; upload the value again",
+          null);
     }
     BlobBudget.Share share = node.budget().take(deadline);
     try {
@@ -169,9 +171,9 @@ public final class BlobReplicator {
         return;
       } else if (deadline.remainingNanos() <= PAUSE_NANOS) {
         throw new UnavailableException(
-            "a blob of the value is stored only on "
+            "the large value was not written: replication timed out. One blob is stored only on "
                 + new TreeSet<>(held.holders())
-                + " and not on a majority; the value was not written: "
+                + " and not on a majority. Errors: "
                 + failures,
             null);
       }

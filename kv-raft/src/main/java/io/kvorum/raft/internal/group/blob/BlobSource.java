@@ -58,8 +58,8 @@ public final class BlobSource {
 
     UnavailableException failure() {
       return new UnavailableException(
-          "a blob of a large value is not on this node and could not be fetched from the"
-              + " others: "
+          "cannot read a large value: one of its blobs is missing on this node and could not be"
+              + " fetched from another node: "
               + why,
           null);
     }
@@ -87,7 +87,7 @@ public final class BlobSource {
       try {
         node.store().store(blob, ByteBuffer.wrap(content));
       } catch (StoreFailedException e) { // perhaps the reason why it is not here
-        LOG.warn("a blob fetched from another node could not be stored locally", e);
+        LOG.warn("could not save a local copy of a blob from another node; check the disk", e);
       }
     }
     return content;

@@ -181,7 +181,7 @@ public final class BlobStore implements LocalBlobs {
         damaged.remove(sha256);
         return content;
       }
-      LOG.warn("{} is damaged: its SHA-256 does not match its file name", file);
+      LOG.warn("the blob file {} is damaged: SHA-256 checksum mismatch", file);
     } catch (NoSuchFileException e) {
       return null;
     } catch (IOException e) {
@@ -189,7 +189,7 @@ public final class BlobStore implements LocalBlobs {
         throw new UnavailableException(
             "a blob of a large value cannot be opened now: " + DiskError.reason(e), e);
       }
-      LOG.warn("{} cannot be read: {}", file, DiskError.reason(e));
+      LOG.warn("the blob file {} cannot be read: {}", file, DiskError.reason(e));
     }
     damaged.add(sha256);
     return null;

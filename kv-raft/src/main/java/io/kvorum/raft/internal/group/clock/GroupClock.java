@@ -117,16 +117,16 @@ public final class GroupClock {
     if (log != null && time >= log.slowedAt(now)) {
       logAhead = null;
       LOG.info(
-          "{}: the clocks have caught up with log time; values and locks"
-              + " expire at normal speed again",
+          "{}: log time is back in sync with the system clocks; values and locks expire on time"
+              + " again",
           self);
     } else if (millis - time > TOLERANCE_MILLIS && (log == null || millis > log.slowedAt(now))) {
       logAhead = new Reading(millis, now, 0);
       if (log == null) {
         LOG.warn(
-            "{}: the time of the log is {} s ahead of the clocks because a host's clock"
-                + " was wrong earlier. Log time runs at half speed until the clocks catch up,"
-                + " so values and locks take twice as long to expire",
+            "{}: values and locks temporarily take twice as long to expire: the time of the log is"
+                + " {} s ahead of the clocks, because a host's clock was wrong earlier. Log time"
+                + " runs at half speed until the gap is closed",
             self,
             (millis - time) / 1_000);
       }
@@ -176,14 +176,14 @@ public final class GroupClock {
     if (isOff && !wasOff) {
       offSince = now;
       LOG.warn(
-          "{}: the clock of this host is {} s {} {}. Synchronize the clock, for example"
-              + " with NTP. Until then, the expiry of values and locks is timed by {}",
+          "{}: the clock of this host is {} s {} {}. Synchronize the clock, for example with NTP."
+              + " Meanwhile, TTLs are measured with {}",
           self,
           Math.abs(ahead) / 1_000,
           ahead > 0 ? "ahead of" : "behind",
           isAlone ? "the expected time (the clock has jumped)" : "those of the other replicas",
           isAlone
-              ? "this process's monotonic clock, for at most 10 s"
+              ? "the JVM's monotonic clock (for at most 10 s)"
               : "the other replicas' clocks");
     } else if (wasOff && !isOff) {
       LOG.info("{}: the clock of this host is back in sync", self);

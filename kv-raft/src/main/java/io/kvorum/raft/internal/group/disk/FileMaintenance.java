@@ -91,12 +91,11 @@ public final class FileMaintenance implements Scrubber.Owner, AutoCloseable {
     this.repair = repair;
     this.scrubber = scrubber;
     this.advance = advance;
-    this.mending = new Job("could not repair damaged files yet", this::mend);
-    this.reclaiming = new Job("could not reclaim disk space yet", this::reclaim);
+    this.mending = new Job("could not repair damaged files (will retry)", this::mend);
+    this.reclaiming = new Job("could not reclaim disk space (will retry)", this::reclaim);
     this.releasing =
-        new Job("could not yet release obsolete files held by checkpoints", this::release);
-    this.purging =
-        new Job("could not yet compact the tombstones that slow down scans", files::compactSkipped);
+        new Job("could not free the disk space of old checkpoints (will retry)", this::release);
+    this.purging = new Job("compaction of deleted keys failed (will retry)", files::compactSkipped);
   }
 
   /** Starts the upkeep; call once. */

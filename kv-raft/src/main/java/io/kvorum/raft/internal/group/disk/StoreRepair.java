@@ -57,7 +57,8 @@ public record StoreRepair(
   void run(Cancellation closing) throws IOException {
     if (reserve.freeBytes() - reserve.reserveBytes() < store.fileBytes()) {
       throw new IOException(
-          "the disk has no room for a second copy of the store; free some disk space");
+          "the repair needs a second copy of the store, but the disk has no room for it; free some"
+              + " disk space");
     }
     Map<String, String> failures = new TreeMap<>();
     for (String other : server.others()) {
@@ -117,9 +118,9 @@ public record StoreRepair(
         return;
       } else if (deadline.hasPassed()) {
         throw new IOException(
-            "the repair timed out: this replica is still "
+            "the repair timed out waiting for this replica to catch up; it is still "
                 + -behind
-                + " log entries behind the copy of the store that it fetched");
+                + " log entries behind");
       } else {
         ticker.pause(POLL_NANOS, "during a repair");
       }

@@ -30,13 +30,13 @@ public final class LostLeases {
   public void lost(String replica, Loss loss, String details) {
     String reason =
         switch (loss) {
-          case NOT_RENEWED -> "no renewal was confirmed in time";
-          case EXPIRED -> "the group had already ended the lease";
+          case NOT_RENEWED -> "the lease could not be renewed in time";
+          case EXPIRED -> "the lease had expired";
           case REVOKED -> "the lock was forcibly released or its key was overwritten";
         };
     count(loss);
     LOG.warn(
-        "{}: a lock holder in this process has lost its lock because {} ({})",
+        "{}: this process has lost a lock because {} ({})",
         replica,
         reason,
         plain(details));
@@ -46,8 +46,8 @@ public final class LostLeases {
   public void expired(String replica, ExpiredLease lease) {
     count(Loss.EXPIRED);
     LOG.warn(
-        "{}: a lease held by {} has expired because it was not renewed for {} ms; its {}"
-            + " locks, lock requests and announcements are released",
+        "{}: a lease held by {} has expired because it was not renewed for {} ms; its locks, lock"
+            + " requests and announcements were released ({} in total)",
         replica,
         plain(lease.owner()),
         lease.timeToLiveMillis(),

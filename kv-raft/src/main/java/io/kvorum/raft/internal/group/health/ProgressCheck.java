@@ -95,7 +95,7 @@ public final class ProgressCheck {
     }
 
     String reason() {
-      return "the replica does not " + work.verb + ", although a majority answers";
+      return "the replica does not " + work.verb + ", although a majority is reachable";
     }
   }
 
@@ -184,7 +184,7 @@ public final class ProgressCheck {
     if (current.overtakings.get() >= OVERTAKINGS) {
       scheduler.fail(
           new IllegalStateException(
-              name + " is stalled: " + current.reason() + " and commits entries"));
+              name + " is stalled: " + current.reason() + " and is committing writes"));
     } else if (ticks % PROBE_TICKS == 0 && current.work != Work.LOG) {
       group.probe(current.work);
       if (current.isCertain()) {
