@@ -70,8 +70,8 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLif
       throw new InvalidArgumentException(
           "cannot use the keys \""
               + keys.get()
-              + "\" in this transaction, because they belong to another store; create maps,"
-              + " leases and transactions from the same group, or all from kv()");
+              + "\" in this transaction, because they belong to another store; create the"
+              + " transaction and its maps and leases from the same ReplicatedKv");
     }
   }
 

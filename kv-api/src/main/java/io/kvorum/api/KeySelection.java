@@ -89,8 +89,9 @@ final class KeySelection {
       if (value instanceof Enum<?> constant) {
         throw new InvalidArgumentException(
             constant.name()
-                + " cannot be a range bound, because enum constants sort by name; select one"
-                + " constant with under(), or store a number that gives the order");
+                + " cannot be a range bound: in keys, enum constants sort by name, not in their"
+                + " declared order. Select one constant with under(), or use a number instead"
+                + " of the enum");
       }
     }
     return bound(components);
@@ -134,7 +135,9 @@ final class KeySelection {
   private static <K> byte[] wholeKey(MapFormat<K, ?> format, @Nullable Object[] components) {
     Object key = components[0];
     if (components.length > 1 || key == null) {
-      throw new InvalidArgumentException("expected exactly one key, which must not be null");
+      throw new InvalidArgumentException(
+          "invalid argument for under(), from() or to(): expected exactly one key, which must"
+              + " not be null");
     }
     try {
       return format.bound((K) OrderedCodec.widen(key, format.keys()));
@@ -147,7 +150,9 @@ final class KeySelection {
   private static void checkGiven(@Nullable Object[] components) {
     Preconditions.notNull(components, "components");
     if (components.length == 0) {
-      throw new InvalidArgumentException("the list of key components is empty; give at least one");
+      throw new InvalidArgumentException(
+          "invalid argument for under(), from() or to(): the list of key components is empty;"
+              + " give at least one");
     }
   }
 }

@@ -28,7 +28,7 @@ public record KeyValue(byte[] key, byte[] value, long largeLength) {
     Preconditions.notNull(value, "value");
     if (largeLength < -1 || (largeLength >= 0 && value.length > 0)) {
       throw new InvalidArgumentException(
-          "largeLength is "
+          "invalid KeyValue: largeLength is "
               + largeLength
               + " and value has "
               + value.length

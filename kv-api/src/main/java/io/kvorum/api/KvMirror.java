@@ -237,7 +237,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
           checkReadable();
           throw new UnavailableException(
               timestamp < 0
-                  ? "the map could not be read within " + timeout
+                  ? "the mirror is not ready: the map could not be read within " + timeout
                   : "the mirror did not catch up: it had only reached timestamp "
                       + timestamp
                       + " after "
@@ -435,7 +435,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
             (key, at) -> {
               if (!isCurrent(next)) {
                 throw new UnavailableException(
-                    "the mirror was closed, or moved to another replica", null);
+                    "loading was cancelled: the mirror was closed, or moved to another replica",
+                    null);
               }
               return mirrored(from, key, at);
             });

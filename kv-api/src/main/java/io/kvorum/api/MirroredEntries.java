@@ -99,10 +99,9 @@ final class MirroredEntries<V> {
   void checkWhole() {
     if (isFull) {
       throw new OverloadedException(
-          "the map has more than "
+          "the mirror is full: the map has more than "
               + limit
-              + " entries, the limit of its mirror; delete some, or open the mirror with a higher"
-              + " limit",
+              + " entries; delete some, or open the mirror with a higher limit",
           RETRY_AFTER);
     }
   }

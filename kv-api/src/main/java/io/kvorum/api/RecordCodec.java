@@ -152,7 +152,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
           type.getName()
               + " is not accessible; open its package to io.kvorum.api, or use Codec.of");
     } catch (NoSuchMethodException e) {
-      throw new AssertionError("the record has no canonical constructor", e);
+      throw new AssertionError("internal error: the record has no canonical constructor", e);
     }
   }
 
@@ -237,7 +237,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
   byte[] encodeComponents(int first, @Nullable Object[] components, boolean isBound) {
     if (first + components.length > parts.size()) {
       throw new InvalidArgumentException(
-          "the key has "
+          "too many key components: the key has "
               + parts.size()
               + " components, but "
               + (first + components.length)

@@ -143,12 +143,12 @@ public final class Kv implements Runnable {
         .orElseThrow(
             () ->
                 new TypeConversionException(
-                    "\"" + text + "\" is no sync mode; use one of sync, nosync or nowal"));
+                    "\"" + text + "\" is not a sync mode; use one of sync, nosync or nowal"));
   }
 
   private CommandSpec spec() {
     if (spec == null) {
-      throw new IllegalStateException("the command must be run through picocli");
+      throw new IllegalStateException("internal error: the command must be run through picocli");
     }
     return spec;
   }
@@ -166,7 +166,7 @@ public final class Kv implements Runnable {
       if (selectsKeys(command.commandSpec()) && !command.matchedOptions().isEmpty()) {
         throw new ParameterException(
             command.subcommand().commandSpec().commandLine(),
-            "put the options after " + command.subcommand().commandSpec().name());
+            "misplaced option: put the options after " + command.subcommand().commandSpec().name());
       }
       command = command.subcommand();
     }
@@ -177,7 +177,8 @@ public final class Kv implements Runnable {
         && !parsed.originalArgs().contains("--help")) {
       throw new ParameterException(
           command.commandSpec().commandLine(),
-          "nothing was done, because an argument was read as the help or version option");
+          "nothing was done, because an argument was read as the help or version option"
+              + " (-h or -V)");
     }
     return new RunLast().execute(parsed);
   }

@@ -83,7 +83,9 @@ public final class RetryLoop implements BackgroundTask {
   @Override
   public void join() throws InterruptedException {
     if (Thread.currentThread() == thread) {
-      throw new IllegalStateException("a background task cannot wait for itself to finish");
+      throw new IllegalStateException(
+          "join() was called from the task's own thread: a background task cannot wait for"
+              + " itself to finish");
     }
     thread.join();
   }
@@ -104,7 +106,8 @@ public final class RetryLoop implements BackgroundTask {
     }
     if (thread.isAlive()) {
       LOG.warn(
-          "the background task {} was closed, but its thread has not stopped yet",
+          "the background task {} is still running after close(); if it does not stop, take a"
+              + " thread dump to see where it is blocked",
           thread.getName());
     }
     if (wasInterrupted) {

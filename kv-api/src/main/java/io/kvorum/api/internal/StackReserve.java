@@ -73,7 +73,8 @@ public final class StackReserve {
       return defined.findStatic(
           defined.lookupClass(), "length", MethodType.methodType(int.class, byte[].class));
     } catch (IOException | ReflectiveOperationException e) {
-      throw new LinkageError("cannot define the class that checks for free stack space", e);
+      throw new LinkageError(
+          "internal error: cannot define the class that checks for free stack space", e);
     }
   }
 

@@ -124,7 +124,8 @@ final class AnnouncedKey extends Entry {
       written.completeExceptionally(
           isUnderWay || mayBeStored
               ? new OutcomeUnknownException(
-                  why + "; the announcement is being withdrawn", renewer.trouble())
+                  why + "; the announcement may have been stored, and is being withdrawn",
+                  renewer.trouble())
               : new UnavailableException(why, renewer.trouble()));
       renewer.leave(this);
     }

@@ -166,7 +166,9 @@ final class Claim extends Entry {
     } else if (!validity.lasts()) {
       trouble =
           new UnavailableException(
-              "the lock was granted too late to be used safely; try again", null);
+              "cannot acquire the lock: it was granted too late, and its lease may already have"
+                  + " expired; try again",
+              null);
       queued = null;
       renewer.send(this);
       failed(trouble);

@@ -182,7 +182,7 @@ public final class ChaosCommand implements Callable<Integer> {
 
   private void print(ChaosReport report) {
     if (spec == null) {
-      throw new IllegalStateException("the command must be run through picocli");
+      throw new IllegalStateException("internal error: the command must be run through picocli");
     }
     report.lines().forEach(spec.commandLine().getOut()::println);
     spec.commandLine().getOut().flush();

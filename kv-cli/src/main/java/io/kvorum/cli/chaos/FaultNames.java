@@ -25,7 +25,7 @@ final class FaultNames implements ITypeConverter<Fault>, Iterable<String> {
       }
     }
     throw new TypeConversionException(
-        "\"" + text + "\" is no fault, accepted are " + String.join(", ", this));
+        "\"" + text + "\" is not a known fault; use one of " + String.join(", ", this));
   }
 
   private static String of(Fault fault) {

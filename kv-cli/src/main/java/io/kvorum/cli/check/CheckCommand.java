@@ -61,7 +61,7 @@ public final class CheckCommand implements Callable<Integer> {
   private int check(Path dir) {
     CommandSpec command = spec;
     if (command == null) {
-      throw new IllegalStateException("the command must be run through picocli");
+      throw new IllegalStateException("internal error: the command must be run through picocli");
     }
     PrintWriter out = command.commandLine().getOut();
     try {

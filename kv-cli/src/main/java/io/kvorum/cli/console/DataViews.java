@@ -79,7 +79,8 @@ record DataViews(Connection connection) {
       String value = query.optional("v" + i);
       if (value == null) {
         throw new InvalidInputException(
-            "cannot search the index: fill in its fields from the left, without gaps");
+            "cannot search the index: a field was skipped; fill in the fields from the left,"
+                + " without gaps");
       }
       rows = rows.under(value);
     }

@@ -64,8 +64,8 @@ final class GroupOfOne implements KeySpace {
               + dir
               + " is a replica of a group of "
               + members
-              + ", which writes only together with the other replicas; start the replicas,"
-              + " and use --at HOST:PORT");
+              + " members, and a write needs a majority; start the replicas, and use"
+              + " --at HOST:PORT");
     }
     KvNode node =
         KvNode.builder()
@@ -119,7 +119,7 @@ final class GroupOfOne implements KeySpace {
   @Override
   public <T> @Nullable T get(
       byte[] key, Function<byte[], T> loaded, Function<InputStream, T> large) {
-    throw new IllegalStateException("the store was opened only for writing");
+    throw new IllegalStateException("internal error: the store was opened only for writing");
   }
 
   @Override

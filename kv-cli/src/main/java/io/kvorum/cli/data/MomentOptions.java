@@ -50,7 +50,9 @@ public final class MomentOptions {
     if (ts < LogTime.ofMillis(Duration.ofDays(365).toMillis())
         || CommitTimes.time(ts).isAfter(LATEST)) {
       throw new InvalidInputException(
-          ts + " is not a commit timestamp; for a time, write 2026-05-31T18:30:00Z");
+          ts
+              + " is not a commit timestamp; to give a date and time, use the form"
+              + " 2026-05-31T18:30:00Z");
     }
     return ts;
   }

@@ -71,7 +71,7 @@ public final class ScanCommand implements Callable<Integer> {
       try {
         return JsonEntry.line(entry, forms.keys(), forms.values());
       } catch (IOException e) {
-        throw new UncheckedIOException("cannot write to a string", e);
+        throw new UncheckedIOException("internal error: cannot write JSON to a string", e);
       }
     }
     String value =

@@ -55,9 +55,9 @@ public final class Written {
       if (each instanceof Mutation.Put put
           && catalog.describe(new KeyValue(put.key(), put.value())).isPresent()) {
         throw new InvalidInputException(
-            "cannot put the value: the entry is the schema of a table or queue, so nothing was"
-                + " changed. To restore a table or queue, run 'kv undo', or run 'kv import'"
-                + " with a whole export");
+            "cannot write the schema of a table or queue directly; nothing was changed. To"
+                + " restore a table or queue, run 'kv undo', or run 'kv import' with a"
+                + " whole export");
       }
     }
   }

@@ -176,7 +176,7 @@ public final class DemoCommand implements Callable<Integer> {
 
   private CommandSpec spec() {
     if (spec == null) {
-      throw new IllegalStateException("the command must be run through picocli");
+      throw new IllegalStateException("internal error: the command must be run through picocli");
     }
     return spec;
   }

@@ -184,7 +184,8 @@ final class Group implements AutoCloseable {
   private ReplicaProcess child(String id) {
     ReplicaProcess child = children.get(id);
     if (child == null) {
-      throw new IllegalArgumentException("there is no child process for replica " + id);
+      throw new IllegalArgumentException(
+          "internal error: there is no child process for replica " + id);
     }
     return child;
   }

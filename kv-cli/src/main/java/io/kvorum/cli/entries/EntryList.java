@@ -51,7 +51,8 @@ public final class EntryList {
   private static byte[] bytes(DataInputStream in, int length) throws IOException {
     byte[] bytes = length < 0 ? new byte[0] : in.readNBytes(length);
     if (bytes.length != length) {
-      throw new IOException("the list of entries is damaged: invalid length " + length);
+      throw new IOException(
+          "the temporary file that lists the demo's writes is damaged: invalid length " + length);
     }
     return bytes;
   }

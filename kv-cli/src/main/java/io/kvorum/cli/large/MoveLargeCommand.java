@@ -61,7 +61,9 @@ public final class MoveLargeCommand implements Callable<Integer> {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new KvException(
-          "the command was interrupted; the replica continues the migration in the background", e);
+          "the command was interrupted; the replica continues to move the large values in the"
+              + " background",
+          e);
     }
   }
 }

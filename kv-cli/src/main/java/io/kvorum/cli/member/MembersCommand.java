@@ -30,7 +30,7 @@ public final class MembersCommand implements Runnable {
   public void run() {
     CommandSpec command = spec;
     if (command == null) {
-      throw new IllegalStateException("the command must be run through picocli");
+      throw new IllegalStateException("internal error: the command must be run through picocli");
     }
     try (AdminClient running = nodes.connect(group)) {
       print(List.copyOf(running.members().values()), command.commandLine().getOut());

@@ -150,7 +150,8 @@ abstract class ResolveCommand implements Callable<Integer> {
       if (yes || !all) {
         return true;
       } else if (options.json) {
-        throw new InvalidInputException("--all with --json needs --yes");
+        throw new InvalidInputException(
+            "cannot ask for confirmation in JSON mode: --all with --json needs --yes");
       }
       options
           .terminal()

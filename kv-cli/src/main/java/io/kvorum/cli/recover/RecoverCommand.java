@@ -104,7 +104,7 @@ public final class RecoverCommand implements Callable<Integer> {
   public Integer call() {
     CommandSpec command = spec;
     if (command == null) {
-      throw new IllegalStateException("the command must be run through picocli");
+      throw new IllegalStateException("internal error: the command must be run through picocli");
     }
     PrintWriter out = command.commandLine().getOut();
     for (Path source : valuesFrom) {

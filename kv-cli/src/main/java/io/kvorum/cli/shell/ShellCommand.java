@@ -60,7 +60,7 @@ public final class ShellCommand implements Callable<Integer> {
   public Integer call() {
     CommandSpec own = spec;
     if (own == null) {
-      throw new IllegalStateException("the command must be run through picocli");
+      throw new IllegalStateException("internal error: the command must be run through picocli");
     }
     CommandLine commands = own.root().commandLine();
     List<KeySpaceOptions.Argument> unused = keySpace.arguments(); // refuses bad options now

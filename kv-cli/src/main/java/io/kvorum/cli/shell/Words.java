@@ -93,8 +93,7 @@ final class Words {
 
   private static InvalidInputException notEscaped() {
     return new InvalidInputException(
-        "a closing quote must be at the end of an argument (a backslash escapes no"
-            + " quote); enclose the argument in the other kind of quotes, as in"
-            + " '{\"a\":\"b\"}'");
+        "unexpected text after a closing quote. A backslash does not escape quotes; enclose the"
+            + " argument in the other kind of quotes, as in '{\"a\":\"b\"}'");
   }
 }

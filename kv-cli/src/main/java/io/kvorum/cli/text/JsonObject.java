@@ -51,7 +51,7 @@ public final class JsonObject {
       }
       json.writeEndObject();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot write to a string", e);
+      throw new UncheckedIOException("internal error: cannot write JSON to a string", e);
     }
     return Shown.json(line.toString());
   }

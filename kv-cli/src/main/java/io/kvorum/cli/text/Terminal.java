@@ -26,7 +26,7 @@ public record Terminal(PrintWriter out, PrintWriter err) {
   /** The terminal of a running command. */
   public static Terminal of(@Nullable CommandSpec command) {
     if (command == null) {
-      throw new IllegalStateException("the command must be run through picocli");
+      throw new IllegalStateException("internal error: the command must be run through picocli");
     }
     return new Terminal(command.commandLine().getOut(), command.commandLine().getErr());
   }

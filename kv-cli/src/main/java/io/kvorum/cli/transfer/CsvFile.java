@@ -237,7 +237,7 @@ final class CsvFile {
       if (text == null || text.chars().anyMatch(isControl)) {
         String what = field.isKey() ? "key" : "value";
         throw new InvalidInputException(
-            "the "
+            "cannot export the entry: the "
                 + what
                 + " of "
                 + Shown.bytes(entry.key())

@@ -70,7 +70,8 @@ final class HashFile implements Closeable {
   private void grow() throws IOException {
     if (capacity() == MAX_SLOTS) {
       throw new InvalidInputException(
-          "the file has more than 50 million keys or unique values; import it in parts");
+          "the file is too large to check for duplicates: it has more than 50 million keys or"
+              + " unique values; import it in parts");
     }
     LongBuffer old = slots;
     long start = file.size();
