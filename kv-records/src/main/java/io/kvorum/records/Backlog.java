@@ -260,8 +260,8 @@ final class Backlog {
       next = queue.kv.transact(tx -> recurring.enqueueIfDue(tx, job.getKey()));
     } catch (SchemaException unreadable) {
       LOG.warn(
-          "this instance cannot schedule a recurring job, so the job is left to other"
-              + " instances: {}",
+          "skipping a recurring job that this instance cannot read; another instance may still"
+              + " schedule it. Cause: {}",
           unreadable.getMessage());
       next = now + UNREADABLE_SCHEDULE_MILLIS;
     }

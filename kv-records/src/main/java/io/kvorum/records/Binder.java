@@ -193,7 +193,7 @@ final class Binder {
       } catch (RuntimeException e) {
         throw refusal(
             path,
-            "was removed with the default "
+            "cannot be added back: it was removed with the default "
                 + quoted(shape.defaultValue)
                 + ", which is not of type "
                 + shape.type);
@@ -203,7 +203,8 @@ final class Binder {
     if (added.containsKey(path)) {
       setDefault(shape, binding, added.get(path), path);
     } else if (recordExisted && found.isEmpty() && names.size() > 1) {
-      throw refusal(path, "was renamed from " + stored + ", but no such field is stored");
+      throw refusal(
+          path, "is declared as renamed from " + stored + ", but no such field is stored");
     } else if (recordExisted && found.isEmpty() && !isOptional) {
       throw refusal(path, "is new; declare it as added or renamed, or make it an Optional");
     } else if (found.isEmpty() && isOptional) {
@@ -301,9 +302,9 @@ final class Binder {
           path,
           "may hold "
               + String.join(", ", missing)
-              + ", which "
+              + " in stored rows, but the enum "
               + scalar.type().getSimpleName()
-              + " lacks; keep the old constants when you add new ones");
+              + " has no such constant; keep the old constants when you add new ones");
     }
   }
 

@@ -341,8 +341,8 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
       }
       if (TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begin) >= maxWaitMillis) {
         LOG.warn(
-            "this follower's pending writes to the Raft log did not finish within {} ms;"
-                + " the leader will send its newer entries again",
+            "timed out after {} ms waiting for this follower to write its Raft log; the disk may"
+                + " be slow. The leader will resend the remaining entries",
             maxWaitMillis);
         // An error would not tell the leader which request failed, and the leader would go on after
         // that request.

@@ -183,8 +183,8 @@ final class CatchUp implements AutoCloseable {
       return;
     }
     LOG.info(
-        "{}: the follower needs log entries that were already purged; sending the"
-            + " checkpoint at log index {} instead",
+        "{}: the follower is too far behind to catch up from the Raft log; sending the checkpoint"
+            + " at log index {} instead",
         follower.getName(),
         newest.snapshot().getIndex());
     problem =

@@ -106,7 +106,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
     if (!(division instanceof RaftClientAsynchronousProtocol clients)
         || !(division instanceof RaftServerAsynchronousProtocol servers)) {
       throw new IOException(
-          "unsupported Ratis version: its group server does not accept requests: " + division);
+          "unsupported Ratis version: a required interface is missing from " + division);
     }
     this.submissions = clients;
     this.questions = servers;

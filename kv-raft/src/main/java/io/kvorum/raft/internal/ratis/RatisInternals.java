@@ -305,7 +305,7 @@ final class RatisInternals {
       ((AtomicReference<Timestamp>) valueOf(follower, "lastRpcResponseTime"))
           .set(Timestamp.currentTime().addTimeMs(-millis));
     } catch (ReflectiveOperationException | RuntimeException e) {
-      missed("a new voter that dies delays membership changes for a minute", e);
+      missed("membership changes are delayed for a minute if a new voter fails", e);
     }
   }
 

@@ -46,8 +46,8 @@ final class RatisVersion {
       version.filter(found -> !found.equals(VERSION)).ifPresent(found -> wrong.put(library, found));
       if (version.isEmpty() && module.equals("server")) {
         LOG.warn(
-            "Kvorum needs exactly {}, but cannot verify the version: the jar was"
-                + " repackaged without META-INF/maven",
+            "cannot verify the version of the Ratis library, because its jar was repackaged"
+                + " without META-INF/maven; make sure that you use exactly {}",
             library);
       }
     }

@@ -93,7 +93,8 @@ public final class LocalStoreView extends StoreView {
   KvException refused(String method) {
     return new KvException(
         method
-            + " is not allowed on the node-local store, which has no Raft log: if a crash loses"
-            + " the write, nothing replays it here. Use a direct method, such as applyMutations");
+            + " is not allowed on the node-local store, which has no Raft log: after a crash the"
+            + " write could be lost, because nothing replays it here. Use a direct method, such"
+            + " as applyMutations");
   }
 }

@@ -602,9 +602,9 @@ public final class Replica implements Watchdog.Part {
         .orElseGet(
             () ->
                 new StoreFailedException(
-                    "Raft closed the replica after a failure such as an OutOfMemoryError"
-                        + " (see the logger org.apache.ratis); restart the node, and keep its"
-                        + " data directory",
+                    "Raft closed the replica after a fatal error, such as an OutOfMemoryError."
+                        + " Look for the cause in the org.apache.ratis log, then restart the node"
+                        + " and keep its data directory",
                     null));
   }
 

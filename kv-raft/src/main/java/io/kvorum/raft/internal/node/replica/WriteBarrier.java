@@ -202,8 +202,8 @@ public final class WriteBarrier {
 
   private static UnavailableException wasTooLong() {
     return new UnavailableException(
-        "could not take a consistent snapshot: the group resumed writes too early or"
-            + " changed its leader; try again",
+        "could not take a consistent snapshot: the attempt timed out or the leader changed; try"
+            + " again",
         null);
   }
 

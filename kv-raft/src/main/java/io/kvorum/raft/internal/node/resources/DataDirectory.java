@@ -100,9 +100,9 @@ public final class DataDirectory implements AutoCloseable {
         }
       }
       LOG.warn(
-          "{}: an earlier attempt to fetch the data from the other replicas did not"
-              + " finish; fetching the data again. The incomplete files were moved to {}, which"
-              + " you can delete once the replica is ready",
+          "{}: fetching the data from the other replicas again, because the previous attempt did"
+              + " not finish. The incomplete files were moved to {}, which you can delete once"
+              + " the replica is ready",
           identity.replica(),
           aside);
     }

@@ -107,8 +107,8 @@ public final class Founding {
           .ifPresent(
               why ->
                   LOG.warn(
-                      "starting with the empty data directory {}, but could not check for"
-                          + " existing backups: {}",
+                      "could not check whether there is a backup to restore; starting anyway with"
+                          + " the empty data directory {}. Cause: {}",
                       dataDir,
                       why));
     }

@@ -69,7 +69,7 @@ public record NodeMemory(
             + budget
             + ", but at least "
             + needed
-            + " bytes are needed for maxInFlight "
+            + " bytes are needed with these settings: maxInFlight "
             + settings.node().maxBytes()
             + " bytes, entries of "
             + settings.maxEntryBytes()

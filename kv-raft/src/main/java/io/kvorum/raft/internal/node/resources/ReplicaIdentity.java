@@ -381,9 +381,11 @@ public final class ReplicaIdentity implements AdmissionState {
     return new StoreFailedException(
         "replica "
             + replica()
-            + " was started as a standalone node, but replica "
+            + " has stopped to prevent a split brain: it was started as a standalone node, but"
+            + " replica "
             + caller
-            + " lists it as a member of another group. Its earlier writes are kept in "
+            + " reports that this node is a member of another group. This node's earlier writes"
+            + " are kept in "
             + file.getParent()
             + "; read them with 'kv export --dir'. To join the other group, move the directory away"
             + " and start the replica again. To keep the replica as a group of its own, run"
@@ -610,10 +612,9 @@ public final class ReplicaIdentity implements AdmissionState {
               + known.replace(" ", ", ")
               + ", but is now configured with "
               + text(members).replace(" ", ", ")
-              + ". A restart cannot change the members of a group: start this replica as"
-              + " before, and start each new replica with join(\"host:port\") set to the"
-              + " address of a member. The usual way is to give all replicas the same seeds and"
-              + " replicas(3)");
+              + ". A restart cannot change the members of a group: start this replica as before,"
+              + " and start each new replica with join(\"host:port\") set to the address of a"
+              + " member. For a new cluster, give all replicas the same seeds and replicas(3)");
     }
   }
 
@@ -653,9 +654,9 @@ public final class ReplicaIdentity implements AdmissionState {
   private static StoreCorruptException unreadable(Path file, @Nullable Throwable cause) {
     return new StoreCorruptException(
         file
-            + " does not identify the replica: the file is truncated, modified or missing; move"
-            + " the directory away and start the replica again to fetch a copy of the data from"
-            + " the other replicas",
+            + " is truncated, modified or missing, so it does not identify the replica; move the"
+            + " directory away and start the replica again to fetch a copy of the data from the"
+            + " other replicas",
         cause);
   }
 }

@@ -96,7 +96,7 @@ public final class Caller implements Connection, Owner {
     if (reserved.getAndAdd(bytes) >= REQUEST_BYTES) {
       free(bytes);
       throw new OverloadedException(
-          "this client's open calls and watches have reached the limit of "
+          "this client's open calls and watches have reached the memory limit of "
               + (REQUEST_BYTES >> 20)
               + " MiB on the node; wait for some of them to finish",
           RETRY_AFTER);

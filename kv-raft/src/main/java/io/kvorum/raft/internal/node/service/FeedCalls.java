@@ -111,7 +111,7 @@ public final class FeedCalls implements AutoCloseable {
       synchronized (this) {
         if (read.getFeed().getNumber() != ++polls) {
           throw new InvalidArgumentException(
-              "a watch request arrived out of order: got number "
+              "internal error: a watch request arrived out of order: got number "
                   + read.getFeed().getNumber()
                   + ", expected "
                   + polls);

@@ -161,7 +161,7 @@ public final class OperatorCalls implements AutoCloseable {
                 "this node does not support the backup operation; upgrade it to a newer release");
       };
     } catch (IOException e) {
-      throw new KvException("the log cannot be read: " + DiskError.reason(e), e);
+      throw new KvException("the data to back up cannot be read: " + DiskError.reason(e), e);
     }
   }
 

@@ -86,9 +86,10 @@ public final class DefaultId {
       throw new InvalidArgumentException(
           "cannot start: "
               + settings.dataDir()
-              + " belongs to a standalone node, but an earlier start met another cluster at the"
-              + " seeds. To join that cluster, move the directory away. To build the cluster"
-              + " from this directory instead, set the id to "
+              + " holds the data of a standalone node, which cannot be merged into a cluster"
+              + " (an earlier start met another cluster at the seeds). To join it, move the"
+              + " directory away. To build the cluster from this directory instead, set the id"
+              + " to "
               + id);
     }
     try {

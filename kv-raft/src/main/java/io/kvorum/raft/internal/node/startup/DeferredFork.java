@@ -182,8 +182,9 @@ public final class DeferredFork {
       throw new InvalidArgumentException(
           "cannot use "
               + root
-              + ": its leases were damaged when release 0.2 restored a newer release's backup;"
-              + " use this release to restore it again into an empty directory");
+              + ": the stored leases are damaged, because the backup was restored with release"
+              + " 0.2, which is too old for it; use the current release to restore the backup"
+              + " again into an empty directory");
     }
     return OptionalLong.of(Math.max(history.beginTs(), lastChange(store)));
   }
@@ -216,7 +217,7 @@ public final class DeferredFork {
         settings.node().environment());
     identity.endRecovery();
     LOG.info(
-        "{}: the data in {} was restored or recovered, so the group begins a new history",
+        "{}: starting from the restored or recovered data in {}; the group begins a new history",
         identity.replica(),
         root);
   }

@@ -116,7 +116,7 @@ final class Formation {
         if (members != null) {
           if (!members.isEmpty()) {
             LOG.info(
-                "{}: joining the cluster with the members {}",
+                "{}: joining the cluster (members: {})",
                 settings.self().id(),
                 String.join(" ", members.keySet()));
           }
@@ -260,7 +260,7 @@ final class Formation {
     obstacle = differing + " do not see the seeds " + seeds.keySet() + " yet";
     if (differing.isEmpty()) {
       LOG.info(
-          "{}: none of the seed nodes {} has data, so this node is founding the cluster",
+          "{}: founding the cluster, because none of the seed nodes has data yet (seeds: {})",
           seeds.firstKey(),
           own);
     }

@@ -69,8 +69,9 @@ public final class LoneStart {
       throw DataDirectory.unusable(settings.dataDir(), e);
     }
     LOG.warn(
-        "{}: replica {} lists this standalone node as a member of its group. Since"
-            + " nothing was written on this node, it is joining the group at {}",
+        "{}: leaving standalone mode and joining an existing group, because replica {} reports"
+            + " that this node is a member. This node was empty, so no data is lost. Group"
+            + " addresses: {}",
         settings.self().id(),
         call.caller(),
         call.addresses());
@@ -88,11 +89,11 @@ public final class LoneStart {
           throw new UnavailableException(
               "replica "
                   + settings.self().id()
-                  + " cannot start standalone: it has an empty directory, but replica "
+                  + " cannot start standalone: replica "
                   + caller
-                  + " lists it as a member of an existing group; start the node with"
-                  + " seeds(\"host:port\") set to the members' addresses, and normally with"
-                  + " replicas(3)",
+                  + " reports that this node is a member of an existing group. To rejoin that"
+                  + " group, start the node with seeds(\"host:port\") set to the members'"
+                  + " addresses, and normally with replicas(3)",
               null);
         }
       }
@@ -114,8 +115,9 @@ public final class LoneStart {
     caller = by;
     if (!addresses.isEmpty() && members.complete(addresses)) {
       LOG.warn(
-          "{}: this node has no data, and replica {} lists it as a member of an existing"
-              + " group; joining the group at {}",
+          "{}: joining an existing group instead of starting standalone, because replica {}"
+              + " reports that this node is a member. This node is empty and will fetch the data"
+              + " from {}",
           settings.self().id(),
           by,
           addresses);

@@ -72,7 +72,7 @@ public final class MemberDiscovery {
                 + (settings.bootstrap() == Bootstrap.SEEDS
                     ? ". If the cluster is new, set replicas(3) (in Spring Boot:"
                         + " kvorum.replicas=3) and start all seeds together to form it."
-                        + " Without that setting, create the cluster with 'kv init'"
+                        + " Alternatively, create the cluster with 'kv init'"
                     : ""),
             null);
       }

@@ -86,7 +86,7 @@ public record StartPlan(GroupSettings settings, boolean grows) {
     }
     if (ReplicaIdentity.find(settings.dataDir()).isPresent()) {
       throw new InvalidArgumentException(
-          "cannot found a group: "
+          "cannot create a new group: "
               + settings.dataDir()
               + " already holds the data of a replica; a group is founded once, not at each"
               + " start");
