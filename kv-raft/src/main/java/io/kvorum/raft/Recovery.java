@@ -104,12 +104,14 @@ public final class Recovery implements AutoCloseable {
           additional.put(folder.name(), readAdditional(folder));
         } catch (InvalidArgumentException | StoreCorruptException e) {
           LOG.warn(
-              "group {} cannot be recovered into a new cluster: {}", folder.name(), e.getMessage());
+              "the recovery will skip group {}, because its replica on this node is"
+                  + " unusable: {}", folder.name(), e.getMessage());
         }
       }
     } else if (node.isRecovering()) {
       throw new InvalidArgumentException(
-          "the recovery of the node in " + dir + " was interrupted; repeat that recovery first");
+          "cannot recover the group: an earlier recovery of the node in "
+              + dir + " was interrupted; repeat that recovery first");
     } else {
       this.lost = readAdditional(GroupFolder.of(dir, group));
     }

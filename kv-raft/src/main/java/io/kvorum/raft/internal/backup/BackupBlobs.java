@@ -150,7 +150,8 @@ public final class BackupBlobs {
 
   /** Names the keys whose large values a backup lacks, for a message. */
   public static String lacking(List<byte[]> keys) {
-    return "lacks some large values because no replica had their data. Affected keys: "
+    return "is incomplete: it lacks some large values that could not be found on any replica."
+        + " Affected keys: "
         + KeyList.shown(keys);
   }
 

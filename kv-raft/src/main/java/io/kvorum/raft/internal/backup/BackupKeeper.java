@@ -312,8 +312,8 @@ public final class BackupKeeper extends ClusterBackup {
         return; // a node that joins has no history yet
       }
       throw new IOException(
-          "the backup folder does not match this cluster: its newest commits belong to"
-              + " another cluster, or predate a restore or recovery");
+          "the backup folder does not match this cluster: its newest commits were written"
+              + " by another cluster, or before this cluster was restored or recovered");
     }
     long kept = isOfAll ? RestorePoints.newestTimestamp(folder) : newest.end().timestamp();
     if (!isOfAll) {
@@ -389,7 +389,7 @@ public final class BackupKeeper extends ClusterBackup {
 
   private void resign(String why) {
     if (isKeeper()) {
-      LOG.info("{}: stepping down as keeper of the backups in {} because {}", node, folder, why);
+      LOG.info("{}: stepping down as backup keeper for folder {} because {}", node, folder, why);
     }
     try (BackupStorage.Lock held = lock) {
       closeArchiver();

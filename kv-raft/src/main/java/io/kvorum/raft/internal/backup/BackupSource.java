@@ -112,9 +112,9 @@ public final class BackupSource implements LogSource {
   public void checkAlone() {
     if (isSharded()) {
       throw new InvalidArgumentException(
-          "the store is sharded (the first group has routes), so a backup of that group"
-              + " alone would be incomplete; back up all groups into a new folder, with"
-              + " groups().backup, groups().keepBackups or 'kv backup --sharded'");
+          "cannot back up only the first group, because the store is sharded (it has"
+              + " routes); back up all groups into a new folder, with groups().backup,"
+              + " groups().keepBackups or 'kv backup --sharded'");
     }
   }
 
@@ -160,7 +160,8 @@ public final class BackupSource implements LogSource {
     }
     HeldCheckpoint held = stateMachine.holdCheckpoint(HOLDER);
     if (held == null) {
-      throw new IllegalStateException("the checkpoint taken for the backup no longer exists");
+      throw new IllegalStateException(
+          "internal error: the checkpoint taken for the backup no longer exists");
     }
     return held;
   }
@@ -267,7 +268,7 @@ public final class BackupSource implements LogSource {
     } catch (IOException e) {
       reader.close();
       held.close();
-      throw new KvException("the checkpoint for a backup cannot be read", e);
+      throw new KvException("the backup failed: the replica's checkpoint cannot be read", e);
     }
   }
 

@@ -179,14 +179,13 @@ final class BackupWriter implements CheckpointExport.Note {
         throw new IOException(
             "cannot write the backup: "
                 + existing
-                + " is a backup of another group and is not overwritten; choose another folder");
+                + " already exists and is a backup of another group; choose another folder");
       }
       note.verify();
       return Optional.of(note);
     } catch (StoreCorruptException e) {
       LOG.warn(
-          "an existing backup is damaged and is being replaced with a new backup of the"
-              + " same data: {}",
+          "replacing a damaged backup with a new one: {}",
           e.getMessage());
       return Optional.empty();
     }

@@ -38,7 +38,8 @@ final class FolderOwner {
         throw Folders.unreadable(folder, e);
       }
     } else if (ofAll && !RestorePoint.areIn(folder) && Folders.holdsBackups(folder)) {
-      throw refusal(folder, "holds backups of one group");
+      throw refusal(folder,
+          "cannot be used to back up a sharded store: it already holds backups of one group");
     }
   }
 
@@ -64,7 +65,7 @@ final class FolderOwner {
 
   static void checkNoDataDirectory(Path folder) {
     if (Files.exists(folder.resolve("IDENTITY"))) {
-      throw refusal(folder, "is a replica's data directory");
+      throw refusal(folder, "cannot be used for backups: it is a replica's data directory");
     }
   }
 
@@ -94,14 +95,19 @@ final class FolderOwner {
     if (!isRelated) {
       throw refusal(
           plan.folder(),
-          "holds the backups of another group, up to "
+          "cannot be used for new backups: it holds the backups of another group, up to "
               + CommitTimes.time(newest.commit().timestamp())
               + ". If this group has lost its data, restore it from those backups");
     } else if (isGivenBack(plan) && !plan.histories().isAssignedTo(writer)) {
-      throw unassigned(plan.folder(), writer, "was given back to an unsharded store");
+      throw unassigned(plan.folder(), writer,
+          "cannot be used to back up this sharded store: it was reassigned to an unsharded"
+              + " cluster");
     } else if (owner.equals(writer)) {
       if (!owner.isNone() && !areOfOneLog(newest.commit(), state)) {
-        throw refusal(plan.folder(), "holds commits that this group has lost or never had");
+        throw refusal(plan.folder(),
+            "cannot be used for new backups: its backups contain commits that this group"
+                + " has lost or never had. This happens when nodes are started from old copies of"
+                + " their data directories");
       }
     } else if (!owner.isNone()) {
       checkSuccessor(plan, owner, new Point(writer, state));
@@ -133,7 +139,8 @@ final class FolderOwner {
       throw unassigned(
           folder,
           history,
-          "belongs to another cluster, which was still writing backups at "
+          "cannot be used for backups: it belongs to another cluster, which was still"
+              + " writing backups at "
               + CommitTimes.time(kept)
               + ", after this cluster was restored or recovered");
     }

@@ -61,7 +61,7 @@ public final class Folders {
         plan.damaged()
             .values()
             .forEach(
-                why -> LOG.warn("a damaged backup was left out of the list of backups: {}", why));
+                why -> LOG.warn("skipping a damaged backup while listing backups: {}", why));
       }
       return backups;
     } catch (IOException e) {

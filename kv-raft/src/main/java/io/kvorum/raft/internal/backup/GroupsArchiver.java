@@ -300,7 +300,7 @@ public final class GroupsArchiver extends GroupsBackup {
         return applied.position();
       } else if (deadline.hasPassed()) {
         throw new UnavailableException(
-            "cannot record a restore point: a replica did not reach the restore point in time",
+            "cannot record a restore point: timed out waiting for a replica to catch up",
             null);
       }
       scheduler.pause(POLL_NANOS, "while backing up the groups");
@@ -324,8 +324,8 @@ public final class GroupsArchiver extends GroupsBackup {
       }
     }
     throw new UnavailableException(
-        "cannot record a restore point: every candidate timestamp fell into a gap in the"
-            + " archived commits of a group",
+        "cannot record a restore point: the backup of one group has a gap in its recent"
+            + " commits; try again",
         null);
   }
 
@@ -353,8 +353,9 @@ public final class GroupsArchiver extends GroupsBackup {
     found.removeAll(moment.groups());
     if (!omitted.containsAll(found)) {
       LOG.warn(
-          "{}: the groups {} have no routes, so they are not included in the backups in"
-              + " {}; back up each into a folder of its own",
+          "{}: groups {} are not being backed up to {}, because they are not part of the"
+              + " sharded store (they have no routes). Back up each of these groups to a separate"
+              + " folder",
           node,
           found,
           folder);

@@ -246,8 +246,9 @@ public final class LogArchiver extends ContinuousBackup {
       LogReplay.Entry entry = source.entry(current.last().index() + 1);
       if (entry == null || !isKept(entry, current)) {
         LOG.warn(
-            "{}: could not archive the commits after log position {} to {}, because a required log"
-                + " entry or large value was already deleted; starting a new full backup",
+            "{}: continuous backup has a gap after log position {}: a log entry or large"
+                + " value was deleted before it could be archived. Starting a new full backup in"
+                + " {}",
             replica,
             current.last(),
             folder);

@@ -28,9 +28,9 @@ public final class MapPrefixes {
     String other = nestedWith(prefix);
     if (other != null) {
       LOG.warn(
-          "the maps \"{}\" and \"{}\" overlap: the map with the shorter prefix also contains the"
-              + " other map's entries, and clear() would delete them. Give each map a prefix of its"
-              + " own",
+          "the maps \"{}\" and \"{}\" overlap: one key prefix starts with the other, so"
+              + " clear() on one map would delete the entries of both. Use prefixes that do not"
+              + " overlap",
           other,
           prefix);
     }

@@ -210,8 +210,8 @@ public final class PlacementControl {
       throw new InvalidArgumentException(
           "node "
               + context.id()
-              + " places no replicas because automatic placement is off: start all nodes with"
-              + " replicas(count)");
+              + " refused the request because automatic placement is off. To turn it on, start"
+              + " all nodes with replicas(count)");
     }
   }
 

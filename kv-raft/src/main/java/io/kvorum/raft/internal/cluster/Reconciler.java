@@ -247,8 +247,8 @@ public final class Reconciler {
         () -> {
           if (!replicas.isClosed() && replicas.additional().containsValue(hosted)) {
             LOG.warn(
-                "{}: the other members have removed group {}; stopping this node's"
-                    + " replica and moving its directory aside",
+                "{}: group {} was removed on the other nodes; stopping this node's replica"
+                    + " and moving its directory aside",
                 context.id(),
                 hosted.name());
             replicas.setAside(hosted.name());
@@ -379,7 +379,8 @@ public final class Reconciler {
     if (worksWithoutSelf(view.group(name))) {
       if (replicas.deleteUnloaded(name)) {
         LOG.info(
-            "{}: copying group {} to this node was cancelled; deleting the partial replica",
+            "{}: deleting the incomplete replica of group {}, because the transfer to this"
+                + " node was cancelled",
             context.id(),
             name);
       }
@@ -440,7 +441,7 @@ public final class Reconciler {
       throw new GroupExistsException(
           "group "
               + name
-              + " already has routes, but none of "
+              + " cannot be created: it already has routes, but none of the nodes "
               + members
               + " has the group's data: start the nodes that host the group, or restore a backup");
     }
@@ -482,8 +483,8 @@ public final class Reconciler {
             throw new InvalidArgumentException(
                 "group "
                     + name
-                    + " has routes, so it is part of the sharded store and cannot be removed;"
-                    + " move its keys away and retire it instead");
+                    + " cannot be removed while it has routes (key ranges assigned to it); move"
+                    + " its keys away and retire it instead");
           } else if (isMember
               && isPlaced()
               && sharding.knownPlacement().wants(name, context.id())) {
@@ -676,19 +677,18 @@ public final class Reconciler {
       Set<String> stranded = view.strandedWithout(node, routed);
       if (!stranded.isEmpty()) {
         throw new InvalidArgumentException(
-            "removing "
+            "cannot remove node "
                 + node
-                + " could strand the groups "
+                + ": doing so could strand the groups "
                 + stranded
                 + ", which have no reachable majority; start their members first. If a group has"
                 + " permanently lost all its disks, start "
                 + node
-                + ", on an empty directory if necessary, and remove that node while it is"
-                + " running");
+                + ", on an empty directory if necessary, and then repeat the removal");
       }
     } else if (!counting.isEmpty()) {
       throw new InvalidArgumentException(
-          "cannot remove the node, because node "
+          "cannot remove the node: node "
               + node
               + " is a member of the groups "
               + counting.stream().map(ClusterView.Configuration::group).toList()

@@ -67,7 +67,7 @@ final class Expiry {
               + expireAt
               + ", which is "
               + Instant.ofEpochMilli(LogTime.millisOf(expireAt))
-              + " and had already passed when the value was written at "
+              + " and is in the past; the current time is "
               + Instant.ofEpochMilli(LogTime.millisOf(now))
               + ". "
               + RULE);

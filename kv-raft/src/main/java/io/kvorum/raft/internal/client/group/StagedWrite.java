@@ -152,7 +152,7 @@ final class StagedWrite {
           "the group did not answer in time; nothing was written", cause);
     } else if (cause instanceof UpgradeIncompleteException old) {
       return new UpgradeIncompleteException(
-          "the write is too large: below feature level "
+          "the write is too large: until the cluster is upgraded to feature level "
               + Request.STAGED_LEVEL
               + ", this group takes values of "
               + limits.entryValueBytes()

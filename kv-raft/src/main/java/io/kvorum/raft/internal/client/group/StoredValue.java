@@ -109,7 +109,7 @@ final class StoredValue extends LargeValue {
     taken += chunk.length;
     boolean differs = taken == whole.length() && checksum != whole.checksum();
     if (chunk.length == 0 || taken > whole.length() || differs) {
-      throw corrupt("does not hold the bytes that were written");
+      throw corrupt("differs from the bytes that were written");
     }
     return true;
   }

@@ -42,8 +42,8 @@ public final class WriteResults {
       throw new StartTooOldException(old.oldest());
     } else if (outcome instanceof Outcome.Fenced) {
       throw new UnavailableException(
-          "the write was not applied and never will be: it was cancelled by an outcomeOf call that"
-              + " reached the group first",
+          "the write was not applied and never will be: outcomeOf was called while the"
+              + " write was still in flight, which cancels the write. It is safe to write again",
           null);
     }
     if (outcome instanceof Outcome.UploadUnknown) {
@@ -58,7 +58,7 @@ public final class WriteResults {
               + " streams are being written in this group, which is the limit; try again later",
           RETRY_AFTER);
     }
-    throw new KvException("unexpected outcome of a write: " + outcome);
+    throw new KvException("internal error: unexpected outcome of a write: " + outcome);
   }
 
   /** The transaction must run again on a newer snapshot. */
@@ -77,7 +77,7 @@ public final class WriteResults {
     } else if (answer instanceof Outcome.Invalid invalid) {
       throw new InvalidArgumentException(invalid.why()); // of the question
     }
-    throw new KvException("unexpected response to a query for a write's outcome: " + answer);
+    throw new KvException("internal error: unexpected response to outcomeOf: " + answer);
   }
 
   private static RequestOutcome of(LogPosition position, Outcome outcome) {

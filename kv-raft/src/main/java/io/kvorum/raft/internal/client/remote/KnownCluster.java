@@ -81,14 +81,19 @@ public final class KnownCluster {
     String longest = report.get("max_value_bytes"); // release 0.2 sends neither this nor its clock
     UUID own = history;
     if (!cluster.equals(name)) {
-      throw refusal("it is of cluster " + cluster + ", not of " + name);
+      throw refusal(
+          "the node and this client have different cluster names, so the node cannot be"
+              + " used: it is of cluster " + cluster + ", not of " + name);
     } else if (own != null && !reported.equals(own.toString())) {
       throw refusal(
-          "the node does not match this client's cluster: it has another history, or none yet");
+          "this client cannot use the node: either the node has not joined the cluster yet,"
+              + " or it has another history (for example, after a restore)");
     } else if (longest != null
         && valueBytes > Math.max(Integer.parseInt(longest), StoreOptions.DEFAULT_MAX_VALUE_BYTES)) {
       // The node's port would end the connection at such a value.
-      throw refusal("its maxValueBytes is " + longest + ", but this client's is " + valueBytes);
+      throw refusal(
+          "this client cannot use the node: its maxValueBytes is "
+              + longest + ", but this client's is " + valueBytes);
     }
     history = reported.equals("none") ? null : UUID.fromString(reported);
     String time = report.get("clock");

@@ -147,7 +147,8 @@ final class RemoteLog implements LogSource, Archivable {
       Lineage unused = sameHistory(response);
       if (response.getPosition().getSecond() < index) {
         throw new UnavailableException(
-            "cannot continue the backup: the replica has not caught up with the archived commits",
+            "cannot continue the backup: the replica being backed up has not caught up with"
+                + " its group yet",
             null);
       }
       page.addAll(response.getLogList());

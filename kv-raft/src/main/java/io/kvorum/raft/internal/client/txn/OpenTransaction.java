@@ -186,8 +186,7 @@ public final class OpenTransaction extends TransactionAttempt {
   private int count(KeyRange range, int most, Deadline deadline) {
     if (deadline.hasPassed()) {
       throw new UnavailableException(
-          "the transaction timed out while preparing its scanned ranges for the commit; nothing was"
-              + " written",
+          "the transaction timed out while preparing to commit; nothing was written",
           null);
     }
     int count = 0;
