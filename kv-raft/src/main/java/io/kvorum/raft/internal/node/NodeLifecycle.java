@@ -201,7 +201,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       }
     } catch (RuntimeException | Error e) {
       LOG.error(
-          "{}: could not join the group that replica {} belongs to",
+          "{}: this node has stopped because it could not join the cluster of node {}",
           settings.self().id(),
           call.caller(),
           e);

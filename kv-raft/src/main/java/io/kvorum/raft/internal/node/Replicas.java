@@ -173,7 +173,8 @@ public final class Replicas {
           additional.put(folder.name(), restart(folder));
         }
       } catch (IOException e) {
-        throw new StoreFailedException("the groups cannot be listed: " + DiskError.reason(e), e);
+        throw new StoreFailedException(
+            "cannot list the groups in the data directory: " + DiskError.reason(e), e);
       }
     }
   }
@@ -276,7 +277,8 @@ public final class Replicas {
           try {
             if (!closed && !additional.containsKey(name) && !folder.wasUsed()) {
               LOG.info(
-                  "{}: starting a replica of group {}, which lists this node as a member",
+                  "{}: creating a local replica of group {}, because this node is a member and"
+                      + " has no replica yet",
                   context.id(),
                   name);
               HostedReplica unused = join(name, members);

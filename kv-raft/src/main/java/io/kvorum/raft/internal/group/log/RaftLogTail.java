@@ -66,8 +66,8 @@ public final class RaftLogTail {
         return false;
       }
       LOG.warn(
-          "{}: deleting {} obsolete Raft log files that conflict with a checkpoint; no"
-              + " committed entry is lost",
+          "{}: deleting {} obsolete Raft log files, because a checkpoint supersedes them. No"
+              + " committed entry is lost, and no action is needed",
           directory,
           dead);
       if (dead == segments.size()) {
@@ -202,8 +202,8 @@ public final class RaftLogTail {
     }
     if (cut > 0) {
       LOG.warn(
-          "{}: the last write to this Raft log file was interrupted; truncated {} bytes"
-              + " at offset {} and kept the {} valid entries",
+          "{}: repaired this Raft log file after an interrupted write: truncated {} bytes at"
+              + " offset {} and kept the {} valid entries",
           file,
           cut,
           verdict.offset(),

@@ -351,11 +351,10 @@ public final class EligibilityCheck implements AutoCloseable {
     return new StoreFailedException(
         "the data directory of replica "
             + self
-            + " is an older copy and cannot be used. The copy lists no other members to catch up"
-            + " from, and replica "
+            + " is an older copy and cannot be used: replica "
             + peer
-            + " has seen a newer state of this replica. Move the directory away and restart"
-            + " the replica",
+            + " has seen this replica run with newer data. The replica cannot catch up, because"
+            + " the copy lists no other members. Move the directory away and restart the replica",
         null);
   }
 
@@ -458,15 +457,15 @@ public final class EligibilityCheck implements AutoCloseable {
     }
     additionalGroups.forEach(EligibilityCheck::followNode);
     LOG.warn(
-        "{}: the data directory is an older copy of this replica's data; the replica will"
-            + " not vote until it has caught up",
+        "{}: this replica will not vote until it has caught up, because its data directory is an"
+            + " older copy and may lack recent writes",
         self);
     if (leads.getAsBoolean()) { // peers that did not know better have elected it
       throw new StoreFailedException(
-          "the data directory of replica "
+          "replica "
               + self
-              + " is an older copy: another member has seen a newer state of this replica."
-              + " Restart the replica so that it can catch up",
+              + " has stopped because its data directory is an older copy, which may lack recent"
+              + " writes. Restart the replica so that it can catch up",
           null);
     }
   }
@@ -550,8 +549,8 @@ public final class EligibilityCheck implements AutoCloseable {
 
   private void learn(Worker worker) {
     LOG.info(
-        "{}: the data directory is new, but the group already exists; this replica will"
-            + " not vote until it has caught up",
+        "{}: this replica has no data yet and is joining an existing group; it will not"
+            + " vote until it has caught up",
         self);
     while (!worker.isStopping()) {
       try {
@@ -566,7 +565,7 @@ public final class EligibilityCheck implements AutoCloseable {
         }
         synchronized (this) {
           if (!worker.isStopping()) {
-            LOG.info("{}: caught up, and votes again", self);
+            LOG.info("{}: this replica has caught up, and votes again", self);
             remember(Math.max(eligibility.floor(), passed.term()));
           }
         }
@@ -621,25 +620,24 @@ public final class EligibilityCheck implements AutoCloseable {
       silent.forEach((peer, error) -> reasons.put(peer, CompletionCause.reason(error)));
       if (objection.isPresent()) {
         LOG.warn(
-            "{}: no member has data, but this node will not create a new cluster: {}",
+            "{}: this node will not create a new cluster, although no member has data. Reason: {}",
             self,
             objection.get());
         return;
       } else if (memory.isAfterRemoval()) {
         LOG.warn(
-            "{}: waiting for the other members, because this node's replica of the group was"
-                + " deleted earlier. The group will resume if enough members have data, or"
-                + " start empty if none has. Members with data: {}; unreachable"
-                + " members: {}",
+            "{}: waiting for more members to answer before starting this group. This node has no"
+                + " data for the group, because its previous replica was deleted. Start any"
+                + " members that are down. Members with data: {}; unreachable members: {}",
             self,
             new TreeSet<>(remembering()),
             reasons);
         return;
       }
       LOG.warn(
-          "{}: the data directory is new. If an earlier directory was lost, acknowledged writes"
-              + " may be missing here. To be safe, this replica will not vote until more"
-              + " members answer. No answer from: {}",
+          "{}: this replica will not vote until more members answer. Its data directory is new,"
+              + " so it must first check whether the group already has data. Start any members"
+              + " that are down. No answer from: {}",
           self,
           reasons);
     }

@@ -251,7 +251,7 @@ public final class VoteGate {
     String peer = request.voter();
     if (!takesPartIn(request)) {
       throw new IOException(
-          "this replica cannot start an election until it is admitted to the group");
+          "this replica cannot start an election because it is not allowed to vote yet");
     } else if (request.isPreVote() && eligibility.standsBack()) {
       throw new IOException(
           "this replica is postponing its election because it is unfit to lead and another replica"

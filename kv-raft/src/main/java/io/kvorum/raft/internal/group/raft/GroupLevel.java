@@ -261,9 +261,9 @@ public final class GroupLevel {
 
   private static KvException unconfirmed(int level) {
     return new UnavailableException(
-        "the first group has not confirmed feature level "
+        "timed out waiting for the first group to confirm feature level "
             + level
-            + " in time; the level may still be raised, and it is safe to repeat the call",
+            + "; the change may still take effect, and it is safe to repeat the call",
         null);
   }
 
@@ -287,8 +287,8 @@ public final class GroupLevel {
   private static KvException refusal(SortedMap<String, Offer> members) {
     if (members.isEmpty()) {
       return new UnavailableException(
-          "the group has not agreed on a feature level yet because it has had no stable"
-              + " leader; nothing was written",
+          "cannot run this operation yet: the group has not agreed on a feature level. Try again"
+              + " when the group has a stable leader; nothing was written",
           null);
     }
     boolean isHeld = members.values().stream().allMatch(offer -> offer.allowed() < offer.known());

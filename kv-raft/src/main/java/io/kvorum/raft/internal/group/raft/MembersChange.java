@@ -88,10 +88,11 @@ public record MembersChange(
   public void replace(String old, String id, String address, Duration timeout) {
     if (old.equals(id)) {
       throw new InvalidArgumentException(
-          "the old and the new id are both "
+          "cannot replace replica "
               + id
-              + ", but a replica does not replace itself; restart the replica instead, on an"
-              + " empty directory if its data is lost");
+              + ": the new id must differ from the old one, because a replica does not replace"
+              + " itself. To keep the id, restart the replica instead (on an empty directory if"
+              + " its data is lost)");
     }
     Deadline deadline = ticker.deadline(timeout);
     add(id, address, timeout);
@@ -116,7 +117,8 @@ public record MembersChange(
                   + timeout
                   + ": "
                   + why
-                  + ". A change that has begun may still take effect; it is safe to repeat the call",
+                  + ". A change that has begun may still take effect; it is safe to repeat"
+                  + " the call",
               null);
         }
         ticker.pause(

@@ -31,11 +31,12 @@ public final class ForkCheck {
     for (Lineage.History history : lineageAt(ts).histories()) {
       if (history.isFoundedAfter(ts)) {
         throw new ReadTimestampCompactedException(
-            "timestamp "
+            "cannot start a watch at timestamp "
                 + ts
-                + " is part of another history and cannot be read: this group was founded later, at"
-                + " timestamp "
-                + history.foundedTs(),
+                + ": this group was founded later, at timestamp "
+                + history.foundedTs()
+                + ". The requested timestamp is part of another history, and may come from an"
+                + " earlier cluster",
             history.foundedTs());
       }
     }
@@ -51,12 +52,12 @@ public final class ForkCheck {
     for (Lineage.History history : lineageAt(ts).histories()) {
       if (history.leavesOut(ts)) {
         throw new ReadTimestampCompactedException(
-            "timestamp "
+            "cannot read at timestamp "
                 + ts
-                + " is part of another history and cannot be read: the store was restored or"
-                + " recovered to timestamp "
+                + ": the store was restored or recovered to timestamp "
                 + history.parentTs()
-                + " and continues from "
+                + ", so the requested timestamp is part of another history. The current history"
+                + " begins at timestamp "
                 + history.beginTs(),
             history.beginTs());
       }

@@ -230,7 +230,10 @@ public final class IdleWatches {
       for (Added one : added) {
         if (one.afterTs() > newest) {
           throw new UnavailableException(
-              "the replica has not reached timestamp " + one.afterTs() + " yet", null);
+              "cannot start the watch: the replica has not reached timestamp "
+                  + one.afterTs()
+                  + " yet",
+              null);
         }
         Watch watch = new OfClient(one);
         try {

@@ -225,9 +225,9 @@ final class Subscription implements Flow.Subscription, Runnable {
       signal(() -> aware.onSkipped(skippedTs));
     } else {
       LOG.warn(
-          "a watch that started at timestamp 0 missed the commits up to {}, because they were"
-              + " already compacted. To be notified of skipped commits, make {} implement"
-              + " WatchSubscriber. To get an error instead, start the watch at timestamp 1",
+          "a watch skipped the commits up to timestamp {}, because they were already compacted."
+              + " To handle such gaps, implement WatchSubscriber in {}. To make the watch fail"
+              + " instead of skipping commits, start it at timestamp 1 rather than 0",
           skippedTs,
           known.getClass().getName());
     }

@@ -63,7 +63,7 @@ public final class DiskReserve {
     poll();
     if (low) {
       throw new DiskFullException(
-          "the disk of replica "
+          "the write was refused because disk space is low: the disk of replica "
               + node
               + " has "
               + free
@@ -85,7 +85,7 @@ public final class DiskReserve {
     long spare = spareBytes();
     if (bytes > spare) {
       throw new DiskFullException(
-          "the disk of replica "
+          "not enough disk space: the disk of replica "
               + node
               + " has "
               + free

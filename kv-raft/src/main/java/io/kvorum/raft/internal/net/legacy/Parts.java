@@ -65,7 +65,7 @@ final class Parts {
         step.run();
         return this;
       } catch (IOException e) {
-        throw new UncheckedIOException("could not encode the routes", e);
+        throw new UncheckedIOException("internal error: could not encode the routes", e);
       }
     }
   }

@@ -265,7 +265,7 @@ public final class Wire {
       }
     }
     throw new IOException(
-        "malformed request: unknown operation on the wait queue of a contended key");
+        "malformed request: unknown operation code in a transaction's request to wait for a key");
   }
 
   private static Blob blob(ByteString encoded) throws IOException {
@@ -488,7 +488,7 @@ public final class Wire {
         out.writeUInt32NoTag(payload.size());
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("could not encode the routes", e);
+      throw new UncheckedIOException("internal error: could not encode the routes", e);
     }
     return Protos.bytes(head).concat(payload);
   }

@@ -20,8 +20,8 @@ public final class WrongShardException extends KvException {
   /** For a caller who asked the group alone. */
   public static UnavailableException forCaller() {
     return new UnavailableException(
-        "the group does not hold these keys because the store is sharded over several"
-            + " groups; use KvNode.kv() or KvGroups.sharded()",
+        "this group does not hold the requested keys. The store is sharded, so use KvNode.kv()"
+            + " or KvGroups.sharded(), which route each key to its group",
         new WrongShardException());
   }
 

@@ -215,7 +215,8 @@ public final class PeerLinks implements Peers, AutoCloseable {
     }
     if (link == null) {
       return CompletableFuture.failedFuture(
-          new NeverSentException(peer + " is not a peer of this replica in the group", null));
+          new NeverSentException(
+              "cannot send the request: " + peer + " is not a peer of this replica", null));
     }
     return link.ask(history.get(), group, request);
   }

@@ -178,7 +178,8 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
       factory.init(store, PASSWORD);
       return (X509ExtendedKeyManager) factory.getKeyManagers()[0];
     } catch (GeneralSecurityException e) {
-      throw new InvalidArgumentException("this JVM cannot use the key: " + e.getMessage());
+      throw new InvalidArgumentException(
+          "cannot set up TLS: this JVM cannot use the private key: " + e.getMessage());
     }
   }
 

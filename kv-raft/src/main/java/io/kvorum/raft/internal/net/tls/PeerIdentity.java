@@ -50,7 +50,7 @@ public record PeerIdentity(@Nullable CertificateNames hosts, Set<Right> rights, 
           hosts, Objects.requireNonNull(connection.get(RULE)).rightsOf(hosts), address);
     } catch (SSLPeerUnverifiedException e) {
       throw new IllegalStateException(
-          "the TLS handshake completed without the required peer certificate", e);
+          "internal error: the TLS handshake completed without the required peer certificate", e);
     }
   }
 

@@ -348,8 +348,8 @@ final class DivergenceCheck {
         scheduler.start("kvorum-" + self + "-diverged", () -> stop(finding));
       } else if (differences.putIfAbsent(peer, index) == null) {
         LOG.warn(
-            "{}: replicas have diverged: the local replica in {} and replica {} have"
-                + " applied different log entries at or before index {}. Once enough voters are"
+            "{}: replicas have diverged: this replica (directory {}) and replica {} have applied"
+                + " different log entries at or before index {}. Once enough voters are"
                 + " reachable, the replica that differs from the majority will stop. Do not"
                 + " replace any replica until then; run 'kv status' for details",
             self,

@@ -173,7 +173,10 @@ final class GroupBlobs implements BlobUser, CaughtUp.Blobs {
       }
       return missing;
     } catch (IllegalStateException e) { // a copy of the whole store takes its place
-      throw new UnavailableException("the store cannot be read at the moment", e);
+      throw new UnavailableException(
+          "the store cannot be read at the moment because it is being replaced or closed; try"
+              + " again",
+          e);
     }
   }
 }

@@ -80,7 +80,10 @@ public final class Leadership {
     Deadline deadline = scheduler.deadline(timeout);
     if (!server.voters().current().contains(to)) {
       throw new InvalidArgumentException(
-          "peer " + to + " is not one of the replicas " + new TreeSet<>(server.voters().current()));
+          "cannot transfer leadership: peer "
+              + to
+              + " is not one of the replicas "
+              + new TreeSet<>(server.voters().current()));
     }
     String why = "no leader is known";
     long absentSince = 0;
