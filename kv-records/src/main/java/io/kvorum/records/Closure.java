@@ -53,8 +53,8 @@ final class Closure {
             && Schema.describe(name, stored).filter(found -> found.closure() == kind).isEmpty()) {
           throw new SchemaException(
               name,
-              "cannot import: a table or queue with this name was created while the file"
-                  + " was being checked");
+              "cannot import: a table or queue with this name was created after the import"
+                  + " started");
         }
         tx.put(key, schema.closedBytes(kind, owner));
       }

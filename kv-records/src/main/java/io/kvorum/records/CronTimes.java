@@ -82,8 +82,8 @@ final class CronTimes {
         && !weekdays.equals("*")
         && (days.startsWith("*") || weekdays.startsWith("*"))) {
       throw new IllegalArgumentException(
-          "the schedule is ambiguous: it sets both the day of the month and the day of"
-              + " the week, and one of them begins with *; write that field as a range");
+          "a step such as */2 is ambiguous when both the day of the month and the day of"
+              + " the week are set; write it as a range, such as 1-31/2 or 0-6/2");
     }
     // Spring counts steps from Monday, and crontab from Sunday.
     fields[fields.length - 1] = fields.length == 6 ? weekdays.replace("*/", "1/") : weekdays;

@@ -29,7 +29,7 @@ record PrimaryKey<K>(Binding.Field field, Codec<K> codec) {
     Class<?> type = boxed(field.accessor().getReturnType());
     if (type != boxed(keyType)) {
       throw new InvalidArgumentException(
-          "the key field "
+          "wrong key class: the key field "
               + field.name()
               + " is a "
               + type.getName()

@@ -84,10 +84,10 @@ final class QueueRepair {
 
   private KvException inUse() {
     return new KvException(
-        "the repair failed, because queue \""
+        "cannot repair queue \""
             + queue.name
-            + "\" was used during its repair. The queue stays closed; stop its producers"
-            + " and workers, and run the command again");
+            + "\": it is still in use. Stop its producers and workers, and run the command"
+            + " again. Until then, the queue stays closed");
   }
 
   private void checkUnchanged(boolean isUnchanged) {

@@ -310,8 +310,7 @@ final class QueueStore {
         tickets.put(requireNonNull(wanted.get(path)), Ticket.parse(found.value()));
       } catch (NumberFormatException | IndexOutOfBoundsException damaged) {
         // It stays, and shows in the age. A failed round would hold up all other jobs.
-        LOG.warn(
-            "queue {}: skipping the job at {}, because its stored data is damaged", name, path);
+        LOG.warn("queue {}: skipping a job whose stored data is damaged (key {})", name, path);
         continue;
       }
       tx.delete(found.key());
@@ -573,7 +572,7 @@ final class QueueStore {
           : JobDetails.NONE;
     } catch (IllegalArgumentException damaged) {
       LOG.warn(
-          "queue {}: the headers of job {} are lost, because their stored data is damaged",
+          "queue {}: ignoring the headers of job {}, because they are damaged",
           name,
           ticket.id());
       return JobDetails.NONE;

@@ -65,11 +65,10 @@ final class Rewrite {
     if (!rewrite.droppedFields.isEmpty()) {
       throw new SchemaException(
           table,
-          "the write would lose field "
+          "the write was refused, because it would lose field "
               + String.join(", ", rewrite.droppedFields.values())
-              + ", which this version of the application does not know. The write changes or"
-              + " moves the record that contains the field. If no version needs the field any"
-              + " more, declare it as removed");
+              + ", which this version of the application does not know. Write from a version"
+              + " that knows the field. If the field is obsolete, declare it as removed");
     }
     return merged;
   }

@@ -117,7 +117,9 @@ final class RowStore {
     if (!opened.wasReadFrom(seen)
         && !Arrays.equals(seen, kv.get(schemaKey, ReadOptions.linearizable()))) {
       throw StaleSnapshotException.failure(
-          "the transaction began before table \"" + name + "\" was open");
+          "the transaction must be retried, because it began before table \""
+              + name
+              + "\" was opened");
     }
   }
 
@@ -137,7 +139,7 @@ final class RowStore {
     if (lost.isPresent()) {
       throw new SchemaException(
           name,
-          "the schema was reset to an older state without "
+          "cannot write: the schema was reverted to an older version without "
               + lost.get()
               + ", which this instance needs; restart this instance, or open the table again");
     }

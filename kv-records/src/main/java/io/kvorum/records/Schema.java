@@ -179,8 +179,8 @@ final class Schema {
           name,
           "temporarily closed, because "
               + describe().closedBy()
-              + " is writing these keys; if that command was interrupted, run it again, or"
-              + " keep the present data with "
+              + " is writing to it. If that command was interrupted, run it again. To keep the"
+              + " data as it is instead, run "
               + describe().reopenCommand());
     }
     return this;
@@ -216,7 +216,9 @@ final class Schema {
     Schema current = bytes == null ? null : parse(name, bytes).checkOpen();
     if (current == null || !current.continues(this)) {
       throw new SchemaException(
-          name, "the schema does not exist; if the table was deleted, open it again");
+          name,
+          "the table or queue was deleted or replaced after this instance opened it; open"
+              + " it again, or restart this instance");
     }
     return current;
   }
@@ -295,7 +297,14 @@ final class Schema {
     if (present != null && !present.equals(value)) {
       throw new SchemaException(
           name,
-          "the " + property + " is " + present + " and cannot become " + value + "; " + advice);
+          "cannot change the "
+              + property
+              + " from \""
+              + present
+              + "\" to \""
+              + value
+              + "\"; "
+              + advice);
     }
   }
 

@@ -181,9 +181,10 @@ public final class Table<K, R extends Record> {
         || Arrays.stream(values)
             .anyMatch(value -> value == null || value.equals(Optional.empty()))) {
       throw new InvalidArgumentException(
-          "cannot look up a single row: the given values may match several rows in index \""
+          "getBy needs a unique index and a non-null value for each indexed field; for"
+              + " this lookup in index \""
               + index
-              + "\"; use entriesBy");
+              + "\", use entriesBy");
     }
     List<KvEntry<K, R>> found = entriesBy(index).under(values).page(null, 1).items();
     return found.isEmpty() ? null : found.get(0).getValue();

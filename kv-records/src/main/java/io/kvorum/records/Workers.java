@@ -158,9 +158,9 @@ public final class Workers implements AutoCloseable {
                   + queue.name
                   + ": "
                   + hanging
-                  + " handlers ignore interrupts and are stuck, and no more threads can be"
-                  + " started to replace them; add timeouts to the blocking calls in the handler,"
-                  + " and restart the process"));
+                  + " handlers ignore interrupts and are stuck. The limit on replacement threads"
+                  + " has been reached. Add timeouts to the blocking calls in the handler, and"
+                  + " restart the process"));
     }
     return Optional.ofNullable(ofStore);
   }
@@ -279,8 +279,8 @@ public final class Workers implements AutoCloseable {
       String reason = String.valueOf(e.getMessage());
       if (!hasLoggedDeferral.getAndSet(true)) {
         LOG.warn(
-            "queue {}: this instance cannot read the payload of job {}, and leaves all"
-                + " such jobs to other workers: {}",
+            "queue {}: leaving job {} to other instances, because this instance cannot"
+                + " read its payload (logged only once): {}",
             queue.name,
             job.ticket().id(),
             reason);

@@ -62,9 +62,9 @@ public final class S3Folder implements AutoCloseable {
     if (!parts.matches() || Arrays.asList(parts.group(2).split("/")).contains("..")) {
       // The URL is not repeated: a key may have been put into it.
       throw new InvalidArgumentException(
-          "a folder in a bucket must have the form s3://BUCKET/PREFIX, without"
-              + " keys or options; the name of a bucket must have 3 to 63 lowercase"
-              + " letters, digits, dots and hyphens");
+          "invalid S3 URL: it must have the form s3://BUCKET/PREFIX, without credentials"
+              + " or options. The bucket name must have 3 to 63 lowercase letters, digits, dots"
+              + " and hyphens");
     }
     return new Builder(parts.group(1), parts.group(2));
   }

@@ -66,8 +66,9 @@ final class BackupSettings implements AutoCloseable {
         return listed(values.withClaimed());
       } catch (InvalidArgumentException e) {
         LOG.warn(
-            "Kvorum backups are disabled, because the backup settings are invalid: {}."
-                + " Startup continues, because kvorum.ignore-unknown lists backup.folder",
+            "Kvorum is starting without backups, because the backup settings are invalid:"
+                + " {}. To enable backups, correct the settings and remove backup.folder from"
+                + " kvorum.ignore-unknown",
             e.getMessage());
       }
     }
@@ -81,9 +82,9 @@ final class BackupSettings implements AutoCloseable {
         throw refused("backup.folder", "holds files that are not Kvorum backups");
       }
       LOG.warn(
-          "Kvorum writes backups to kvorum.backup.folder, although that property is"
-              + " listed in kvorum.ignore-unknown. If your service uses the property for"
-              + " something else, rename your service's property");
+          "Kvorum backups are enabled, because kvorum.backup.folder is set;"
+              + " kvorum.ignore-unknown does not disable them. If you do not want backups in"
+              + " that folder, remove or rename the property");
     }
     return settings;
   }

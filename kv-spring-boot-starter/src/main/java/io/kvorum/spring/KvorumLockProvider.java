@@ -166,9 +166,10 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
       isInDoubt = true;
       if (!kv.transact(tx -> locks.release(tx, name, run)) && !wasInDoubt) {
         LOG.warn(
-            "The job {} has lost its lock before finishing, so another instance may have"
-                + " run it at the same time. Either the job took longer than lockAtMostFor, or"
-                + " this process did not renew its lease within kvorum.shedlock.time-to-live",
+            "The scheduled job {} lost its lock while running, so another instance may"
+                + " have run the job too. Either the job took longer than lockAtMostFor, or this"
+                + " instance was paused or disconnected for longer than"
+                + " kvorum.shedlock.time-to-live",
             name);
       }
     }

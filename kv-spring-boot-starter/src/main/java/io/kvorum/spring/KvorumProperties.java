@@ -150,9 +150,8 @@ public record KvorumProperties(
       builder.address(address);
     } else if (address != null) {
       throw new InvalidArgumentException(
-          "kvorum.address is set, but kvorum.id is missing. Set kvorum.id, or give all"
-              + " instances the same kvorum.seeds and kvorum.replicas=3, so that no id is"
-              + " needed");
+          "kvorum.address is set, but kvorum.id is missing. Set kvorum.id. Alternatively,"
+              + " set kvorum.replicas=3 and the same kvorum.seeds on all instances");
     } else {
       set(id, builder::peer);
     }

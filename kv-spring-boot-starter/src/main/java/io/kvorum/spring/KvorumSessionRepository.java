@@ -438,7 +438,7 @@ public final class KvorumSessionRepository
 
   private static <T> T given(@Nullable T value, String name) {
     if (value == null) {
-      throw new InvalidArgumentException(name + " is null; it must not be");
+      throw new InvalidArgumentException(name + " is null");
     }
     return value;
   }

@@ -53,7 +53,9 @@ final class OutageFilter implements Filter {
           || !(response instanceof HttpServletResponse http)) {
         throw e;
       }
-      LOG.warn("Responding to a request with status 503: {}", cause.toString());
+      LOG.warn(
+          "Responding to an HTTP request with status 503, because a call to Kvorum failed: {}",
+          cause.toString());
       answer(http, cause instanceof TryLaterException later ? later.retryAfter() : Duration.ZERO);
     } finally {
       leave.run();

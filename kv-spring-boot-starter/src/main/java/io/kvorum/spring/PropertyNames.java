@@ -157,7 +157,7 @@ final class PropertyNames {
         .forEach(
             name ->
                 LOG.warn(
-                    "Kvorum does not read {}, because that property is listed in {}",
+                    "Kvorum ignores the property {}, because it is listed in {}",
                     full(name),
                     full(IGNORED)));
     for (ConfigurationPropertySource source : sources) {
@@ -211,8 +211,8 @@ final class PropertyNames {
     if (!found.isEmpty()) {
       throw new InvalidArgumentException(
           String.join("; ", found)
-              + ". For settings that have no property, use a KvNodeCustomizer. List your own"
-              + " properties in "
+              + ". Some Kvorum settings can be set only with a KvNodeCustomizer. If a property"
+              + " belongs to your application, list it in "
               + full(IGNORED));
     }
   }

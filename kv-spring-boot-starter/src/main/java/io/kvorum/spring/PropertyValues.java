@@ -134,7 +134,10 @@ final class PropertyValues {
       return null;
     }
     if (text.matches("([~$\"']|classpath\\*?:).*")) { // no shell reads it
-      throw refused(PropertyNames.full(name), text, "give a plain path of the file system");
+      throw refused(
+          PropertyNames.full(name),
+          text,
+          "use a plain path that does not begin with ~, $, a quote or classpath:");
     }
     try {
       return (text.startsWith("file:") ? ResourceUtils.getFile(text).toPath() : Path.of(text))

@@ -46,8 +46,9 @@ final class RecordBeans implements BeanPostProcessor {
     } else if (bean instanceof Workers plain && isSingleton(name)) {
       workers.put(name, plain);
       LOG.warn(
-          "The Workers bean \"{}\" runs jobs before the application is ready, when event listeners"
-              + " and other beans may not work yet. Use a @JobHandler method instead.",
+          "The Workers bean \"{}\" starts running jobs before the application is ready."
+              + " Early jobs may use beans or event listeners that are not initialized yet. Use"
+              + " a @JobHandler method instead.",
           name);
     }
     return bean;

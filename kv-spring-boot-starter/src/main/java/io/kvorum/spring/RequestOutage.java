@@ -41,7 +41,9 @@ final class RequestOutage {
     KvException earlier = request == null ? null : request.failure;
     if (earlier != null) {
       throw new UnavailableException(
-          "the store was already unavailable earlier in this HTTP request", earlier);
+          "the store is unavailable: an earlier call in this HTTP request failed, so this"
+              + " call was not attempted",
+          earlier);
     }
     try {
       return call.get();

@@ -110,8 +110,8 @@ final class SessionEvents implements AutoCloseable {
   private void resume(Throwable why) {
     if (why instanceof ReadTimestampCompactedException) {
       LOG.warn(
-          "Some session events were lost: this instance fell behind by more than the"
-              + " retention period");
+          "Session listeners on this instance missed some events, because event delivery"
+              + " lagged by more than the retention period");
       published.set(UNKNOWN);
     } else {
       LOG.debug("The watch for session events has ended; restarting it", why);
