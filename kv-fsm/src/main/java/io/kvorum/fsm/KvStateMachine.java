@@ -452,13 +452,15 @@ public final class KvStateMachine extends BaseStateMachine {
     try {
       if (!loop.close(CLOSE_TIMEOUT_MILLIS)) {
         throw new IOException(
-            "the current batch of log entries was not applied within "
+            "timed out while closing the replica: the current batch of log entries was not applied"
+                + " within "
                 + CLOSE_TIMEOUT_MILLIS
                 + " ms");
       }
       if (!checkpointer.close(CLOSE_TIMEOUT_MILLIS)) {
         throw new IOException(
-            "the checkpoint in progress did not finish within " + CLOSE_TIMEOUT_MILLIS + " ms");
+            "timed out while closing the replica: the checkpoint in progress did not finish"
+                + " within " + CLOSE_TIMEOUT_MILLIS + " ms");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

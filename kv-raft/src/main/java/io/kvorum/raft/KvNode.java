@@ -514,7 +514,7 @@ public final class KvNode implements AutoCloseable {
      */
     default Builder address(String address) {
       throw new UnsupportedOperationException(
-          "this builder does not support an address without an id");
+          "this builder does not support address(...); use peer(id, address)");
     }
 
     /**
@@ -589,7 +589,7 @@ public final class KvNode implements AutoCloseable {
      */
     default Builder founding(boolean allowed) {
       throw new UnsupportedOperationException(
-          "this builder does not support turning off the founding of a new cluster");
+          "this builder does not support the founding(...) setting");
     }
 
     /**
@@ -613,7 +613,7 @@ public final class KvNode implements AutoCloseable {
      */
     default Builder holdFeatureLevel(int level) {
       throw new UnsupportedOperationException(
-          "this builder does not support holding the feature level");
+          "this builder does not support holdFeatureLevel(...)");
     }
 
     /**

@@ -577,9 +577,9 @@ final class NodeBuilder
         seeds.stream().map(seed -> Member.of("seed", seed).port()).distinct().toList();
     if (ports.size() > 1) {
       throw new InvalidArgumentException(
-          "the seeds have the ports "
+          "cannot choose a port for this replica: the seeds have the ports "
               + ports
-              + ", so this replica cannot infer its port and needs an address of its own: set"
+              + ". The replica needs an address of its own: set"
               + " address(\"host:port\") to one of the seeds. If replicas share a host, also"
               + " set peer(id). "
               + USUAL_WAY);

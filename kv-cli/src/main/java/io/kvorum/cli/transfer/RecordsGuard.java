@@ -118,7 +118,8 @@ final class RecordsGuard {
             throw place.refused(
                 "the key belongs to "
                     + owner
-                    + ", whose import has not finished; import the whole export again");
+                    + ", whose import has not finished; to finish it, import the whole export"
+                    + " file");
           }
         });
     if (!wholes.isEmpty()) {
@@ -147,7 +148,8 @@ final class RecordsGuard {
           throw place.refused(
               "this key of "
                   + whole.description()
-                  + " has two values; import one export at a time");
+                  + " appears twice in the file, with different values; import one export at a"
+                  + " time");
         }
       } catch (IOException e) {
         throw Source.noTemporaryFile(e);
@@ -162,8 +164,8 @@ final class RecordsGuard {
       throw place.refused(
           "this row does not match the schema and indexes of "
               + table.description()
-              + " in the file. To edit rows, use kv tables export and kv tables import;"
-              + " if the file is unchanged, run kv tables repair on its source");
+              + ". If you edited the file, use kv tables export and kv tables import instead."
+              + " Otherwise, run kv tables repair on the source cluster and export again");
     }
   }
 
@@ -241,8 +243,8 @@ final class RecordsGuard {
     }
     if (!repairs.isEmpty()) {
       throw new KvException(
-          "a queue stays closed because it was used during the import; stop its producers"
-              + " and workers, and run "
+          "cannot finish importing a queue, because it was used during the import; stop its"
+              + " producers and workers, and run "
               + String.join(" and ", repairs));
     }
   }

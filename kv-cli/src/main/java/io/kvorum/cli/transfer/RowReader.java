@@ -203,7 +203,7 @@ final class RowReader implements Source.Content {
     return new InvalidInputException(
         Shown.sentence(
             file
-                + ": the header is missing: no line names the primary key "
+                + ": the header is missing: add a first line that names the primary key "
                 + table.keyField()
                 + " and the other columns; "
                 + fieldList()));
@@ -272,7 +272,9 @@ final class RowReader implements Source.Content {
       notices.add(place, "skipped, because it repeats the header");
       return null;
     } else if (cells.containsAll(names)) {
-      throw place.refused("a second header has different columns; import the files one by one");
+      throw place.refused(
+          "this line is a second header that differs from the first; if you joined several files,"
+              + " import the files one by one");
     }
     for (int i = 0; i < cells.size(); i++) {
       if ((i >= names.size() || names.get(i).isBlank()) && !cells.get(i).isBlank()) {

@@ -203,7 +203,7 @@ final class XlsxArchive implements Closeable {
               + Shown.text(name)
               + " unpacks to "
               + entry.getSize()
-              + " bytes, which is too much for a workbook of this size; save the sheet as .csv");
+              + " bytes, which exceeds the decompression limit; save the sheet as .csv");
     }
     roomBytes -= entry.getSize();
     return new XmlPart(file, zip, entry);

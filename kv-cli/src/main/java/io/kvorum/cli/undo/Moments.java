@@ -76,8 +76,8 @@ final class Moments implements AutoCloseable {
     BackupState state = restore(backups, moment);
     if (isExact && state.restored().end() < moment) {
       throw new InvalidInputException(
-          "cannot undo: the backups end before the requested time, so earlier writes"
-              + " would be reverted too; wait for newer backups, or leave out --until");
+          "cannot undo: the backups end before the requested time, so using them would revert too"
+              + " many writes; wait for newer backups, or leave out --until");
     }
     return state;
   }
@@ -86,7 +86,7 @@ final class Moments implements AutoCloseable {
   State after(long moment) throws IOException {
     long ts = cluster.timestampOf(range, moment);
     State state = State.of(kv, ReadOptions.at(ts));
-    String lack = " is older than the cluster";
+    String lack = " is before the cluster was created or restored";
     if (Lineage.of(cluster.records()).histories().stream()
         .noneMatch(history -> history.isFoundedAfter(ts))) {
       try {

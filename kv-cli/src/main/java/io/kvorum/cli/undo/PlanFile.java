@@ -59,7 +59,8 @@ final class PlanFile implements AutoCloseable {
     if (wanted != null) {
       try (InputStream value = wanted.open()) {
         if (value.transferTo(out) != wanted.entry().valueLength()) {
-          throw new IOException("the old value of " + Shown.bytes(finding.key()) + " is truncated");
+          throw new IOException(
+              "cannot undo: the old value of " + Shown.bytes(finding.key()) + " is truncated");
         }
       }
     }

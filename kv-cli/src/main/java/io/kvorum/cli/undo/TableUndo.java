@@ -72,8 +72,7 @@ final class TableUndo {
       throw new InvalidInputException(
           "cannot revert "
               + table
-              + " to the requested time, because a previous 'kv undo' was changing it at"
-              + " that time; choose an earlier one");
+              + ": another 'kv undo' was in progress at the requested time; choose an earlier one");
     } else if (closure == Closure.RESET && !states.overwrites()) {
       throw needsOverwrite(table, "an undo with --overwrite was interrupted");
     }
@@ -197,11 +196,12 @@ final class TableUndo {
       if (clashes.isPresent()) {
         throw new InvalidInputException(
             table
-                + " cannot be undone: another row has taken a unique value ("
+                + " cannot be undone: two rows would have the same value in a unique index ("
                 + clashes.get()
                 + "). "
                 + (closure == Closure.OPEN
-                    ? "Change the newer row with kv tables put or delete. If the index is newer than both rows, call dropIndex first"
+                    ? "Change the newer row with kv tables put or delete. If both rows predate the"
+                        + " index, call dropIndex first"
                     : "Repeat the undo that was interrupted, or use kv tables repair --reopen"));
       }
     } else if (kept > 0 && (changes > 0 || reversal.changesSchema())) {
@@ -236,7 +236,7 @@ final class TableUndo {
   private static InvalidInputException needsOverwrite(Description table, String reason) {
     return new InvalidInputException(
         table
-            + " cannot be merged with its old state: "
+            + " cannot be reverted while keeping later writes: "
             + reason
             + ". Use --overwrite to reset it completely, which discards all later writes");
   }

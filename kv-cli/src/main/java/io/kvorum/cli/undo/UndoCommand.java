@@ -120,7 +120,7 @@ public final class UndoCommand implements Callable<Integer> {
     long after = until == null ? 0 : MomentOptions.parse(until);
     if (named.isEmpty() && (backups == null || until != null)) {
       throw new InvalidInputException(
-          "the time to go back to is missing; specify a time before the mistake, with"
+          "kv undo needs a target time; specify a time before the mistake, with"
               + " --time or --timestamp");
     } else if (until != null && after < before) {
       throw new InvalidInputException("--until must not be earlier than --time or --timestamp");
@@ -194,9 +194,9 @@ public final class UndoCommand implements Callable<Integer> {
         && !overwrite
         && FeatureLevel.of(cluster.records()) < Request.CONDITIONAL_UPLOAD_LEVEL) {
       throw new InvalidInputException(
-          "cannot restore a large value below feature level "
+          "cannot restore large values safely: the cluster is below feature level "
               + Request.CONDITIONAL_UPLOAD_LEVEL
-              + ", because a newer value could be overwritten; raise the feature level, or"
+              + ", so the undo could overwrite a concurrent write; raise the feature level, or"
               + " use --overwrite");
     } else if (!yes && !terminal.isConfirmed()) {
       terminal.print("Nothing was changed.");

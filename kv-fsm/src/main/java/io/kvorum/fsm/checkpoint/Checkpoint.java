@@ -61,7 +61,7 @@ record Checkpoint(Path dir, CheckpointManifest manifest) {
       throw new IOException(
           "the checkpoint "
               + dir
-              + " is inconsistent: its manifest is for another log position, "
+              + " is inconsistent: its name does not match the log position in its manifest, "
               + manifest.position());
     }
     manifest.checkSizes(dir);

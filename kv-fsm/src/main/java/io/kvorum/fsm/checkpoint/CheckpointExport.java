@@ -107,9 +107,10 @@ public final class CheckpointExport {
             && manifest.files().stream()
                 .anyMatch(file -> Files.notExists(held.dir().resolve(file.path())))) {
           throw new IOException(
-              "could not copy the checkpoint: the node's disk is low on space, so the node deleted "
+              "could not copy the checkpoint: the node's disk is low on space, so the node has"
+                  + " deleted the checkpoint "
                   + held.dir()
-                  + "; free space on that disk, or try again");
+                  + "; free up disk space on that node, then try again");
         }
       }
 

@@ -140,7 +140,8 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
       if (!found.isRegularFile()) {
         throw new IOException(file + " is missing");
       } else if (found.size() != expected.size()) {
-        throw new IOException(file + " has " + found.size() + " bytes, not " + expected.size());
+        throw new IOException(
+            file + " is damaged: it has " + found.size() + " bytes, not " + expected.size());
       }
     }
   }
@@ -192,7 +193,8 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
     }
     int count = lines.length - 3;
     if (!text.substring(endLine).equals(end(body, count))) {
-      throw new InvalidArgumentException("the manifest's hash does not match its content");
+      throw new InvalidArgumentException(
+          "the checkpoint manifest's hash does not match its content");
     }
     String[] position = words(lines[1], "position", 3);
     List<Entry> files = new ArrayList<>(count);
@@ -209,7 +211,7 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
     String[] words = line.split(" ", count);
     if (words.length != count || !words[0].equals(first)) {
       throw new InvalidArgumentException(
-          "the manifest line '"
+          "the checkpoint manifest line '"
               + line
               + "' is malformed; expected a '"
               + first
@@ -228,7 +230,8 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
         || !relative.normalize().equals(relative)
         || relative.startsWith("..")) {
       throw new InvalidArgumentException(
-          "the manifest is invalid: the path '" + path + "' leaves the checkpoint directory");
+          "the checkpoint manifest is invalid: the path '" + path + "' leaves the checkpoint"
+              + " directory");
     }
   }
 

@@ -136,7 +136,8 @@ public final class CheckpointStorage implements StateMachineStorage {
                   + each
                   + " is damaged ("
                   + e.getMessage()
-                  + "), and the store is older than the checkpoint (applied only up to "
+                  + "). The replica needs this checkpoint, because its store is behind (at log"
+                  + " position "
                   + held
                   + "). Move this replica's data directory away and restart the replica, which"
                   + " will then copy the data from the other replicas",
@@ -176,7 +177,7 @@ public final class CheckpointStorage implements StateMachineStorage {
     LogPosition position = store.checkpoint(Checkpoint.storeDir(unfinished));
     if (position.isAfter(store.durablePosition())) { // D4: the log is cut up to what is reported
       throw new StoreFailedException(
-          "cannot take a checkpoint: it would cover the log up to "
+          "internal error: cannot take a checkpoint: it would cover the log up to "
               + position
               + ", but the store is durable only up to "
               + store.durablePosition(),
@@ -270,7 +271,8 @@ public final class CheckpointStorage implements StateMachineStorage {
   @Override
   public void format() throws IOException {
     throw new IOException(
-        "refusing to format " + dir + ", because that would delete the replica's checkpoints");
+        "internal error: refusing to format " + dir + ", because that would delete the replica's"
+            + " checkpoints");
   }
 
   private void accept(Checkpoint checkpoint) throws IOException {

@@ -455,7 +455,7 @@ public final class Checkpointer {
     awaitTurn(TURN_TIMEOUT_MILLIS);
     try {
       if (closed || paused || !entrance.tryLock(APPLY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
-        throw new IOException("the store cannot be replaced right now; try again later");
+        throw new IOException("cannot repair the store right now: the replica is busy or closing");
       }
       try {
         awaitApplied(APPLY_TIMEOUT_MILLIS);
@@ -464,7 +464,7 @@ public final class Checkpointer {
         LogPosition copied = twin.store().checkpoint(scratch);
         if (!copied.equals(applied)) {
           throw new IOException(
-              "cannot replace the store: the copy is at log position "
+              "cannot repair the store: the replacement copy is at log position "
                   + copied
                   + ", but the store is at "
                   + applied);
@@ -476,7 +476,7 @@ public final class Checkpointer {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted before the store was replaced", e);
+      throw new IOException("the repair of the store was interrupted", e);
     } finally {
       turn.unlock();
     }
@@ -631,7 +631,7 @@ public final class Checkpointer {
       throw new StoreCorruptException(
           "the checkpoint "
               + newest.dir()
-              + " is inconsistent: its store is at another log position, "
+              + " is inconsistent: its name does not match the log position of its data, "
               + store.appliedPosition()
               + ". Move this replica's data directory away and restart the replica, which will"
               + " then copy the data from the other replicas",

@@ -72,9 +72,9 @@ final class HeldCheckpoints {
       }
       if (!full) {
         LOG.warn(
-            "disk space is low, so the Raft log is no longer kept for replicas that are"
-                + " catching up ({}). They may need another full copy of the data. Free up disk"
-                + " space on this node",
+            "disk space is low, so this node no longer keeps old Raft log entries for lagging"
+                + " replicas. Those replicas may have to copy all data again. Free up disk space"
+                + " on this node. Affected: {}",
             held);
         full = true;
       }

@@ -37,11 +37,11 @@ public record LogRange(long first, long last) {
     long held = Math.max(durable.index(), snapshotIndex);
     if (first > held + 1) {
       throw lost(
-          "the Raft log begins at index "
+          "this replica is missing log entries: the Raft log begins at index "
               + first
               + ", but the newest checkpoint ends at index "
               + snapshotIndex
-              + " and the store at index "
+              + " and the store ends at index "
               + durable.index()
               + ": the entries "
               + (held + 1)
@@ -52,7 +52,7 @@ public record LogRange(long first, long last) {
     long end = Math.max(last, snapshotIndex);
     if (end < applied.index()) {
       throw lost(
-          "the Raft log ends at index "
+          "this replica's log is truncated: the Raft log ends at index "
               + end
               + ", but the store has applied entries up to index "
               + applied.index()

@@ -166,7 +166,7 @@ final class Transactions {
         throw new StoreCorruptException(
             "stored data is damaged: a key is locked by transaction "
                 + met.holder()
-                + ", but that transaction is not prepared",
+                + ", but there is no record of that transaction being prepared",
             null);
       }
     }

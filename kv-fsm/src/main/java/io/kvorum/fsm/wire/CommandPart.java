@@ -216,7 +216,7 @@ public final class CommandPart {
       out.writeUInt32NoTag(requestBytes);
       out.checkNoSpaceLeft();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot write to a byte array", e);
+      throw new UncheckedIOException("internal error: cannot write to a byte array", e);
     }
     return UnsafeByteOperations.unsafeWrap(head);
   }

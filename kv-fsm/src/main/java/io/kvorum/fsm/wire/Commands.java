@@ -47,7 +47,7 @@ public final class Commands {
    */
   public static ByteString of(List<Request> requests) {
     if (requests.isEmpty()) {
-      throw new IllegalArgumentException("a command needs at least one request");
+      throw new IllegalArgumentException("internal error: a command needs at least one request");
     }
     CommandProto.Builder command = CommandProto.newBuilder().setVersion(UNSTAMPED);
     for (Request request : requests) {
@@ -75,7 +75,7 @@ public final class Commands {
       out.writeMessage(RequestProto.WRITE_FIELD_NUMBER, proto);
       out.checkNoSpaceLeft();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot write to a byte array", e);
+      throw new UncheckedIOException("internal error: cannot write to a byte array", e);
     }
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
@@ -121,7 +121,7 @@ public final class Commands {
       }
       out.checkNoSpaceLeft();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot write to a byte array", e);
+      throw new UncheckedIOException("internal error: cannot write to a byte array", e);
     }
     return CommandPart.concat(command, UnsafeByteOperations.unsafeWrap(hint));
   }
@@ -231,7 +231,7 @@ public final class Commands {
       throw new MalformedCommandException(
           "cannot decode a Raft command from " + bytes.size() + " bytes: " + e.getMessage(), e);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot read from a byte array", e);
+      throw new UncheckedIOException("internal error: cannot read from a byte array", e);
     }
   }
 }

@@ -53,7 +53,7 @@ public final class Outcomes {
       }
       out.checkNoSpaceLeft();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot write to a byte array", e);
+      throw new UncheckedIOException("internal error: cannot write to a byte array", e);
     }
     return record;
   }
@@ -113,16 +113,17 @@ public final class Outcomes {
       return remembered;
     } catch (InvalidProtocolBufferException e) {
       throw new MalformedCommandException(
-          "cannot decode outcomes from " + bytes.length + " bytes: " + e.getMessage(), e);
+          "cannot decode the outcomes of writes from " + bytes.length + " bytes: " + e.getMessage(),
+          e);
     }
   }
 
   private static void checkOneForEach(int sequences, OutcomesRecordProto record) {
     if (sequences != record.getOutcomesCount()) {
       throw new MalformedCommandException(
-          "stored data is damaged: the sequence numbers "
+          "stored data is damaged: an outcome record lists the writes "
               + record.getSequencesList()
-              + " do not match the stored outcomes of writes",
+              + ", but holds a different number of results",
           null);
     }
   }

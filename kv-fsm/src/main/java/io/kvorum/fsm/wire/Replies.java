@@ -46,7 +46,7 @@ public final class Replies {
     }
     if (proto.getVersion() != VERSION) {
       throw new MalformedCommandException(
-          "the reply has version "
+          "cannot decode a Raft reply: the reply has version "
               + Integer.toUnsignedString(proto.getVersion())
               + ", but this replica supports only version "
               + VERSION,

@@ -63,8 +63,8 @@ final class RequestDecoder {
     }
     if (request.hasOnce() || before == null) {
       throw new MalformedCommandException(
-          "malformed Raft command: a request has a relative sequence number, but "
-              + (before == null ? "does not follow a numbered request" : "also an absolute one"),
+          "malformed Raft command: a request has "
+              + (before == null ? "an invalid sequence number" : "two sequence numbers"),
           null);
     }
     NextProto next = request.getNext();
