@@ -359,7 +359,7 @@ final class NodeBuilder
     ArgumentChecks.notNull(given, what);
     if (given.compareTo(lowest) < 0 || given.compareTo(highest) > 0) {
       throw new InvalidArgumentException(
-          what + " is " + given + ", but the values allowed are " + lowest + " to " + highest);
+          what + " is " + given + ", allowed are " + lowest + " to " + highest);
     }
   }
 
