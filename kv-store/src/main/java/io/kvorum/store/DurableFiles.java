@@ -61,7 +61,7 @@ public final class DurableFiles {
     } catch (FileAlreadyExistsException e) {
       if (!Files.isDirectory(absolute)) {
         throw new FileAlreadyExistsException(
-            absolute.toString(), null, "a file stands where a directory is needed");
+            absolute.toString(), null, "cannot create the directory: a file with this name exists");
       }
     }
     if (parent != null) {

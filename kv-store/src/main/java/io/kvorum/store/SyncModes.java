@@ -51,7 +51,7 @@ public final class SyncModes {
     Optional<SyncMode> mode = SyncMode.parseStrict(name);
     if (mode.isEmpty()) {
       LOG.warn(
-          "{} is \"{}\", which is not a sync mode; using {}. Valid modes: {}",
+          "ignoring {}: \"{}\" is not a sync mode. Using the default, \"{}\". Valid modes: {}",
           source,
           name,
           SyncMode.SYNC.text(),

@@ -42,7 +42,7 @@ final class Varints {
         boolean padded = next == 0 && shift > 0;
         if (padded || (shift == Long.SIZE - 1 && next > 1)) {
           throw new IllegalArgumentException(
-              "stored data is damaged: expected the end of a number at offset " + from.position());
+              "stored data is damaged: invalid encoding of a number at offset " + from.position());
         }
         return value;
       }

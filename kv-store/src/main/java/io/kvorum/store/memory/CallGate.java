@@ -39,7 +39,9 @@ final class CallGate {
   void shut() {
     StackReserve.checkStep();
     if (lock.getReadHoldCount() > 0) {
-      throw new IllegalStateException("the store cannot be closed from inside one of its calls");
+      throw new IllegalStateException(
+          "the store cannot be closed from inside one of its calls, such as a callback; close it"
+              + " after the call returns");
     }
     closed = true;
   }

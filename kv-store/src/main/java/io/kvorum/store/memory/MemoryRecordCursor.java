@@ -64,7 +64,8 @@ final class MemoryRecordCursor implements RecordCursor, Handles.Handle {
 
   private void checkOpen() {
     if (closed) {
-      throw new IllegalStateException("the cursor is closed, or its store's content was replaced");
+      throw new IllegalStateException(
+          "the cursor is closed, or a restore has replaced the store's content; open a new cursor");
     }
   }
 

@@ -19,8 +19,8 @@ final class WriterTurn {
     StackReserve.check();
     if (Thread.currentThread().equals(keeper)) {
       throw new IllegalStateException(
-          "cannot start a write while this thread has a raft batch open or is running a"
-              + " restore; finish the batch or restore first");
+          "cannot start a write: this thread has a raft batch open or is running a restore. Write"
+              + " after that operation has finished");
     }
     free.acquireUninterruptibly();
   }

@@ -190,7 +190,7 @@ final class Flusher implements AutoCloseable {
     if (last.isAlive()) {
       throw failStop.fail(
           new StoreFailedException(
-              "a flush did not finish within "
+              "cannot close the store: a flush did not finish within "
                   + MAX_FLUSH_SECONDS
                   + " s; the store stays open until the process exits",
               null));

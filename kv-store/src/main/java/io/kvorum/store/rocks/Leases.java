@@ -89,7 +89,10 @@ final class Leases {
   private void refuseFromInside() {
     if (lock.getReadHoldCount() > 0) {
       throw new IllegalStateException(
-          "cannot close " + name + " or replace its content from inside one of its calls");
+          "cannot close "
+              + name
+              + " or replace its content from inside one of its calls, such as a callback; try"
+              + " again after the call returns");
     }
   }
 

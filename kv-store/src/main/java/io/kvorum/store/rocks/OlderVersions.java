@@ -122,10 +122,11 @@ final class OlderVersions {
     try {
       UndoRecord.Entry entry = UndoRecord.entry(record, ref.index());
       if (entry == null || !Arrays.equals(entry.key(), key)) {
-        throw damaged(ref, "does not contain it");
+        throw damaged(ref, "does not contain the key");
       }
       if (VersionBytes.commitTs(entry.version()) >= ts) {
-        throw damaged(ref, "contains a version that is not older");
+        throw damaged(
+            ref, "is out of order: its version is not older than the one that replaced it");
       }
       return entry.version();
     } catch (IllegalArgumentException e) {
@@ -136,11 +137,6 @@ final class OlderVersions {
   private RuntimeException damaged(UndoRef ref, String what) {
     String shown = HexFormat.of().formatHex(key, 0, Math.min(key.length, 64));
     return records.damaged(
-        "an older version of key "
-            + shown
-            + " should be in undo record "
-            + ref
-            + ", which "
-            + what);
+        "cannot read an older version of key " + shown + ": undo record " + ref + " " + what);
   }
 }

@@ -38,7 +38,8 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
     try {
       if (released) {
         throw new IllegalStateException(
-            "the cursor is closed, or its store's content was replaced");
+            "the cursor is closed, or a restore has replaced the store's content; open a new"
+                + " cursor");
       }
       return advance();
     } finally {
@@ -126,7 +127,8 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
 
   private byte[] standing(byte @Nullable [] bytes) {
     if (released) {
-      throw new IllegalStateException("the cursor is closed, or its store's content was replaced");
+      throw new IllegalStateException(
+          "the cursor is closed, or a restore has replaced the store's content; open a new cursor");
     }
     if (bytes == null) {
       throw new IllegalStateException(

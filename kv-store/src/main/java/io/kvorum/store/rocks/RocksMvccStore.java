@@ -642,7 +642,9 @@ public final class RocksMvccStore implements CheckpointableStore {
   public void close() {
     StackReserve.checkStep();
     if (live.isReplacing() || compaction.isHeldByCurrentThread()) {
-      throw new IllegalStateException("the store cannot be closed from inside one of its calls");
+      throw new IllegalStateException(
+          "the store cannot be closed from inside one of its calls, such as a callback; close it"
+              + " after the call returns");
     }
     live.close();
   }

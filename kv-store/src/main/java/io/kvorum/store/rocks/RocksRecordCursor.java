@@ -69,7 +69,8 @@ final class RocksRecordCursor implements RecordCursor, Leases.Pinned {
 
   private void checkOpen() {
     if (released) {
-      throw new IllegalStateException("the cursor is closed, or its store's content was replaced");
+      throw new IllegalStateException(
+          "the cursor is closed, or a restore has replaced the store's content; open a new cursor");
     }
   }
 

@@ -175,7 +175,8 @@ final class RocksSnapshot implements MvccSnapshot, Leases.Pinned {
   private void checkOpen() {
     if (released) {
       throw new IllegalStateException(
-          "the snapshot is closed, or its store's content was replaced");
+          "the snapshot is closed, or a restore has replaced the store's content; open a new"
+              + " snapshot");
     }
   }
 

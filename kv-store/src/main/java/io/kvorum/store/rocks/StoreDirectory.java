@@ -89,9 +89,9 @@ public final class StoreDirectory implements AutoCloseable {
       if (!Files.exists(pointer)) {
         if (lock.isMarked()) {
           throw new StoreCorruptException(
-              pointer
-                  + " is missing, although the store has been used before; restore the directory"
-                  + " from a snapshot or from another replica",
+              "the store is damaged: "
+                  + pointer
+                  + " is missing; restore the directory from a snapshot or from another replica",
               null);
         }
         return Optional.empty();
@@ -111,11 +111,12 @@ public final class StoreDirectory implements AutoCloseable {
       }
       if (!name.matches(GENERATION_PATTERN) || !Files.isDirectory(directory.resolve(name))) {
         throw new StoreCorruptException(
-            pointer
+            "the store is damaged: "
+                + pointer
                 + " names \""
                 + name
-                + "\", which is not one of the store's data directories; restore the store from a"
-                + " snapshot or from another replica",
+                + "\", which is not a valid subdirectory; restore the store from a snapshot or"
+                + " from another replica",
             null);
       }
       return Optional.of(directory.resolve(name));
@@ -173,7 +174,7 @@ public final class StoreDirectory implements AutoCloseable {
         throw new InvalidArgumentException(
             "cannot write a checkpoint to "
                 + path
-                + ", which is among the files of the store; choose another directory");
+                + ": the path is among the files of the store; choose another directory");
       }
     } catch (IOException e) {
       throw FailStop.translate(path, "writing a checkpoint", e);
@@ -190,7 +191,8 @@ public final class StoreDirectory implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      throw new StoreFailedException("cannot clean " + directory + ": " + e, e);
+      throw new StoreFailedException(
+          "cannot delete unused copies of the store in " + directory + ": " + e, e);
     }
   }
 

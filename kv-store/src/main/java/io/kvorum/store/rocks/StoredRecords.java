@@ -83,7 +83,8 @@ public final class StoredRecords implements AutoCloseable {
    */
   public static StoredRecords open(Path dir) {
     if (!Files.isDirectory(dir)) {
-      throw new InvalidArgumentException(dir + " is no directory, so no store");
+      throw new InvalidArgumentException(
+          dir + " is not a directory; specify the directory of a store");
     }
     StoreDirectory directory = StoreDirectory.lockExisting(dir);
     try {

@@ -24,8 +24,8 @@ final class WriteMutex {
   void checkNotHeld() {
     if (isHeld()) {
       throw new IllegalStateException(
-          "cannot start a write while this thread has a raft batch open or is running a"
-              + " restore; finish the batch or restore first");
+          "cannot start a write: this thread has a raft batch open or is running a restore. Write"
+              + " after that operation has finished");
     }
   }
 

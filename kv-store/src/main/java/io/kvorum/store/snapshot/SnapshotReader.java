@@ -52,7 +52,10 @@ public final class SnapshotReader {
     if (!chunks.hasMore()) {
       if (chunks.count() != count) {
         throw new SnapshotFormatException(
-            "the snapshot stream contains " + count + " records, but declares " + chunks.count());
+            "the snapshot stream is damaged: it contains "
+                + count
+                + " records, but declares "
+                + chunks.count());
       }
       return null;
     }

@@ -137,7 +137,10 @@ final class ChaosReplica {
   private static long balance(Transaction tx, byte[] account) {
     byte[] value = tx.get(account);
     if (value == null) {
-      throw new IllegalStateException("the account " + new String(account, UTF_8) + " is missing");
+      throw new IllegalStateException(
+          "the bank-transfer test failed: the account "
+              + new String(account, UTF_8)
+              + " is missing");
     }
     return Long.parseLong(new String(value, UTF_8));
   }

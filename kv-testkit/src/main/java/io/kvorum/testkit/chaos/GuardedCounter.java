@@ -42,11 +42,12 @@ final class GuardedCounter {
       throw new AssertionError(
           "the lock "
               + key
-              + " had two holders, or a guarded write was lost: fencing token "
+              + " had two holders, or a guarded write was lost. The test counter must rise with"
+              + " the fencing token, but token "
               + token
-              + " with count "
+              + " wrote count "
               + count
-              + " is out of order between "
+              + "; the adjacent token=count pairs are "
               + before
               + " and "
               + after);

@@ -61,8 +61,8 @@ final class LockHolder {
       held = null;
       if (lastWrite - healthySince >= HEALTHY_NANOS) {
         throw new IllegalStateException(
-            "a lock was lost unexpectedly: its holder could write all the time, so the"
-                + " lease should have been renewed",
+            "a lock was lost unexpectedly: its lease ended although the cluster was accepting the"
+                + " holder's writes",
             e);
       }
       throw e;

@@ -49,7 +49,12 @@ final class Mirrors implements Client {
     List<String> found = List.of(at.ask("MIRRORED", Long.toString(newest)).split(" ", -1));
     if (!found.containsAll(present) || found.stream().anyMatch(deleted::contains)) {
       throw new AssertionError(
-          "at commit " + newest + " a mirror shows " + found + ", but the map holds " + present);
+          "a mirror differs from its map at commit "
+              + newest
+              + ": the mirror shows "
+              + found
+              + ", but the map holds "
+              + present);
     }
   }
 }

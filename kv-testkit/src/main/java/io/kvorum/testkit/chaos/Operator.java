@@ -332,8 +332,8 @@ final class Operator {
     if (!setup.isSpread() && !holdsParts(id)) {
       throw new AssertionError(
           nodes.insist(id, "MEMBERS").equals(id)
-              ? id + " has bootstrapped a second group, and reports that it is ready"
-              : id + " reports that it is ready, but lacks blobs of a large value");
+              ? id + " has bootstrapped a second group instead of joining the existing one"
+              : id + " reports that it is ready, but has not copied all blobs of a large value");
     }
     hosts.heal();
   }

@@ -64,7 +64,12 @@ final class Transfers implements Client {
     }
     if (sum != ACCOUNTS * BALANCE) {
       throw new AssertionError(
-          "the accounts hold " + sum + " instead of " + ACCOUNTS * BALANCE + ": " + found);
+          "the bank-transfer test found a wrong total: the accounts hold "
+              + sum
+              + " instead of "
+              + ACCOUNTS * BALANCE
+              + ": "
+              + found);
     }
   }
 

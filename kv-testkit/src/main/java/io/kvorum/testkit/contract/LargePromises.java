@@ -178,7 +178,7 @@ final class LargePromises {
                           .stream(
                               failsAt,
                               () -> {
-                                throw new IOException("the source is gone");
+                                throw new IOException("simulated failure of the input stream");
                               })));
         }
       }

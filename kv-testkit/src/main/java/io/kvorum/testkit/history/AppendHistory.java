@@ -147,7 +147,11 @@ public final class AppendHistory {
               .forEach(
                   (name, read) -> {
                     if (!lists.getOrDefault(name, List.of()).subList(0, read.size()).equals(read)) {
-                      throw new FlawException(name + " had two pasts: " + call);
+                      throw new FlawException(
+                          "two reads disagree on the appends to list "
+                              + name
+                              + ", as if it had two pasts; one of the reads is "
+                              + call);
                     }
                   });
         }
@@ -159,7 +163,8 @@ public final class AppendHistory {
       for (String element : list) {
         Integer appender = appenders.get(name + "/" + element);
         if (appender == null || calls.get(appender).outcome() == Outcome.REFUSED) {
-          throw new FlawException(name + " holds " + element + ", which nobody has appended");
+          throw new FlawException(
+              "the list " + name + " holds " + element + ", which nobody has appended");
         }
         edge(before, appender);
         before = appender;
@@ -194,7 +199,13 @@ public final class AppendHistory {
           .forEach(
               (name, element) -> {
                 if (!lists.getOrDefault(name, List.of()).contains(element)) {
-                  throw new FlawException(name + " has lost " + element + " of " + call);
+                  throw new FlawException(
+                      "the list "
+                          + name
+                          + " has lost "
+                          + element
+                          + ", which was appended by "
+                          + call);
                 }
               });
     }
@@ -255,7 +266,9 @@ public final class AppendHistory {
         }
       }
       if (left > 0) {
-        throw new FlawException("these calls have no order: " + shortestCycle(incoming));
+        throw new FlawException(
+            "serializability is violated: no order of these calls explains their results: "
+                + shortestCycle(incoming));
       }
     }
 

@@ -61,7 +61,13 @@ public final class HistoryFile {
     try (BufferedReader in = Files.newBufferedReader(file, StandardCharsets.US_ASCII)) {
       String head = in.readLine();
       if (!HEAD.equals(head)) {
-        throw new IOException(file + " does not begin with \"" + HEAD + "\" but with " + head);
+        throw new IOException(
+            "invalid test history file: "
+                + file
+                + " does not begin with \""
+                + HEAD
+                + "\"; its first line is "
+                + head);
       }
       int number = 2;
       for (String line = in.readLine(); line != null; line = in.readLine()) {

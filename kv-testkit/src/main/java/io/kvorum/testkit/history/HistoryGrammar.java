@@ -30,7 +30,7 @@ final class HistoryGrammar {
   static Operation operation(String line) {
     String[] words = line.split(" ", -1);
     if (!words[0].equals("op") || words.length < 9) {
-      throw new IllegalArgumentException("invalid operation in the history: " + line);
+      throw new IllegalArgumentException("invalid operation in the test's history file: " + line);
     }
     List<Observation> observations = new ArrayList<>();
     List<Effect> effects = new ArrayList<>();
@@ -107,7 +107,8 @@ final class HistoryGrammar {
       case "at" -> new ReadPromise.At(Long.parseLong(after(word, ':')));
       case "stale" -> new ReadPromise.Stale(Long.parseLong(after(word, ':')));
       default ->
-          throw new IllegalArgumentException("unknown read guarantee in the history: " + word);
+          throw new IllegalArgumentException(
+              "unknown read guarantee in the test's history file: " + word);
     };
   }
 
@@ -163,7 +164,8 @@ final class HistoryGrammar {
       case "put" -> new Effect.Put(bytes(before(rest, '=')), bytes(after(rest, '=')));
       case "delete" -> new Effect.Delete(bytes(rest));
       case "delete-prefix" -> new Effect.DeletePrefix(bytes(rest));
-      default -> throw new IllegalArgumentException("unknown effect in the history: " + word);
+      default -> throw new IllegalArgumentException(
+          "unknown effect in the test's history file: " + word);
     };
   }
 
@@ -192,7 +194,7 @@ final class HistoryGrammar {
     int at = word.indexOf(separator);
     if (at < 0) {
       throw new IllegalArgumentException(
-          "cannot parse the history: '" + separator + "' is missing in " + word);
+          "cannot parse the test's history file: '" + separator + "' is missing in " + word);
     }
     return word.substring(at + 1);
   }

@@ -60,7 +60,9 @@ public final class HistoryRecorder {
 
   void ended(RecordedCall call, Operation operation) {
     if (!open.remove(call)) {
-      throw new IllegalStateException("the call has already completed: " + operation);
+      throw new IllegalStateException(
+          "cannot record a second result in the test history: the call has already completed: "
+              + operation);
     }
     ended.add(operation);
   }

@@ -86,12 +86,15 @@ final class LinearizationSearch {
       }
       if (!(op.promise() instanceof ReadPromise.Linearizable) && !op.observations().isEmpty()) {
         throw new IllegalArgumentException(
-            "only linearizable reads can be judged without commit timestamps: " + op);
+            "cannot check the test history: without commit timestamps, only linearizable reads"
+                + " are supported; found "
+                + op);
       }
       calls.add(op);
     }
     if (!history.watches().isEmpty()) {
-      throw new IllegalArgumentException("watches cannot be judged without commit timestamps");
+      throw new IllegalArgumentException(
+          "cannot check the test history: without commit timestamps, watches are not supported");
     }
     for (List<Operation> part : KeyParts.of(calls)) {
       Verdict verdict = new LinearizationSearch(part).search();

@@ -41,7 +41,8 @@ public record Operation(
   public Operation {
     if (client.isEmpty() || completedAt < invokedAt) {
       throw new IllegalArgumentException(
-          "invalid operation: client \""
+          "invalid operation in the test history: it needs a client name and must not end before"
+              + " it starts; got client \""
               + client
               + "\", invoked at "
               + invokedAt

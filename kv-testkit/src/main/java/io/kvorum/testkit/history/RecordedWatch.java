@@ -57,7 +57,8 @@ public final class RecordedWatch {
     } else if (change instanceof Change.Delete delete) {
       return new Effect.Delete(Latin.text(delete.key()));
     } else if (change instanceof Change.PutLarge put) {
-      throw new IllegalArgumentException("a history cannot record large values: " + put);
+      throw new IllegalArgumentException(
+          "the test's history recorder does not support large values: " + put);
     }
     return new Effect.DeletePrefix(Latin.text(((Change.DeletePrefix) change).prefix()));
   }

@@ -176,7 +176,7 @@ public final class RecordingKv {
     if (mutation instanceof Mutation.Put put) {
       if (put.expireAt(0) != 0) {
         throw new IllegalArgumentException(
-            "a history cannot record values that expire: " + mutation);
+            "the test's history recorder does not support values that expire: " + mutation);
       }
       return new Effect.Put(Latin.text(put.key()), Latin.text(put.value()));
     }

@@ -15,7 +15,8 @@ public sealed interface Verdict {
     if (this instanceof Violation violation) {
       throw new AssertionError(violation.toString());
     } else if (this instanceof Undecided undecided) {
-      throw new AssertionError("the history check was inconclusive: " + undecided.why());
+      throw new AssertionError(
+          "the consistency check of the test history was inconclusive: " + undecided.why());
     }
   }
 

@@ -97,7 +97,7 @@ public final class Acknowledgements implements AutoCloseable {
             FileChannel.open(Path.of(file), StandardOpenOption.APPEND), false);
       }
       throw new IllegalStateException(
-          "acknowledgements cannot be recorded: neither "
+          "the crash test cannot record acknowledged writes: neither "
               + ENVIRONMENT
               + " nor "
               + FILE_ENVIRONMENT
@@ -110,7 +110,7 @@ public final class Acknowledgements implements AutoCloseable {
   /** Records one acknowledgement of at least one byte. The array is not kept. */
   public void record(byte[] what) {
     if (what.length == 0) {
-      throw new IllegalArgumentException("an acknowledgement needs at least one byte");
+      throw new IllegalArgumentException("the crash test cannot record an empty acknowledgement");
     }
     try {
       // One write each: the recorder makes a record of it; in a file they are appended.
@@ -119,7 +119,11 @@ public final class Acknowledgements implements AutoCloseable {
       int written = recorded ? channel.write(bytes, 0) : channel.write(bytes);
       if (written != length) {
         throw new IOException(
-            "only " + written + " of the " + length + " bytes of an acknowledgement were written");
+            "the crash test could not record an acknowledgement: only "
+                + written
+                + " of "
+                + length
+                + " bytes were written");
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

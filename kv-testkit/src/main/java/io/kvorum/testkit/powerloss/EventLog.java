@@ -34,7 +34,7 @@ final class EventLog {
     }
     if (events.isEmpty() || events.get(0).kind() != Event.Kind.ROOT) {
       throw new IOException(
-          "the child process was not recorded: the event log "
+          "the child process of the power-loss test was not recorded: the trace file "
               + log
               + " does not declare a root directory");
     }
@@ -58,7 +58,8 @@ final class EventLog {
     int n1 = in.getInt();
     int n2 = in.getInt();
     if (type < 1 || type > KINDS.length || n1 < 0 || n2 < 0) {
-      throw new IOException("the event log has an invalid record at byte " + start);
+      throw new IOException(
+          "the power-loss test's trace file has an invalid record at byte " + start);
     }
     if (in.remaining() < (long) n1 + n2) {
       in.position(start);

@@ -48,7 +48,9 @@ final class History {
     switch (event.kind()) {
       case ROOT ->
           throw new IOException(
-              "the event log is invalid: it declares a second root directory at event " + at);
+              "the power-loss test's trace file is invalid: it declares a second root directory"
+                  + " at event "
+                  + at);
       case CREATE -> create(at, event, false);
       case MKDIR -> create(at, event, true);
       case WRITE -> known(at, event).write(at, event.offset(), event.first());
@@ -72,7 +74,7 @@ final class History {
     Integer flags = flagsOfBegin.remove(begin);
     if (flags == null) {
       throw new IOException(
-          "the event log is invalid: event "
+          "the power-loss test's trace file is invalid: event "
               + at
               + " completes a sync whose start was not recorded");
     }
@@ -103,7 +105,10 @@ final class History {
     int slash = path.lastIndexOf('/');
     Node directory = names.find(slash < 0 ? "" : path.substring(0, slash));
     if (directory == null) {
-      throw new IOException("the event log is invalid: no directory is known for " + path);
+      throw new IOException(
+          "the power-loss test's trace file is invalid: it does not record the parent directory"
+              + " of "
+              + path);
     }
     return new NameChange.Entry(directory, path.substring(slash + 1), node);
   }
@@ -112,7 +117,10 @@ final class History {
     Node node = names.find(path);
     if (node == null) {
       throw new IOException(
-          "the event log is invalid: event " + at + " refers to an unknown file: " + path);
+          "the power-loss test's trace file is invalid: event "
+              + at
+              + " refers to an unknown file: "
+              + path);
     }
     return node;
   }
@@ -121,7 +129,10 @@ final class History {
     Node node = byInode.get(event.file());
     if (node == null) {
       throw new IOException(
-          "the event log is invalid: event " + at + " refers to an unknown file: " + event.kind());
+          "the power-loss test's trace file is invalid: event "
+              + at
+              + " refers to an unknown file: "
+              + event.kind());
     }
     return node;
   }

@@ -48,14 +48,15 @@ public final class Recorder {
     Path parent = record.getParent();
     if (parent == null || parent.toRealPath().startsWith(real)) {
       throw new IllegalArgumentException(
-          "the event log must be outside the root directory: " + log);
+          "the power-loss test's trace file must be outside the directory under test: " + log);
     }
     if (Files.exists(record)) {
-      throw new IllegalArgumentException("the event log already exists: " + log);
+      throw new IllegalArgumentException("the power-loss test's trace file already exists: " + log);
     }
     try (Stream<Path> content = Files.list(real)) {
       if (content.findAny().isPresent()) {
-        throw new IllegalArgumentException("the root directory is not empty: " + root);
+        throw new IllegalArgumentException(
+            "the power-loss test's root directory is not empty: " + root);
       }
     }
     process.environment().put("LD_PRELOAD", library.toString());

@@ -55,7 +55,8 @@ final class ClassArchive {
     try {
       return Files.readString(file).strip();
     } catch (IOException e) {
-      throw new UncheckedIOException(FOLDER_ENV + " names no archive of classes", e);
+      throw new UncheckedIOException(
+          "cannot read the JVM class archive; check the environment variable " + FOLDER_ENV, e);
     }
   }
 }

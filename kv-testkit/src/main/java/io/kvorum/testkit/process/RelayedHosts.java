@@ -120,7 +120,8 @@ public final class RelayedHosts implements Hosts {
    */
   public String service() {
     if (servicePort == 0) {
-      throw new IllegalStateException("this call needs hosts that were created with createService");
+      throw new IllegalStateException(
+          "these test hosts have no service address; create them with createService");
     }
     return SERVICE + ":" + servicePort;
   }

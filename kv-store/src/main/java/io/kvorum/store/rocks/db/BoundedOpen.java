@@ -80,8 +80,8 @@ public final class BoundedOpen {
         if (seconds >= noteAfter) {
           noteAfter = 2 * seconds;
           LOG.warn(
-              "still opening {} after {} s: RocksDB is replaying its log and opening all"
-                  + " table files",
+              "still opening the store in {} after {} s: RocksDB is replaying its write-ahead log"
+                  + " and opening all table files",
               dir,
               seconds);
         }

@@ -169,7 +169,9 @@ public final class DatabaseOptions implements AutoCloseable {
         "memtable_insert_with_hint_prefix_extractor", "capped:" + (StoreKeys.SPACE_BYTES + 1));
     ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(byName);
     if (options == null) {
-      throw new IllegalStateException("this version of RocksDB does not support insert hints");
+      throw new IllegalStateException(
+          "this version of RocksDB does not support a required option (insert hints); use the"
+              + " rocksdbjni version that Kvorum depends on");
     }
     return options;
   }

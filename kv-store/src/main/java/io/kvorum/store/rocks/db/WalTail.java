@@ -99,8 +99,8 @@ public final class WalTail {
               + log
               + " is damaged at offset "
               + end
-              + ": it has an invalid record that a crash cannot have caused; move the"
-              + " directory away and restore it from a snapshot or from another replica",
+              + ": a record is corrupt, not merely truncated by a crash; move the directory away"
+              + " and restore it from a snapshot or from another replica",
           null);
     }
     return end;
@@ -113,8 +113,8 @@ public final class WalTail {
       long end = wholeLength(log, channel);
       if (end < size) {
         LOG.warn(
-            "{}: discarding an incomplete record left by an interrupted write ({} bytes"
-                + " at offset {})",
+            "{}: discarding an incomplete record left by an interrupted write ({} bytes at offset"
+                + " {}). This is normal after a crash",
             log,
             size - end,
             end);
