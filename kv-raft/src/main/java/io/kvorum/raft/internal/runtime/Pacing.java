@@ -35,6 +35,9 @@ public final class Pacing {
    */
   private static final double SLOWEST = 1.5;
 
+  /** Calls that follow each other this closely keep a processor busy. */
+  private static final long CROWDED_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+
   private static final int SAMPLES = 8;
 
   /** After about this many exchanges a serial part that has become longer is believed. */
@@ -78,9 +81,21 @@ public final class Pacing {
    * #NO_OVERLAP}.
    */
   public long spacingNanos() {
-    long least = Math.min(quickest, quickestBefore);
+    long least = leastNanos();
     return samples < SAMPLES || least < MIN_EXCHANGE_NANOS || average >= SLOWEST * least + serial
         ? NO_OVERLAP
         : Math.max(Math.max(least / SPACINGS, serial), MIN_SPACING_NANOS);
+  }
+
+  /**
+   * Whether so many calls within one exchange are a heavy load. The times alone do not show a load
+   * that lasts, because it also slows the quickest exchange.
+   */
+  public boolean isCrowded(int calls) {
+    return calls * CROWDED_NANOS >= leastNanos();
+  }
+
+  private long leastNanos() {
+    return Math.min(quickest, quickestBefore);
   }
 }

@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  *
  * That rule suits a busy processor. Where an entry mostly waits, for a long network or a slow disk,
  * a further entry is proposed after each fraction of that time, or after each fsync, see Pacing.
+ * Under heavy load those entries would queue for the processors and the followers' fsyncs. Then the
+ * first rule applies again, with one more entry to cover the waiting.
  *
  * A command is taken into a batch just before the batch is proposed. From then on the command
  * counts as perhaps in the log; if the server refuses the batch at its gate, the command certainly
@@ -285,13 +287,21 @@ final class ProposalBatcher {
   }
 
   private boolean isWorthAnEntry() {
-    if (outstanding == 0 || waitingBytes >= maxBytes) {
+    if (outstanding == 0 || waitingBytes >= maxBytes || waiting.size() >= MAX_COMMANDS) {
       return true;
     }
     long spacing = pacing.spacingNanos();
-    return spacing == Pacing.NO_OVERLAP
-        ? outstanding < OUTSTANDING && waiting.size() >= commandsUnderWay
+    if (spacing == Pacing.NO_OVERLAP) {
+      return fillsOneOf(OUTSTANDING);
+    }
+    return pacing.isCrowded(commandsUnderWay + waiting.size())
+        ? fillsOneOf(OUTSTANDING + 1)
         : isDue(spacing);
+  }
+
+  /* Whether fewer entries are under way, and the next one would be as large as their average. */
+  private boolean fillsOneOf(int entries) {
+    return outstanding < entries && waiting.size() * outstanding >= commandsUnderWay;
   }
 
   /* Whether the next overlapping entry is due. For an entry that is due later there is an alarm. */

@@ -116,6 +116,25 @@ class ProposalBatcherTest {
     assertThat(quiet).isNotDone();
   }
 
+  @Test
+  void aCrowdTravelsInThreeEntriesOfSimilarSize() {
+    for (int i = 0; i < 8; i++) {
+      callers(1);
+      clock.advance(Duration.ofMillis(2));
+      apply(i);
+    }
+    callers(20 + 9);
+    clock.advance(Duration.ofMillis(1));
+    assertThat(proposed).as("time alone sends no entry").hasSize(8 + 2);
+    callers(1 + 15);
+    clock.advance(Duration.ofMillis(1));
+    assertThat(proposed).hasSize(8 + 3);
+    apply(9);
+    assertThat(proposed.subList(8, proposed.size()))
+        .extracting(Proposed::requests)
+        .containsExactly(1, 19, 10, 15);
+  }
+
   /** What passes goes alone; the rest goes when the last pause has ended. */
   @Test
   void aPauseBeginsWhenNothingIsUnderWay() {
