@@ -95,7 +95,7 @@ final class CheckTest {
     assertNotChecked(empty, "neither a store nor a replica's data directory");
     assertThat(empty).isEmptyDirectory();
     Path file = Files.writeString(dir.resolve("file"), "x");
-    assertNotChecked(file, "is no directory");
+    assertNotChecked(file, "is not a directory");
   }
 
   @Test

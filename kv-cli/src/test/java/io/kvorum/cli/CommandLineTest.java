@@ -28,8 +28,8 @@ final class CommandLineTest {
         "demo --nonsense           | --nonsense",
         "check                     | DIR",
         "check a b                 | b",
-        "check no/such/store       | no/such/store is no directory",
-        "demo --sync-mode garbage  | \"garbage\" is no sync mode",
+        "check no/such/store       | no/such/store is not a directory",
+        "demo --sync-mode garbage  | \"garbage\" is not a sync mode",
         "demo --replicas 0         | --replicas is 0",
         "demo --replicas 2         | --replicas is 2",
         "demo --replicas 9         | --replicas is 9",
@@ -39,7 +39,7 @@ final class CommandLineTest {
         "chaos --minutes two       | two",
         "chaos --seed x            | x",
         "chaos --calls 0           | --calls is 0",
-        "chaos --faults kill,rust  | \"rust\" is no fault, accepted are kill, kill-all,",
+        "chaos --faults kill,rust  | \"rust\" is not a known fault; use one of kill, kill-all,",
         "put k -Verbose            | must come after --",
         "put k -V                  | must come after --",
         "put k -h                  | must come after --",
@@ -69,7 +69,7 @@ final class CommandLineTest {
   @Test
   void an_argument_that_begins_with_an_at_sign_is_no_file_with_arguments() throws IOException {
     String argument = "@" + Files.writeString(dir.resolve("input"), "other");
-    assertRefused(argument + " is no directory", "check", argument);
+    assertRefused(argument + " is not a directory", "check", argument);
   }
 
   @Test

@@ -83,7 +83,7 @@ final class DrainCommandTest {
       String address = node.members().values().iterator().next().address();
       Run refused = Run.of("drain", "n1", "--at", address);
       assertThat(refused.code()).isOne();
-      assertThat(refused.err()).contains("places no replicas");
+      assertThat(refused.err()).contains("automatic placement is off");
     }
   }
 }

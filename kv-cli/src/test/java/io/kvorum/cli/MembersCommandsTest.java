@@ -111,7 +111,7 @@ final class MembersCommandsTest {
       assertThat(n1.members()).containsOnlyKeys("n1", "n2");
     }
     Run put = Run.of("put", "--dir", folder.resolve("n1").toString(), "k", "v");
-    assertThat(put.err()).contains("is a replica of a group of 2, which writes only together");
+    assertThat(put.err()).contains("is a replica of a group of 2 members, and a write needs");
     assertThat(put.code()).isEqualTo(BAD_INPUT);
   }
 

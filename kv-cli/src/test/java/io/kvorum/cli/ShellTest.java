@@ -62,7 +62,7 @@ final class ShellTest {
     assertThat(run.code()).isEqualTo(2);
     assertThat(run.err().lines().filter(line -> line.endsWith("has failed")))
         .containsExactly("kv: line 1 has failed", "kv: line 2 has failed", "kv: line 4 has failed");
-    assertThat(run.err()).contains("a backslash escapes no quote", "the quote \" is not closed");
+    assertThat(run.err()).contains("does not escape quotes", "the quote \" is not closed");
     assertThat(run.out()).contains("Prints the value of a key", "kv> last\ta\\tb");
     assertThat(run.out().lines().filter(line -> line.contains("committed"))).hasSize(1);
   }

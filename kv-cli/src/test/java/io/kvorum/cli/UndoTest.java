@@ -285,7 +285,7 @@ final class UndoTest {
         Run.answering(
             "yes\n", () -> users.insert(new User(3, "ann")), "undo", at, "--prefix=live/", before);
     assertThat(raced.code()).isEqualTo(1);
-    assertThat(raced.err()).contains("another row has taken a unique value");
+    assertThat(raced.err()).contains("two rows would have the same value in a unique index");
     assertThat(Run.of("undo", at, "--prefix=live/", before, "--yes").code()).isEqualTo(2);
     assertThat(users.get(1L)).isNull();
 

@@ -460,7 +460,9 @@ public final class KvStateMachine extends BaseStateMachine {
       if (!checkpointer.close(CLOSE_TIMEOUT_MILLIS)) {
         throw new IOException(
             "timed out while closing the replica: the checkpoint in progress did not finish"
-                + " within " + CLOSE_TIMEOUT_MILLIS + " ms");
+                + " within "
+                + CLOSE_TIMEOUT_MILLIS
+                + " ms");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

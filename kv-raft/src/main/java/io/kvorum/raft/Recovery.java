@@ -105,13 +105,16 @@ public final class Recovery implements AutoCloseable {
         } catch (InvalidArgumentException | StoreCorruptException e) {
           LOG.warn(
               "the recovery will skip group {}, because its replica on this node is"
-                  + " unusable: {}", folder.name(), e.getMessage());
+                  + " unusable: {}",
+              folder.name(),
+              e.getMessage());
         }
       }
     } else if (node.isRecovering()) {
       throw new InvalidArgumentException(
           "cannot recover the group: an earlier recovery of the node in "
-              + dir + " was interrupted; repeat that recovery first");
+              + dir
+              + " was interrupted; repeat that recovery first");
     } else {
       this.lost = readAdditional(GroupFolder.of(dir, group));
     }

@@ -89,7 +89,8 @@ public final class TlsOptions {
       }
     }
     throw new InvalidArgumentException(
-        "cannot set up TLS: none of the managers is an " + kind.getSimpleName());
+        "cannot use the given key managers or trust managers for TLS: none of the managers is an "
+            + kind.getSimpleName());
   }
 
   /**

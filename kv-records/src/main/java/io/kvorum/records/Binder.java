@@ -193,7 +193,7 @@ final class Binder {
       } catch (RuntimeException e) {
         throw refusal(
             path,
-            "cannot be added back: it was removed with the default "
+            "cannot be added back with a new type: the schema still has its old default "
                 + quoted(shape.defaultValue)
                 + ", which is not of type "
                 + shape.type);

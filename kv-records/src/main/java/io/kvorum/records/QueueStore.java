@@ -572,9 +572,7 @@ final class QueueStore {
           : JobDetails.NONE;
     } catch (IllegalArgumentException damaged) {
       LOG.warn(
-          "queue {}: ignoring the headers of job {}, because they are damaged",
-          name,
-          ticket.id());
+          "queue {}: ignoring the headers of job {}, because they are damaged", name, ticket.id());
       return JobDetails.NONE;
     }
   }

@@ -55,9 +55,7 @@ public final class Written {
       if (each instanceof Mutation.Put put
           && catalog.describe(new KeyValue(put.key(), put.value())).isPresent()) {
         throw new InvalidInputException(
-            "cannot write the schema of a table or queue directly; nothing was changed. To"
-                + " restore a table or queue, run 'kv undo', or run 'kv import' with a"
-                + " whole export");
+            "the value is the schema of a table or queue, which cannot be written as a plain key; nothing was changed. To restore a table or queue, run 'kv undo', or run 'kv import' with its whole export");
       }
     }
   }

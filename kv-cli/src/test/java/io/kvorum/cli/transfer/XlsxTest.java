@@ -245,7 +245,7 @@ class XlsxTest {
     refused(workbook("<a>".repeat(200)), "is nested too deeply");
 
     byte[] bomb = workbook(" ".repeat(30 << 20));
-    refused(bomb, "which is too much for a workbook of this size");
+    refused(bomb, "which exceeds the decompression limit");
     // The sheet is the last entry of the archive's directory, and now claims to be short.
     int length = bomb.length - 22 - "xl/s0.xml".length() - 46 + 24;
     ByteBuffer.wrap(bomb).order(ByteOrder.LITTLE_ENDIAN).putInt(length, 1_000);

@@ -319,8 +319,11 @@ public final class ApplyLoop {
     refuse(group);
     refuse(rest);
     if (first) {
-      LOG.error("{}: this replica can no longer apply writes: the state machine has stopped after"
-          + " a fatal error. Fix the cause, then restart the node", name, cause);
+      LOG.error(
+          "{}: this replica can no longer apply writes: the state machine has stopped after"
+              + " a fatal error. Fix the cause, then restart the node",
+          name,
+          cause);
       observer.failed(cause);
     }
   }

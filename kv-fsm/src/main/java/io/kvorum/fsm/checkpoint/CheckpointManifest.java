@@ -230,7 +230,9 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
         || !relative.normalize().equals(relative)
         || relative.startsWith("..")) {
       throw new InvalidArgumentException(
-          "the checkpoint manifest is invalid: the path '" + path + "' leaves the checkpoint"
+          "the checkpoint manifest is invalid: the path '"
+              + path
+              + "' leaves the checkpoint"
               + " directory");
     }
   }

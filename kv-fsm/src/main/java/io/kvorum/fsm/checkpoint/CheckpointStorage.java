@@ -271,7 +271,9 @@ public final class CheckpointStorage implements StateMachineStorage {
   @Override
   public void format() throws IOException {
     throw new IOException(
-        "internal error: refusing to format " + dir + ", because that would delete the replica's"
+        "internal error: refusing to format "
+            + dir
+            + ", because that would delete the replica's"
             + " checkpoints");
   }
 

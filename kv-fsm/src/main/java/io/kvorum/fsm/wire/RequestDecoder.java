@@ -53,7 +53,8 @@ final class RequestDecoder {
     }
     if (request.hasSession()) {
       throw new MalformedCommandException(
-          "malformed Raft command: it contains a session request with a sequence number", null);
+          "internal error: the sender encoded an invalid Raft command (a session request with a sequence number)",
+          null);
     }
     if (!request.hasNext()) {
       OnceProto once = request.getOnce();

@@ -38,14 +38,14 @@ final class ChunkReader {
     fillFully(1, 11);
     if (chunk.getLong(0) != StreamFormat.MAGIC) {
       throw new SnapshotFormatException(
-          "the input is not a snapshot stream: it does not begin with " + StreamFormat.magicText());
+          "this is no snapshot stream: it does not begin with " + StreamFormat.magicText());
     }
     int version = chunk.getInt(8);
     if (version != StreamFormat.VERSION) {
       throw new SnapshotFormatException(
           "the snapshot stream has format version "
               + Integer.toUnsignedString(version)
-              + ", but this build reads version "
+              + ", this build reads version "
               + StreamFormat.VERSION
               + "; read it with the release that wrote it or a newer one");
     }
@@ -60,8 +60,7 @@ final class ChunkReader {
       chunk.limit(0);
       return header;
     } catch (InvalidArgumentException e) {
-      throw new SnapshotFormatException(
-          "the snapshot stream is damaged: its preamble is invalid", e);
+      throw new SnapshotFormatException("the snapshot stream's preamble is invalid", e);
     }
   }
 
@@ -144,7 +143,7 @@ final class ChunkReader {
       throw damaged("SHA-256");
     }
     if (fill(0, 1) != 0) {
-      throw new SnapshotFormatException("unexpected bytes follow the end of the snapshot stream");
+      throw new SnapshotFormatException("bytes follow the end of the snapshot stream");
     }
     chunk.limit(0);
     ended = true;
@@ -160,8 +159,7 @@ final class ChunkReader {
 
   private void fillFully(int offset, int length) {
     if (fill(offset, length) < length) {
-      throw new SnapshotFormatException(
-          "the snapshot stream is truncated: its end marker is missing");
+      throw new SnapshotFormatException("the snapshot stream is cut: it ends before its end mark");
     }
   }
 

@@ -164,8 +164,8 @@ final class HistoryGrammar {
       case "put" -> new Effect.Put(bytes(before(rest, '=')), bytes(after(rest, '=')));
       case "delete" -> new Effect.Delete(bytes(rest));
       case "delete-prefix" -> new Effect.DeletePrefix(bytes(rest));
-      default -> throw new IllegalArgumentException(
-          "unknown effect in the test's history file: " + word);
+      default ->
+          throw new IllegalArgumentException("unknown effect in the test's history file: " + word);
     };
   }
 

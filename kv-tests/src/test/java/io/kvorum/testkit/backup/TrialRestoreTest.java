@@ -154,7 +154,7 @@ final class TrialRestoreTest {
             .hasMessageContaining("kv backups assign " + backups() + " " + history("production"));
 
         BackupFolder.assign(backups(), history("production"));
-        assertThatThrownBy(() -> writeAll(trial, "refused")).hasMessageContaining("given back");
+        assertThatThrownBy(() -> writeAll(trial, "refused")).hasMessageContaining("reassigned");
       }
       write(production, "back");
       assertAllRestore("back");

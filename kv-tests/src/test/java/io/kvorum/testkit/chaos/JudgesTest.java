@@ -51,7 +51,7 @@ class JudgesTest {
         seconds.addAndGet(4);
       }
       kv.deletePrefix(bytes("kvorum.lock/"));
-      assertThatThrownBy(() -> holder.write(kv)).hasMessageContaining("could write all the time");
+      assertThatThrownBy(() -> holder.write(kv)).hasMessageContaining("lost unexpectedly");
     }
   }
 

@@ -45,6 +45,7 @@ final class ClassArchiveTest {
   @Test
   void aFolderWithoutOneIsRefused() {
     assertThatThrownBy(() -> ClassArchive.options(folder.toString(), "classes"))
-        .hasMessage("KVORUM_CLASS_ARCHIVE names no archive of classes");
+        .hasMessage(
+            "cannot read the JVM class archive; check the environment variable KVORUM_CLASS_ARCHIVE");
   }
 }

@@ -83,7 +83,7 @@ final class SlowMoveTest {
       kernel.onCount("the range is copied", () -> change(kv));
 
       // The move stands still during the changes, so its throttle holds five of them for 5 s each.
-node.groups().move(KeyRange.prefix(bytes("v/")), KvGroups.FIRST, PATIENCE.plusSeconds(25));
+      node.groups().move(KeyRange.prefix(bytes("v/")), KvGroups.FIRST, PATIENCE.plusSeconds(25));
 
       assertThat(kv.scan(KeyRange.prefix(bytes("v/")), 9))
           .containsExactly(

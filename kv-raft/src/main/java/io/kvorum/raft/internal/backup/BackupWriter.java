@@ -184,9 +184,7 @@ final class BackupWriter implements CheckpointExport.Note {
       note.verify();
       return Optional.of(note);
     } catch (StoreCorruptException e) {
-      LOG.warn(
-          "replacing a damaged backup with a new one: {}",
-          e.getMessage());
+      LOG.warn("replacing a damaged backup with a new one: {}", e.getMessage());
       return Optional.empty();
     }
   }

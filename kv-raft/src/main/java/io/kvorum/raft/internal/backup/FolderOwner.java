@@ -38,7 +38,8 @@ final class FolderOwner {
         throw Folders.unreadable(folder, e);
       }
     } else if (ofAll && !RestorePoint.areIn(folder) && Folders.holdsBackups(folder)) {
-      throw refusal(folder,
+      throw refusal(
+          folder,
           "cannot be used to back up a sharded store: it already holds backups of one group");
     }
   }
@@ -99,12 +100,15 @@ final class FolderOwner {
               + CommitTimes.time(newest.commit().timestamp())
               + ". If this group has lost its data, restore it from those backups");
     } else if (isGivenBack(plan) && !plan.histories().isAssignedTo(writer)) {
-      throw unassigned(plan.folder(), writer,
+      throw unassigned(
+          plan.folder(),
+          writer,
           "cannot be used to back up this sharded store: it was reassigned to an unsharded"
               + " cluster");
     } else if (owner.equals(writer)) {
       if (!owner.isNone() && !areOfOneLog(newest.commit(), state)) {
-        throw refusal(plan.folder(),
+        throw refusal(
+            plan.folder(),
             "cannot be used for new backups: its backups contain commits that this group"
                 + " has lost or never had. This happens when nodes are started from old copies of"
                 + " their data directories");

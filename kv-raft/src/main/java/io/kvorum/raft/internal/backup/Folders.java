@@ -60,8 +60,7 @@ public final class Folders {
         plan.backups().forEach(note -> backups.add(note.backup()));
         plan.damaged()
             .values()
-            .forEach(
-                why -> LOG.warn("skipping a damaged backup while listing backups: {}", why));
+            .forEach(why -> LOG.warn("skipping a damaged backup while listing backups: {}", why));
       }
       return backups;
     } catch (IOException e) {

@@ -300,8 +300,7 @@ public final class GroupsArchiver extends GroupsBackup {
         return applied.position();
       } else if (deadline.hasPassed()) {
         throw new UnavailableException(
-            "cannot record a restore point: timed out waiting for a replica to catch up",
-            null);
+            "cannot record a restore point: timed out waiting for a replica to catch up", null);
       }
       scheduler.pause(POLL_NANOS, "while backing up the groups");
     }

@@ -341,7 +341,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
       }
       if (TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begin) >= maxWaitMillis) {
         LOG.warn(
-            "timed out after {} ms waiting for this follower to write its Raft log; the disk may"
+            "a write to this node's Raft log is taking more than {} ms; the disk may"
                 + " be slow. The leader will resend the remaining entries",
             maxWaitMillis);
         // An error would not tell the leader which request failed, and the leader would go on after

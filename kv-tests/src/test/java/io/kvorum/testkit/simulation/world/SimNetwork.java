@@ -130,13 +130,14 @@ public final class SimNetwork {
     return bytesPerMilli > 0;
   }
 
-  private void afterTransfer(Endpoint from, Endpoint to, boolean isOfRaft, long bytes, Runnable sent) {
+  private void afterTransfer(
+      Endpoint from, Endpoint to, boolean isOfRaft, long bytes, Runnable sent) {
     if (bytes == 0 || !isThrottled()) {
       sent.run();
       return;
     }
     Lane link = new Lane(new Direction(from.machine, to.machine), isOfRaft);
- long end =
+    long end =
         Math.max(kernel.nanos(), busyUntil.getOrDefault(link, 0L))
             + MILLISECONDS.toNanos(bytes) / bytesPerMilli;
     busyUntil.put(link, end);
@@ -209,7 +210,8 @@ public final class SimNetwork {
       afterTransfer(
           from,
           port.endpoint(),
-          true, message.body().bytes(),
+          true,
+          message.body().bytes(),
           () -> carry(from, port.endpoint(), arrival));
     }
     return port != null;

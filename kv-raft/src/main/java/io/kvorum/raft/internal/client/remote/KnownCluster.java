@@ -83,7 +83,10 @@ public final class KnownCluster {
     if (!cluster.equals(name)) {
       throw refusal(
           "the node and this client have different cluster names, so the node cannot be"
-              + " used: it is of cluster " + cluster + ", not of " + name);
+              + " used: it is of cluster "
+              + cluster
+              + ", not of "
+              + name);
     } else if (own != null && !reported.equals(own.toString())) {
       throw refusal(
           "this client cannot use the node: either the node has not joined the cluster yet,"
@@ -93,7 +96,9 @@ public final class KnownCluster {
       // The node's port would end the connection at such a value.
       throw refusal(
           "this client cannot use the node: its maxValueBytes is "
-              + longest + ", but this client's is " + valueBytes);
+              + longest
+              + ", but this client's is "
+              + valueBytes);
     }
     history = reported.equals("none") ? null : UUID.fromString(reported);
     String time = report.get("clock");

@@ -186,8 +186,7 @@ public final class OpenTransaction extends TransactionAttempt {
   private int count(KeyRange range, int most, Deadline deadline) {
     if (deadline.hasPassed()) {
       throw new UnavailableException(
-          "the transaction timed out while preparing to commit; nothing was written",
-          null);
+          "the transaction timed out while preparing to commit; nothing was written", null);
     }
     int count = 0;
     try (MvccCursor cursor = store.openCursor(range, readTs, false)) {

@@ -293,8 +293,7 @@ public final class NodeServices implements NodeExtension {
         .orElseThrow(
             () ->
                 new InvalidArgumentException(
-                    "cannot read the bucket: a node can read only the bucket that is"
-                        + " configured for its cluster's backups"));
+                    "the requested bucket is not this cluster's backup bucket; a node can read only the bucket that is configured for its cluster's backups"));
   }
 
   /** The groups as a new backup sees them. */

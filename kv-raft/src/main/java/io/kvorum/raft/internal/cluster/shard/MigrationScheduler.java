@@ -209,8 +209,7 @@ final class MigrationScheduler {
   private void join(String group, Deadline deadline) {
     if (group.equals(Sharding.FIRST)) {
       throw new InvalidArgumentException(
-          "cannot move keys to the first group: it is a separate store and is not part of"
-              + " the sharded store");
+          "cannot move keys to the first group: the routes were created without that group, so it is a separate store; choose another group");
     }
     try {
       hold(shards.get(group), List.of(), deadline);

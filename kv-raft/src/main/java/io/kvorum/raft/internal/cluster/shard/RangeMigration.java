@@ -182,8 +182,7 @@ final class RangeMigration {
         return OptionalLong.of(takenAt());
       }
       throw new UnavailableException(
-          "cannot move the key range: group " + from.name() + " (the source) has no leader",
-          null);
+          "cannot move the key range: group " + from.name() + " (the source) has no leader", null);
     }
     if (!isClosedAgain()) {
       if (to.leader().isEmpty()) {

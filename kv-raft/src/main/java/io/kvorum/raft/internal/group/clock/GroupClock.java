@@ -124,9 +124,7 @@ public final class GroupClock {
       logAhead = new Reading(millis, now, 0);
       if (log == null) {
         LOG.warn(
-            "{}: values and locks temporarily take twice as long to expire: the time of the log is"
-                + " {} s ahead of the clocks, because a host's clock was wrong earlier. Log time"
-                + " runs at half speed until the gap is closed",
+            "{}: the time of the log is {} s ahead of the clocks, because a host's clock was wrong earlier. It now advances at half speed until the clocks catch up, so values and locks take twice as long to expire",
             self,
             (millis - time) / 1_000);
       }
@@ -182,9 +180,7 @@ public final class GroupClock {
           Math.abs(ahead) / 1_000,
           ahead > 0 ? "ahead of" : "behind",
           isAlone ? "the expected time (the clock has jumped)" : "those of the other replicas",
-          isAlone
-              ? "the JVM's monotonic clock (for at most 10 s)"
-              : "the other replicas' clocks");
+          isAlone ? "the JVM's monotonic clock (for at most 10 s)" : "the other replicas' clocks");
     } else if (wasOff && !isOff) {
       LOG.info("{}: the clock of this host is back in sync", self);
     }

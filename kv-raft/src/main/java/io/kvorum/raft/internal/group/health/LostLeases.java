@@ -35,11 +35,7 @@ public final class LostLeases {
           case REVOKED -> "the lock was forcibly released or its key was overwritten";
         };
     count(loss);
-    LOG.warn(
-        "{}: this process has lost a lock because {} ({})",
-        replica,
-        reason,
-        plain(details));
+    LOG.warn("{}: this process has lost a lock because {} ({})", replica, reason, plain(details));
   }
 
   /** This replica leads, and its log has ended a lease. */

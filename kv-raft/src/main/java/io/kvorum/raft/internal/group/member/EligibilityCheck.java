@@ -620,7 +620,7 @@ public final class EligibilityCheck implements AutoCloseable {
       silent.forEach((peer, error) -> reasons.put(peer, CompletionCause.reason(error)));
       if (objection.isPresent()) {
         LOG.warn(
-            "{}: this node will not create a new cluster, although no member has data. Reason: {}",
+            "{}: all members are empty. This node is waiting and will not create a new cluster. Reason: {}",
             self,
             objection.get());
         return;

@@ -381,11 +381,11 @@ public final class ReplicaIdentity implements AdmissionState {
     return new StoreFailedException(
         "replica "
             + replica()
-            + " has stopped to prevent a split brain: it was started as a standalone node, but"
-            + " replica "
+            + " has stopped to prevent a split brain: it was started standalone, but replica "
             + caller
-            + " reports that this node is a member of another group. This node's earlier writes"
-            + " are kept in "
+            + " lists "
+            + replica()
+            + " as a member of another group. The writes so far are kept in "
             + file.getParent()
             + "; read them with 'kv export --dir'. To join the other group, move the directory away"
             + " and start the replica again. To keep the replica as a group of its own, run"

@@ -34,7 +34,7 @@ final class ExpiryTest {
 
   @Property
   void whatIsOverIsRefused(@ForAll @LongRange(min = 10_000, max = 30 * YEAR) long ago) {
-    refused(LogTime.ofMillis(NOW - ago), "already passed when the value was written");
+    refused(LogTime.ofMillis(NOW - ago), "is in the past");
   }
 
   @Property

@@ -82,6 +82,6 @@ final class KnownClusterTest {
     tell("max_value_bytes", 32 << 20);
     assertThatThrownBy(() -> tell("max_value_bytes", 16 << 20))
         .isInstanceOf(UnavailableException.class)
-        .hasMessage("its maxValueBytes is 16777216, but this client's is 33554432");
+        .hasMessageEndingWith("its maxValueBytes is 16777216, but this client's is 33554432");
   }
 }

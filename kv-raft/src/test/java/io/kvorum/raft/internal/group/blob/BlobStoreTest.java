@@ -127,7 +127,7 @@ final class BlobStoreTest {
     Files.write(blobs(), new byte[0]);
     assertThatThrownBy(this::open)
         .isInstanceOf(StoreFailedException.class)
-        .hasMessageContaining("a file stands where a directory is needed");
+        .hasMessageContaining("cannot create the directory: a file with this name exists");
   }
 
   private BlobStore open() {
