@@ -144,10 +144,10 @@ final class MirrorPromises {
       try (KvMirror<String, Long> mirror = map(kv, prefix).mirror(100, PATIENCE)) {
         List<String> told = Collections.synchronizedList(new ArrayList<>());
         mirror.onChange((key, before, now) -> told.add(key + " " + before + " " + now));
-        Commit followed = writer.put("followed", 2L, SHORT);
-        Commit unused = writer.put("renewed", 3L, SHORT);
+        writer.put("followed", 2L, SHORT);
+        Commit brief = writer.put("renewed", 3L, SHORT);
         Commit renewed = writer.put("renewed", 3L);
-        that(renewed.timestamp() > followed.timestamp(), "commits rise");
+        that(renewed.timestamp() > brief.timestamp(), "commits rise");
         mirror.await(renewed.timestamp(), PATIENCE);
         until("what was loaded", () -> !mirror.containsKey("loaded"));
         until("what came later", () -> !mirror.containsKey("followed"));
