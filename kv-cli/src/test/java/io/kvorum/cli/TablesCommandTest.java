@@ -101,7 +101,7 @@ final class TablesCommandTest extends OneNodeFixture {
       {"put q/job/1 x", "use kv queues"},
       {
         "put copy/schema " + new String(requireNonNull(kv.get(bytes("t/schema"))), UTF_8),
-        "cannot write the schema"
+        "cannot be written as a plain key"
       },
       {"tables get none 1", "there is no table none"},
       {"tables get q 1", "is a queue"},

@@ -196,7 +196,8 @@ final class Binder {
             "cannot be added back with a new type: the schema still has its old default "
                 + quoted(shape.defaultValue)
                 + ", which is not of type "
-                + shape.type);
+                + shape.type
+                + "; use the old type, or another name");
       }
     }
     boolean isOptional = binding instanceof Binding.OfOptional;

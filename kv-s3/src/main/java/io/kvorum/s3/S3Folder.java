@@ -62,7 +62,7 @@ public final class S3Folder implements AutoCloseable {
     if (!parts.matches() || Arrays.asList(parts.group(2).split("/")).contains("..")) {
       // The URL is not repeated: a key may have been put into it.
       throw new InvalidArgumentException(
-          "invalid S3 URL: it must have the form s3://BUCKET/PREFIX, without credentials"
+          "invalid S3 URL: it must have the form s3://BUCKET/PREFIX, without keys"
               + " or options. The bucket name must have 3 to 63 lowercase letters, digits, dots"
               + " and hyphens");
     }
