@@ -94,13 +94,13 @@ final class SlowMoveTest {
     }
 
     private static void change(ReplicatedKv kv) {
-      long past = kv.put(bytes("v/large"), bytes("first")).timestamp();
+      kv.put(bytes("v/large"), bytes("first"));
       int length = LARGE - 3;
       for (String key : List.of("small", "deleted", "prefix/1", "large", "large")) {
         kv.putStream(bytes("v/" + key), new GeneratedValue(1, ++length).stream());
       }
+      long past = kv.put(bytes("v/small"), bytes("last")).timestamp();
       kv.putStream(bytes("v/expired"), new GeneratedValue(1, LARGE).stream(), past);
-      kv.put(bytes("v/small"), bytes("last"));
       kv.delete(bytes("v/deleted"));
       kv.deletePrefix(bytes("v/prefix/"));
     }
