@@ -297,14 +297,7 @@ final class Schema {
     if (present != null && !present.equals(value)) {
       throw new SchemaException(
           name,
-          "cannot change the "
-              + property
-              + " from \""
-              + present
-              + "\" to \""
-              + value
-              + "\"; "
-              + advice);
+          "the " + property + " is " + present + " and cannot become " + value + "; " + advice);
     }
   }
 

@@ -286,8 +286,9 @@ final class Failover {
     }
 
     private void giveUp() {
+      String what = deadline.hasPassed() ? "the call timed out; its last request" : "the request";
       end.completeExceptionally(
-          new UnavailableException("the request to the group failed: " + problem, errorCause));
+          new UnavailableException(what + " to the group failed: " + problem, errorCause));
     }
   }
 }

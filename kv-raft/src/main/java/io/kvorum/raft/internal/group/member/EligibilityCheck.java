@@ -635,9 +635,7 @@ public final class EligibilityCheck implements AutoCloseable {
         return;
       }
       LOG.warn(
-          "{}: this replica will not vote until more members answer. Its data directory is new,"
-              + " so it must first check whether the group already has data. Start any members"
-              + " that are down. No answer from: {}",
+          "{}: this replica will not vote until more members answer, because the data directory is new. If any members are down, start them. No answer from: {}",
           self,
           reasons);
     }
