@@ -65,7 +65,7 @@ final class RequestDecoder {
     if (request.hasOnce() || before == null) {
       throw new MalformedCommandException(
           "malformed Raft command: a request has "
-              + (before == null ? "an invalid sequence number" : "two sequence numbers"),
+              + (before == null ? "a sequence offset without a base" : "two sequence numbers"),
           null);
     }
     NextProto next = request.getNext();

@@ -65,7 +65,7 @@ final class MemoryRecordCursor implements RecordCursor, Handles.Handle {
   private void checkOpen() {
     if (closed) {
       throw new IllegalStateException(
-          "the cursor is closed, or a restore has replaced the store's content; open a new cursor");
+          "the cursor is closed, or the store's whole content was replaced; open a new cursor");
     }
   }
 

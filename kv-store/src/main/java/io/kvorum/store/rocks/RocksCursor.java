@@ -38,7 +38,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
     try {
       if (released) {
         throw new IllegalStateException(
-            "the cursor is closed, or a restore has replaced the store's content; open a new"
+            "the cursor is closed, or the store's whole content was replaced; open a new"
                 + " cursor");
       }
       return advance();
@@ -128,7 +128,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
   private byte[] standing(byte @Nullable [] bytes) {
     if (released) {
       throw new IllegalStateException(
-          "the cursor is closed, or a restore has replaced the store's content; open a new cursor");
+          "the cursor is closed, or the store's whole content was replaced; open a new cursor");
     }
     if (bytes == null) {
       throw new IllegalStateException(

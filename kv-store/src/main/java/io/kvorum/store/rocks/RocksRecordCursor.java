@@ -70,7 +70,7 @@ final class RocksRecordCursor implements RecordCursor, Leases.Pinned {
   private void checkOpen() {
     if (released) {
       throw new IllegalStateException(
-          "the cursor is closed, or a restore has replaced the store's content; open a new cursor");
+          "the cursor is closed, or the store's whole content was replaced; open a new cursor");
     }
   }
 

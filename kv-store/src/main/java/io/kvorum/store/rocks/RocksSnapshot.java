@@ -175,7 +175,7 @@ final class RocksSnapshot implements MvccSnapshot, Leases.Pinned {
   private void checkOpen() {
     if (released) {
       throw new IllegalStateException(
-          "the snapshot is closed, or a restore has replaced the store's content; open a new"
+          "the snapshot is closed, or the store's whole content was replaced; open a new"
               + " snapshot");
     }
   }

@@ -549,7 +549,7 @@ public final class EligibilityCheck implements AutoCloseable {
 
   private void learn(Worker worker) {
     LOG.info(
-        "{}: this replica has no data yet and is joining an existing group; it will not"
+        "{}: the data directory is new or out of date; this replica will not"
             + " vote until it has caught up",
         self);
     while (!worker.isStopping()) {
