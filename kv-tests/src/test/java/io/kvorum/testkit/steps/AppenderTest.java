@@ -7,7 +7,10 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.Commit;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.SimulatedStart;
+import io.kvorum.raft.internal.ratis.RatisGroup;
 import io.kvorum.testkit.FreePorts;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +25,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -135,6 +139,31 @@ final class AppenderTest {
                       .isNotEmpty()
                       .allMatch(heartbeat -> heartbeat.getLeaderCommit() < 0));
       isHeld = message -> false;
+    }
+  }
+
+  /** Else a leaving voter could get its removal first, and refuse its vote to all the others. */
+  @Test
+  void aConfigurationIsNotSentBeforeTheLeaderHasAdoptedIt() throws IOException {
+    try (KvNode n1 = start("n1");
+        KvNode n2 = start("n2");
+        KvNode n3 = start("n3")) {
+      n1.kv().put(KEY, KEY);
+      KvNode leader =
+          Objects.requireNonNull(
+              Map.of("n1", n1, "n2", n2, "n3", n3).get(n1.awaitLeader(PATIENCE)));
+      RatisGroup raft = (RatisGroup) SimulatedStart.raft(leader);
+      await().atMost(PATIENCE).until(() -> leader.featureLevel() >= 3); // then the log is quiet
+      long term = raft.term();
+      // Only the first half of Ratis's appendConfiguration.
+      long index = raft.log().append(term, LogProtoUtils.toRaftConfiguration(raft.log().get(0)));
+
+      int before = sent.size();
+      await().atMost(PATIENCE).until(() -> sent.size() >= before + 6); // heartbeats
+
+      assertThat(sent)
+          .flatExtracting(AppendEntriesRequestProto::getEntriesList)
+          .noneMatch(entry -> entry.getTerm() == term && entry.getIndex() == index);
     }
   }
 

@@ -11,6 +11,7 @@ import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -582,7 +583,8 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
         && first != follower.getSnapshotIndex() + 1) {
       return null;
     }
-    List<LogEntryProto> entries = LogBatch.read(log, first, last, maxAppendBytes, this::hasTime);
+    List<LogEntryProto> entries =
+        adopted(LogBatch.read(log, first, last, maxAppendBytes, this::hasTime));
     if (entries.isEmpty()) {
       return null;
     }
@@ -604,6 +606,20 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
         return append.getSerializedSize();
       }
     };
+  }
+
+  /*
+   * Ratis appends a configuration before it adopts it. In between, isMember() still says yes for a
+   * voter that leaves. So that entry waits for the pass that Ratis asks for afterwards.
+   */
+  private List<LogEntryProto> adopted(List<LogEntryProto> entries) {
+    long known = Objects.requireNonNull(configuration).getLogEntryIndex();
+    for (int i = 0; i < entries.size(); i++) {
+      if (entries.get(i).hasConfigurationEntry() && entries.get(i).getIndex() > known) {
+        return entries.subList(0, i);
+      }
+    }
+    return entries;
   }
 
   /* Reading files must not hold up a heartbeat. */
