@@ -106,16 +106,10 @@ public final class FsyncCommand extends BenchCommand implements Callable<Integer
       check(ALLOWED_REPLICAS.contains(each), "--replicas is " + each + "; it must be 1, 3 or 5");
     }
     for (int each : writers) {
-      check(
-          each >= 1 && each <= MAX_WRITERS,
-          "--writers is " + each + "; it must be between 1 and 1024");
+      check("--writers", each, 1, MAX_WRITERS);
     }
-    check(
-        rounds >= 1 && rounds <= MAX_ROUNDS,
-        "--rounds is " + rounds + "; it must be between 1 and 100");
-    check(
-        seconds >= 1 && seconds <= MAX_SECONDS,
-        "--seconds is " + seconds + "; it must be between 1 and 3600");
+    check("--rounds", rounds, 1, MAX_ROUNDS);
+    check("--seconds", seconds, 1, MAX_SECONDS);
   }
 
   private void measureAll(Path dir, BlockDevice device, Map<FsyncCase, List<FsyncResult>> results)
