@@ -283,18 +283,23 @@ final class DeadRanges {
     List<Range> ranges = without(known.ranges, added.from(), added.to());
     int index = new Known(ranges).firstEndingAbove(added.from());
     Range merged = added;
-    while (index > 0 && isPartOf(ranges.get(index - 1), merged)) {
-      Range before = ranges.remove(--index);
-      merged =
-          new Range(
-              before.from(),
-              merged.to(),
-              Math.max(before.since(), merged.since()),
-              sum(before.keys(), merged.keys()),
-              sum(before.share(), merged.share()));
+    while (index > 0 && absorbs(merged, ranges.get(index - 1))) {
+      merged = join(ranges.remove(--index), merged);
+    }
+    while (index < ranges.size() && absorbs(merged, ranges.get(index))) {
+      merged = join(merged, ranges.remove(index));
     }
     ranges.add(index, merged);
     publish(ranges);
+  }
+
+  private static Range join(Range lower, Range upper) {
+    return new Range(
+        lower.from(),
+        upper.to(),
+        Math.max(lower.since(), upper.since()),
+        sum(lower.keys(), upper.keys()),
+        sum(lower.share(), upper.share()));
   }
 
   private static int sum(int one, int other) {
@@ -313,8 +318,10 @@ final class DeadRanges {
     known = new Known(ranges);
   }
 
-  private static boolean isPartOf(Range before, Range next) {
-    return Arrays.equals(before.to(), next.from()) && before.keys() / 2 <= next.keys();
+  private static boolean absorbs(Range added, Range old) {
+    boolean adjoins =
+        Arrays.equals(old.to(), added.from()) || Arrays.equals(added.to(), old.from());
+    return adjoins && old.keys() / 2 <= added.keys();
   }
 
   private static List<Range> without(List<Range> ranges, byte[] from, byte[] to) {

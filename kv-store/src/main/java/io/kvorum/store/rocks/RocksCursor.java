@@ -22,13 +22,16 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
   private byte @Nullable [] key;
   private byte @Nullable [] version;
 
+  /** The last dead range that the current move has skipped. */
+  private DeadRanges.@Nullable Range passed;
+
   /** Under a lease. */
   RocksCursor(Leases leases, View view, KeyRange range, long readTs, boolean reverse) {
     this.leases = leases;
     this.view = view;
     this.readTs = readTs;
     this.reverse = reverse;
-    this.newest = view.newest(range, readTs, reverse);
+    this.newest = view.newest(range, readTs, reverse, dead -> passed = dead);
     leases.register(this);
   }
 
@@ -56,6 +59,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
     byte[] firstDead = null;
     byte[] lastDead = null;
     int stepped = 0;
+    passed = null;
     boolean more = newest.next();
     while (more) {
       byte[] candidate = newest.key();
@@ -72,18 +76,23 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
       }
       DeadRanges.Range dead = view.deadAround(candidate, readTs);
       if (dead != null) {
+        passed = dead;
         more = newest.leave(dead);
         continue;
       }
       if (found != null && DeadRanges.deadSince(found, readTs) >= 0) {
-        firstDead = firstDead == null ? candidate : firstDead;
+        if (firstDead == null) {
+          firstDead = reverse || passed == null ? candidate : passed.to();
+        }
         lastDead = candidate;
         stepped++;
       }
       more = newest.next();
     }
     if (firstDead != null && lastDead != null && stepped >= DeadRanges.MIN_KEYS) {
-      view.meetsDead(reverse ? KeyRange.of(lastDead, firstDead) : KeyRange.of(firstDead, lastDead));
+      // The runs at the head of a queue must adjoin, or their ranges would never merge.
+      byte[] from = !reverse ? firstDead : more ? DeadRanges.after(standing(key)) : lastDead;
+      view.meetsDead(KeyRange.of(from, DeadRanges.after(reverse ? firstDead : lastDead)));
     }
     if (!more) {
       key = null;

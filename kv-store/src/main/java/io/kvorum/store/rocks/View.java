@@ -9,6 +9,7 @@ import io.kvorum.store.rocks.db.NativeHandle;
 import io.kvorum.store.rocks.db.RecordIterator;
 import io.kvorum.store.rocks.db.RecordReader;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Snapshot;
 
@@ -78,8 +79,9 @@ final class View implements RecordReader, AutoCloseable {
   }
 
   /** The newest records of a range, but for many in which a read at {@code ts} finds nothing. */
-  NewestRecords newest(KeyRange range, long ts, boolean reverse) {
-    return new NewestRecords(this, range, known, ts, reverse, passed -> {});
+  NewestRecords newest(
+      KeyRange range, long ts, boolean reverse, Consumer<DeadRanges.Range> passed) {
+    return new NewestRecords(this, range, known, ts, reverse, passed);
   }
 
   /** A range around the key in which a read at {@code ts} finds nothing; null: none is known. */
