@@ -4,8 +4,10 @@ package io.kvorum.testkit.records;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.records.DuplicateKeyException;
@@ -13,6 +15,7 @@ import io.kvorum.records.Table;
 import io.kvorum.rules.Prerequisites;
 import io.kvorum.testkit.simulation.Simulated;
 import io.kvorum.testkit.simulation.kernel.Kernel;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +27,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Calls for many rows, and the requests that a client sends for them. */
@@ -93,8 +97,7 @@ class BulkTest {
             assertThat(table.in(tx).entries().map(KvEntry::getKey).first()).isZero();
             table.in(tx).remove(0);
             if (runs.incrementAndGet() == 1) {
-              CompletableFuture.runAsync(() -> table.remove(1), task -> new Thread(task).start())
-                  .join();
+              inAnotherThread(() -> table.remove(1));
             }
           });
 
@@ -102,19 +105,84 @@ class BulkTest {
     }
   }
 
-  @Test
-  void theReadsOfAWriteTravelTogether() {
+  private static AtomicInteger countRequests() {
     Kernel kernel;
     try {
       kernel = Kernel.current();
     } catch (IllegalStateException onRealNodes) {
       throw new Prerequisites.KnownGap("only the simulation counts requests");
     }
+    AtomicInteger requests = new AtomicInteger();
+    kernel.countCalls("request", "RemoteKeys.ask");
+    kernel.onCount("request", requests::incrementAndGet);
+    return requests;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"CLIENTS, 10, 1", "SPREAD, 10, 1", "CLIENTS, 100000, 3"})
+  void aRetryFetchesTheKeysOfASmallRunAtOnce(Instances.Setup setup, int length, int expected) {
+    try (Instances instances = new Instances(setup)) {
+      KvMap<Integer, String> map = instances.kv(2).map("m/", Codec.int32(), Codec.utf8());
+      String old = "x".repeat(length);
+      map.putAll(Map.of(0, old, 1, old, 3, old));
+      AtomicInteger requests = countRequests();
+      List<Integer> requestsOfRuns = new ArrayList<>();
+
+      Instances.atomically(
+          instances.kv(2),
+          tx -> {
+            boolean isRetry = !requestsOfRuns.isEmpty();
+            requests.set(0);
+            assertThat(map.in(tx).getAll(List.of(0))).isEqualTo(Map.of(0, old));
+            assertThat(map.in(tx).get(1)).isEqualTo(isRetry ? "new" : old);
+            assertThat(map.in(tx).get(2)).isNull();
+            if (!isRetry) {
+              assertThat(map.in(tx).get(3)).isEqualTo(old);
+            }
+            requestsOfRuns.add(requests.get());
+            map.in(tx).put(9, "done");
+            // Key 3 is fetched for the retry, but is no conflict of it.
+            inAnotherThread(() -> map.put(isRetry ? 3 : 1, "new"));
+          });
+
+      assertThat(requestsOfRuns).containsExactly(4, expected);
+    }
+  }
+
+  @Test
+  void aRetryFetchesOnePageOfValuesThatHaveGrown() {
+    try (Instances instances = new Instances(Instances.Setup.CLIENTS)) {
+      KvMap<Integer, String> map = instances.kv(0).map("m/", Codec.int32(), Codec.utf8());
+      String grown = "x".repeat(1 << 20);
+      AtomicInteger requests = countRequests();
+
+      Instances.atomically(
+          instances.kv(0),
+          tx -> {
+            requests.set(0);
+            if (map.in(tx).get(0) == null) {
+              assertThat(map.in(tx).getAll(List.of(1, 2, 3))).isEmpty();
+              inAnotherThread(() -> map.putAll(Map.of(0, "full", 1, grown, 2, grown, 3, "last")));
+            } else {
+              assertThat(map.in(tx).get(3)).isEqualTo("last");
+            }
+            map.in(tx).put(9, "after " + map.in(tx).get(0));
+          });
+
+      assertThat(requests).hasValue(2);
+      assertThat(map.get(9)).isEqualTo("after full");
+    }
+  }
+
+  private static void inAnotherThread(Runnable write) {
+    CompletableFuture.runAsync(write, task -> new Thread(task).start()).join();
+  }
+
+  @Test
+  void theReadsOfAWriteTravelTogether() {
     try (Instances instances = new Instances(Instances.Setup.CLIENTS)) {
       Table<Integer, User> table = open(instances.kv(0));
-      AtomicInteger requests = new AtomicInteger();
-      kernel.countCalls("request", "RemoteStore.entriesAt");
-      kernel.onCount("request", requests::incrementAndGet);
+      AtomicInteger requests = countRequests();
       ToIntFunction<Consumer<Table<Integer, User>>> reads =
           body -> {
             requests.set(0);

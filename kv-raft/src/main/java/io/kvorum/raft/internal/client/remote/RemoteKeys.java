@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.StoredEntry;
+import io.kvorum.raft.internal.client.group.ReadAhead;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
@@ -62,6 +63,12 @@ final class RemoteKeys {
   /** Reads at a timestamp that was found for these keys before. */
   List<StoredEntry> readAt(long ts) {
     return readRest(() -> Protos.applied(ts));
+  }
+
+  /** As {@link #readAt}, but ends after one round trip. */
+  ReadAhead.Page firstPage(long ts) {
+    take(ask(Protos.applied(ts)));
+    return new ReadAhead.Page(keys.subList(0, done), found);
   }
 
   private List<StoredEntry> readRest(Supplier<ReadProto.Builder> read) {

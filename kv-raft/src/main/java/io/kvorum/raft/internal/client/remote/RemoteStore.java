@@ -10,6 +10,7 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.Ranges;
 import io.kvorum.api.internal.StoredEntry;
+import io.kvorum.raft.internal.client.group.ReadAhead;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
@@ -28,7 +29,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The store of a remote group. Each call asks a member and waits for it. Thread-safe. */
-final class RemoteStore implements StoreReader {
+final class RemoteStore implements StoreReader, ReadAhead {
 
   private static final int PAGE = 10_000;
 
@@ -92,6 +93,11 @@ final class RemoteStore implements StoreReader {
   @Override
   public List<StoredEntry> entriesAt(List<byte[]> keys, long ts) {
     return new RemoteKeys(members, keys, ofQuestion.get()).readAt(ts);
+  }
+
+  @Override
+  public Page firstPage(List<byte[]> keys, long ts) {
+    return new RemoteKeys(members, keys, ofQuestion.get()).firstPage(ts);
   }
 
   @Override

@@ -61,6 +61,7 @@ public final class DistributedTransaction extends TransactionAttempt {
   private final Ticker ticker;
 
   private final SortedMap<String, OpenTransaction> parts = new TreeMap<>(Comparator.reverseOrder());
+  private Map<String, List<byte[]>> expected = Map.of();
   private boolean isMistaken;
 
   public DistributedTransaction(Routes routes, Snapshots snapshots, Ticker ticker) {
@@ -103,16 +104,20 @@ public final class DistributedTransaction extends TransactionAttempt {
   }
 
   private OpenTransaction part(String group) {
-    return parts.computeIfAbsent(
-        group,
-        name ->
-            new OpenTransaction(
-                snapshots.store(name),
-                snapshots.checks(name),
-                snapshots.begin(name),
-                thread,
-                range -> routes.parts(range).stream().allMatch(piece -> piece.group().equals(name)),
-                ticker));
+    return parts.computeIfAbsent(group, this::openPart);
+  }
+
+  private OpenTransaction openPart(String name) {
+    OpenTransaction part =
+        new OpenTransaction(
+            snapshots.store(name),
+            snapshots.checks(name),
+            snapshots.begin(name),
+            thread,
+            range -> routes.parts(range).stream().allMatch(piece -> piece.group().equals(name)),
+            ticker);
+    part.expect(expected.getOrDefault(name, List.of()));
+    return part;
   }
 
   private OpenTransaction partOf(byte[] key) {
@@ -158,6 +163,16 @@ public final class DistributedTransaction extends TransactionAttempt {
   private Map<String, List<byte[]>> byGroup(Collection<byte[]> keys) {
     return keys.stream()
         .collect(Collectors.groupingBy(routes::groupOf, TreeMap::new, Collectors.toList()));
+  }
+
+  @Override
+  void expect(List<byte[]> keys) {
+    expected = byGroup(keys);
+  }
+
+  @Override
+  List<byte[]> keysForNextRun() {
+    return parts.values().stream().flatMap(part -> part.keysForNextRun().stream()).toList();
   }
 
   @Override

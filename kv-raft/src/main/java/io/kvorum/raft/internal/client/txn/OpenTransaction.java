@@ -136,6 +136,16 @@ public final class OpenTransaction extends TransactionAttempt {
   }
 
   @Override
+  void expect(List<byte[]> keys) {
+    snapshot.expect(keys);
+  }
+
+  @Override
+  List<byte[]> keysForNextRun() {
+    return snapshot.isWorthPrefetching() ? List.copyOf(readKeys) : List.of();
+  }
+
+  @Override
   void release() {
     snapshot.clear();
   }

@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.StoredEntry;
+import io.kvorum.raft.internal.client.group.ReadAhead;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,10 +32,15 @@ final class SnapshotCache {
   /** A longer scan would only evict the keys that the body reads again. */
   private static final int MAX_SCANNED = 4_096;
 
+  /** After a larger run, a wrong guess would waste more than a right one saves. */
+  private static final int MAX_EXPECTED_BYTES = 256 << 10;
+
   private final StoreReader store;
   private final long readTs;
   private final Map<ByteBuffer, Optional<StoredEntry>> known = new LinkedHashMap<>(16, 0.75f, true);
+  private List<byte[]> expected = List.of();
   private long bytes;
+  private long fetchedBytes;
   private long firstExpiry = Long.MAX_VALUE;
 
   SnapshotCache(StoreReader store, long readTs) {
@@ -45,6 +51,16 @@ final class SnapshotCache {
   /** None of the entries fetched so far expires before this timestamp. */
   long firstExpiry() {
     return firstExpiry;
+  }
+
+  /** Adds keys to the next request for keys, as far as its answer has room for them. */
+  void expect(List<byte[]> keys) {
+    expected = keys;
+  }
+
+  /** Whether the next run should {@link #expect} the keys of this one. */
+  boolean isWorthPrefetching() {
+    return store instanceof ReadAhead && fetchedBytes <= MAX_EXPECTED_BYTES;
   }
 
   byte @Nullable [] get(byte[] key) {
@@ -67,7 +83,7 @@ final class SnapshotCache {
   }
 
   void prefetch(List<byte[]> keys, List<byte[]> optional) {
-    if (!keys.stream().map(ByteBuffer::wrap).allMatch(known::containsKey)) {
+    if (!areKnown(keys)) {
       fetch(Stream.concat(keys.stream(), optional.stream()).toList(), stored -> {});
     }
   }
@@ -94,12 +110,14 @@ final class SnapshotCache {
 
   private Optional<StoredEntry> find(byte[] key) {
     store.checkDeadline();
+    fetchExpectedWith(List.of(key));
     Optional<StoredEntry> found = known.get(ByteBuffer.wrap(key));
     return found != null ? found : keep(key, store.entriesAt(List.of(key), readTs));
   }
 
   private void fetch(Collection<byte[]> keys, Consumer<StoredEntry> found) {
     store.checkDeadline();
+    fetchExpectedWith(keys);
     List<byte[]> missing = new ArrayList<>();
     for (byte[] key : keys) {
       Optional<StoredEntry> cached = known.get(ByteBuffer.wrap(key));
@@ -110,13 +128,34 @@ final class SnapshotCache {
       }
     }
     if (!missing.isEmpty()) {
-      List<StoredEntry> fetched = store.entriesAt(missing, readTs);
-      int next = 0;
-      for (byte[] key : missing) {
-        boolean exists =
-            next < fetched.size() && Arrays.equals(fetched.get(next).entry().key(), key);
-        keep(key, exists ? List.of(fetched.get(next++)) : List.of()).ifPresent(found);
-      }
+      keepAll(missing, store.entriesAt(missing, readTs), found);
+    }
+  }
+
+  private void fetchExpectedWith(Collection<byte[]> wanted) {
+    if (!expected.isEmpty() && store instanceof ReadAhead remote && !areKnown(wanted)) {
+      List<byte[]> missing =
+          Stream.concat(wanted.stream(), expected.stream())
+              .map(ByteBuffer::wrap)
+              .distinct()
+              .filter(key -> !known.containsKey(key))
+              .map(ByteBuffer::array)
+              .toList();
+      expected = List.of();
+      ReadAhead.Page page = remote.firstPage(missing, readTs);
+      keepAll(page.keys(), page.entries(), stored -> {});
+    }
+  }
+
+  private boolean areKnown(Collection<byte[]> keys) {
+    return keys.stream().map(ByteBuffer::wrap).allMatch(known::containsKey);
+  }
+
+  private void keepAll(List<byte[]> keys, List<StoredEntry> fetched, Consumer<StoredEntry> found) {
+    int next = 0;
+    for (byte[] key : keys) {
+      boolean exists = next < fetched.size() && Arrays.equals(fetched.get(next).entry().key(), key);
+      keep(key, exists ? List.of(fetched.get(next++)) : List.of()).ifPresent(found);
     }
   }
 
@@ -126,7 +165,9 @@ final class SnapshotCache {
     found.ifPresent(this::noteExpiry);
     ByteBuffer own = ByteBuffer.wrap(found.isPresent() ? found.get().entry().key() : key.clone());
     if (known.put(own, found) == null) {
-      bytes += size(own, found);
+      long size = size(own, found);
+      bytes += size;
+      fetchedBytes += size;
     }
     while (bytes > MAX_BYTES && known.size() > 1) {
       Map.Entry<ByteBuffer, Optional<StoredEntry>> oldest = known.entrySet().iterator().next();

@@ -55,6 +55,15 @@ public abstract sealed class TransactionAttempt implements Transaction, Deferred
     streams = source;
   }
 
+  /**
+   * Fetches these keys together with the first key that the body reads in their group. They do not
+   * join the read set. Call this before the body runs.
+   */
+  abstract void expect(List<byte[]> keys);
+
+  /** The keys that the next run should {@link #expect}, because most bodies read the same again. */
+  abstract List<byte[]> keysForNextRun();
+
   /** Has the {@link StoreReads} of this run use its snapshot. Call this before the body runs. */
   public final void pinStoreReads() {
     isPinned = true;

@@ -17,6 +17,7 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.UserCode;
 import io.kvorum.raft.internal.runtime.Waiting;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +47,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
   private final Committer<V> committer;
   private volatile PendingWrite.@Nullable GiveUp commit;
   private volatile @Nullable Throwable lastThrown;
+  private volatile List<byte[]> expectedKeys = List.of();
 
   /**
    * @param place where the body runs
@@ -209,6 +211,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
 
   private Run<S, V, T> run(S start, boolean isPinned) {
     V transaction = backend.open(start, deadline);
+    transaction.expect(expectedKeys);
     if (isPinned) {
       transaction.pinStoreReads();
     }
@@ -221,6 +224,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
         result = body.apply(transaction);
       } finally {
         transaction.end();
+        expectedKeys = transaction.keysForNextRun();
         turns.bodyTook(deadline.ticker().nanos() - begun);
       }
       transaction.checkUnspoilt();

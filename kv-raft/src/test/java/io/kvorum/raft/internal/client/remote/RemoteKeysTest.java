@@ -149,6 +149,16 @@ final class RemoteKeysTest {
   }
 
   @Test
+  void aMemberWithoutListsIsAskedForNoGuess() {
+    page = 0;
+    var first = new RemoteKeys(members, KEYS, deadline).firstPage(TS);
+
+    assertThat(first.keys()).containsExactly(KEYS.get(0));
+    assertThat(StoredEntry.plain(first.entries())).containsExactly(ALL.get(0));
+    assertThat(asked).hasSize(1);
+  }
+
+  @Test
   void theScanOfATransactionNamesItsLimit() {
     assertThat(transaction().scan(KeyRange.all(), 1)).isEmpty();
     assertThat(asked).extracting(call -> call.getScan().getLimit()).containsExactly(1);
