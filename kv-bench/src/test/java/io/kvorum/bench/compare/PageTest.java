@@ -271,6 +271,16 @@ final class PageTest {
   }
 
   @Test
+  void allPartsExcludeAChoiceOfParts() {
+    PageCommand command = new PageCommand();
+    new CommandLine(command).parseArgs("--all", "--parts=apply");
+
+    assertThatThrownBy(command::call)
+        .isInstanceOf(CommandLine.ParameterException.class)
+        .hasMessageContaining("--all cannot be combined");
+  }
+
+  @Test
   void allPartsTogetherWriteEveryTableOfThePage() throws IOException {
     PageCommand command = new PageCommand();
     new CommandLine(command).parseArgs("--all");

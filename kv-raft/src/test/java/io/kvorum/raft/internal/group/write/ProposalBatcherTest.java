@@ -93,6 +93,17 @@ class ProposalBatcherTest {
   }
 
   @Test
+  void aBatchWithTheMostCommandsDoesNotWait() {
+    ProposalBatcher roomy =
+        new ProposalBatcher(
+            this::propose, clock.scheduler(), ProposalBatcher.BATCH_BYTES, times::add);
+    IntStream.range(0, 2 + 1_023).forEach(i -> roomy.add(new Caller(1)));
+    assertThat(proposed).extracting(Proposed::requests).containsExactly(1, 1);
+    roomy.add(new Caller(1));
+    assertThat(proposed).extracting(Proposed::requests).containsExactly(1, 1, 1_024);
+  }
+
+  @Test
   void onALongLineAnEntryGoesAfterAnEighthOfItsTime() {
     for (int i = 0; i < 8; i++) {
       callers(1);
