@@ -35,8 +35,8 @@ public final class CallCursor implements MvccCursor, FetchingCursor {
     } catch (IllegalStateException e) {
       checkServing.run();
       throw new UnavailableException(
-          "cannot finish reading: during the read, the replica has stopped or a checkpoint"
-              + " has replaced its data; read again",
+          "the read was aborted because the replica stopped, or a checkpoint"
+              + " replaced its data; retry the read",
           e);
     }
   }

@@ -33,8 +33,8 @@ final class Omissions {
   }
 
   /** About those additional groups of a node that have no routes in its first group. */
-  static List<String> ofUnrouted(StoreReader first, Collection<String> further) {
-    Set<String> own = new TreeSet<>(further);
+  static List<String> ofUnrouted(StoreReader first, Collection<String> additional) {
+    Set<String> own = new TreeSet<>(additional);
     Sharding.groupsWithKeys(first).forEach(own::remove);
     return own.isEmpty()
         ? List.of()

@@ -37,15 +37,15 @@ final class StoppedStore implements KeySpace {
 
   private final @Nullable DirectoryLock replica;
   private final CheckpointableStore store;
-  private final List<String> further;
+  private final List<String> additional;
   private final Consumer<String> warnings;
 
   private StoppedStore(
       @Nullable DirectoryLock replica,
       CheckpointableStore store,
-      List<String> further,
+      List<String> additional,
       Consumer<String> warnings) {
-    this.further = further;
+    this.additional = additional;
     this.warnings = warnings;
     this.replica = replica;
     this.store = store;
@@ -68,10 +68,10 @@ final class StoppedStore implements KeySpace {
       }
       lock = isReplica ? DirectoryLock.takeExisting(dir) : null;
       Path store = isReplica ? dir.resolve("store") : dir;
-      List<String> further = GroupFolder.all(dir).stream().map(GroupFolder::name).toList();
+      List<String> additional = GroupFolder.all(dir).stream().map(GroupFolder::name).toList();
       StoppedStore opened =
           new StoppedStore(
-              lock, RocksMvccStore.open(store, StoreOptions.defaults()), further, warnings);
+              lock, RocksMvccStore.open(store, StoreOptions.defaults()), additional, warnings);
       if (isReplica) {
         UnappliedLog.warning(dir, opened.store.appliedPosition()).ifPresent(warnings);
       }
@@ -152,7 +152,7 @@ final class StoppedStore implements KeySpace {
 
   @Override
   public List<String> omissions(KeyRange range) {
-    return Omissions.ofUnrouted(store, further);
+    return Omissions.ofUnrouted(store, additional);
   }
 
   @Override

@@ -61,7 +61,7 @@ public final class DemoCommand implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "1",
       description = {
-        "Spread the keys over so many Raft groups, up to 16. Half way through a replica is killed,"
+        "Shard the store over this many Raft groups, up to 16. Half way through a replica is killed,"
             + " and the keys of one group move to another. Default: 1."
       })
   private int groups = 1;

@@ -47,12 +47,12 @@ record BackupComparison(PrintWriter out, Path dir, @Nullable String group, Recov
       } else {
         isNewer = tell(null, isOfAll ? RestorePoint.ofFirst(folder) : folder, recovery.last());
         if (isOfAll) {
-          for (Map.Entry<String, LogPosition> further : recovery.groups().entrySet()) {
+          for (Map.Entry<String, LogPosition> additional : recovery.groups().entrySet()) {
             isNewer |=
                 tell(
-                    further.getKey(),
-                    RestorePoint.of(folder, further.getKey()),
-                    further.getValue());
+                    additional.getKey(),
+                    RestorePoint.of(folder, additional.getKey()),
+                    additional.getValue());
           }
         }
       }
@@ -73,14 +73,16 @@ record BackupComparison(PrintWriter out, Path dir, @Nullable String group, Recov
     }
   }
 
-  private boolean tell(@Nullable String further, Path folder, LogPosition last) throws IOException {
+  private boolean tell(@Nullable String additional, Path folder, LogPosition last)
+      throws IOException {
     Optional<NewestKept> found = NewestKept.in(folder);
     if (found.isEmpty()) {
       return false;
     }
     NewestKept kept = found.get();
     UUID history =
-        ReplicaIdentity.read(further == null ? dir : GroupFolder.of(dir, further).path()).history();
+        ReplicaIdentity.read(additional == null ? dir : GroupFolder.of(dir, additional).path())
+            .history();
     boolean isOther = history != null && kept.history() != null && !history.equals(kept.history());
     boolean isNewer = !isOther && kept.last().position().isAfter(last);
     out.printf(

@@ -236,8 +236,8 @@ final class TableUndo {
   private static InvalidInputException needsOverwrite(Description table, String reason) {
     return new InvalidInputException(
         table
-            + " cannot be reverted while keeping later writes: "
+            + " cannot be reverted without losing later writes: "
             + reason
-            + ". Use --overwrite to reset it completely, which discards all later writes");
+            + ". Use --overwrite to revert it anyway, and discard all later writes");
   }
 }

@@ -29,13 +29,13 @@ public final class KvorumIdle implements TargetFactory {
 
   private static final class Replica extends KvorumReplica {
 
-    private final List<KvGroup> further = new ArrayList<>();
+    private final List<KvGroup> additional = new ArrayList<>();
 
     Replica(Path folder, Place place) {
       super(folder, place, SyncMode.SYNC);
       int count = Integer.getInteger(GROUPS, 1);
       for (int i = 1; i < count; i++) {
-        further.add(node().groups().add("g" + i, members(place)));
+        additional.add(node().groups().add("g" + i, members(place)));
       }
     }
 
@@ -50,7 +50,7 @@ public final class KvorumIdle implements TargetFactory {
      */
     @Override
     public void beforeRound() {
-      for (KvGroup group : further) {
+      for (KvGroup group : additional) {
         group.kv().withTimeout(PATIENCE).put(KeySpace.key(0), new byte[KeySpace.VALUE_BYTES]);
       }
     }

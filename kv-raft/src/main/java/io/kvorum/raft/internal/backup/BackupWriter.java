@@ -52,24 +52,24 @@ final class BackupWriter implements CheckpointExport.Note {
     BackupStorage storage = BackupStorage.of(folder);
     storage.create(folder);
     try (BackupStorage.Lock lock = storage.lock(folder)) {
-      BackupManifest note =
+      BackupManifest manifest =
           BackupManifest.read(
               storage instanceof ObjectStorage bucket ? upload(bucket) : copy(folder, this));
-      if (!note.lostKeys().isEmpty()) {
-        LOG.warn("the backup {} {}", note.path(), BackupBlobs.lacking(note.lostKeys()));
+      if (!manifest.lostKeys().isEmpty()) {
+        LOG.warn("the backup {} {}", manifest.path(), BackupBlobs.lacking(manifest.lostKeys()));
       }
-      return note.backup();
+      return manifest.backup();
     } catch (IOException | KvException e) {
       checkpoint.checkHeld();
       throw e;
     }
   }
 
-  private Path copy(Path to, CheckpointExport.Note note) throws IOException {
+  private Path copy(Path to, CheckpointExport.Note manifest) throws IOException {
     BackupStorage.of(to).deleteUnfinished(to);
     try (Stage stage = Stage.ofFiles("copying", CheckpointExport.listed(checkpoint))) {
       return CheckpointExport.copy(
-          checkpoint, to, BackupManifest.FILE, note, cancel, stage::advance);
+          checkpoint, to, BackupManifest.FILE, manifest, cancel, stage::advance);
     }
   }
 
@@ -99,12 +99,12 @@ final class BackupWriter implements CheckpointExport.Note {
       }
       BucketBackup files = new BucketBackup(bucket, local, backup, cancel);
       files.share(exists);
-      byte[] note = addBlobs(records, history, backup);
+      byte[] manifest = addBlobs(records, history, backup);
       files.upload();
-      bucket.replace(backup.resolve(BackupManifest.FILE), note);
+      bucket.replace(backup.resolve(BackupManifest.FILE), manifest);
       bucket.replace(
           CheckpointExport.manifest(backup),
-          CheckpointExport.manifestWith(local, BackupManifest.FILE, note));
+          CheckpointExport.manifestWith(local, BackupManifest.FILE, manifest));
       bucket.publish(backup);
       if (exists) {
         BackupManifest.read(backup).verify(); // it may have kept or shared a damaged file
@@ -169,20 +169,22 @@ final class BackupWriter implements CheckpointExport.Note {
 
   @Override
   public boolean keeps(Path existing) throws IOException {
-    return sound(existing).filter(note -> note.lostBlobs().size() <= lost.size()).isPresent();
+    return sound(existing)
+        .filter(manifest -> manifest.lostBlobs().size() <= lost.size())
+        .isPresent();
   }
 
   private Optional<BackupManifest> sound(Path existing) throws IOException {
     try {
-      BackupManifest note = BackupManifest.read(existing);
-      if (note.timestamp() != timestamp) {
+      BackupManifest manifest = BackupManifest.read(existing);
+      if (manifest.timestamp() != timestamp) {
         throw new IOException(
             "cannot write the backup: "
                 + existing
                 + " already exists and is a backup of another group; choose another folder");
       }
-      note.verify();
-      return Optional.of(note);
+      manifest.verify();
+      return Optional.of(manifest);
     } catch (StoreCorruptException e) {
       LOG.warn("replacing a damaged backup with a new one: {}", e.getMessage());
       return Optional.empty();

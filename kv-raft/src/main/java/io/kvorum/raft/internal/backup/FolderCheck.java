@@ -161,32 +161,33 @@ final class FolderCheck {
   }
 
   private List<Span> allGroups(Path folder) throws IOException {
-    RestorePoints moments = new RestorePoints(folder);
-    moments.damage().forEach(damage -> problem(folder, damage));
-    if (moments.all().isEmpty()) {
-      problem(folder, RestorePoints.file(folder) + " names no moment of all groups");
+    RestorePoints restorePoints = new RestorePoints(folder);
+    restorePoints.damage().forEach(damage -> problem(folder, damage));
+    if (restorePoints.all().isEmpty()) {
+      problem(folder, RestorePoints.file(folder) + " lists no restore point");
     }
-    if (!moments.omitted().isEmpty()) {
-      warnings.add(folder + " does not hold the groups without routes: " + moments.omitted());
+    if (!restorePoints.omitted().isEmpty()) {
+      warnings.add(folder + " does not hold the groups without routes: " + restorePoints.omitted());
     }
     Map<Path, List<Span>> groups = new HashMap<>();
     List<Span> spans = new ArrayList<>();
     long joinsUpTo = -1;
-    for (int i = 0; i < moments.all().size(); i++) {
-      RestorePoint moment = moments.all().get(i);
+    for (int i = 0; i < restorePoints.all().size(); i++) {
+      RestorePoint point = restorePoints.all().get(i);
       boolean restores = true;
-      for (Map.Entry<Path, Long> group : moment.timestamps(folder).entrySet()) {
+      for (Map.Entry<Path, Long> group : point.timestamps(folder).entrySet()) {
         List<Span> own = groups.get(group.getKey());
         if (own == null) {
           own = group(group.getKey());
           groups.put(group.getKey(), own);
         }
-        restores &= covers(group.getKey(), own, group.getValue(), i == moments.all().size() - 1);
+        restores &=
+            covers(group.getKey(), own, group.getValue(), i == restorePoints.all().size() - 1);
       }
       if (restores) {
-        add(spans, moment.ts(), moment.ts(), moment.ts() <= joinsUpTo);
+        add(spans, point.ts(), point.ts(), point.ts() <= joinsUpTo);
       }
-      joinsUpTo = restores ? LogTime.after(moment.ts(), NEAR_MILLIS) : -1;
+      joinsUpTo = restores ? LogTime.after(point.ts(), NEAR_MILLIS) : -1;
     }
     return spans;
   }
@@ -199,7 +200,7 @@ final class FolderCheck {
     }
     boolean isGivenUp = !isNewest && spans.stream().allMatch(span -> ts < span.first());
     if (!isGivenUp && !results.containsKey(group)) {
-      problem(group, "the moment of all groups at " + CommitTimes.describe(ts) + " is missing");
+      problem(group, "the restore point at " + CommitTimes.describe(ts) + " is missing");
     }
     return false;
   }

@@ -287,7 +287,7 @@ final class FolderOwner {
             .orElse(state.timestamp());
     LogPosition position = root.map(Lineage.History::begin).orElse(state.position());
     Optional<BackupManifest> base =
-        plan.base(ts, any -> {}).filter(note -> note.history().isNone());
+        plan.base(ts, any -> {}).filter(manifest -> manifest.history().isNone());
     if (base.isEmpty()) {
       return isAllUnnamed && plan.backups().isEmpty();
     }

@@ -66,7 +66,7 @@ public final class GroupsArchiver extends GroupsBackup {
      *
      * @throws KvException if there is none now
      */
-    RestorePoint moment(Deadline deadline);
+    RestorePoint restorePoint(Deadline deadline);
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
@@ -148,9 +148,9 @@ public final class GroupsArchiver extends GroupsBackup {
     GroupsArchiver backup =
         new GroupsArchiver(node, groups, folder, Duration.ofDays(1), one -> {}, scheduler);
     try {
-      Instant moment = backup.follow();
+      Instant reached = backup.follow();
       backup.awaitBackups();
-      return moment;
+      return reached;
     } catch (IOException e) {
       throw backup.failed(e);
     } finally {
@@ -311,15 +311,15 @@ public final class GroupsArchiver extends GroupsBackup {
       throws IOException {
     for (int tries = 0; tries < MOMENT_TRIES; tries++) {
       Instant now = scheduler.now();
-      RestorePoint moment = groups.moment(deadline.get());
-      if (!kept.containsKey("") || !kept.keySet().containsAll(moment.groups())) {
+      RestorePoint point = groups.restorePoint(deadline.get());
+      if (!kept.containsKey("") || !kept.keySet().containsAll(point.groups())) {
         return Optional.empty();
-      } else if (awaitKept("", moment.firstTs(), deadline.get(), cancel)
-          && moment.groups().stream()
-              .allMatch(name -> awaitKept(name, moment.ts(), deadline.get(), cancel))) {
-        note(moment);
+      } else if (awaitKept("", point.firstTs(), deadline.get(), cancel)
+          && point.groups().stream()
+              .allMatch(name -> awaitKept(name, point.ts(), deadline.get(), cancel))) {
+        note(point);
         sources.values().forEach(source -> source.restores(now));
-        return Optional.of(CommitTimes.time(moment.ts()));
+        return Optional.of(CommitTimes.time(point.ts()));
       }
     }
     throw new UnavailableException(
@@ -334,22 +334,22 @@ public final class GroupsArchiver extends GroupsBackup {
     return Objects.requireNonNull(kept.get(name)).reachesBackTo(ts);
   }
 
-  private void note(RestorePoint moment) throws IOException {
-    findOmitted(moment);
+  private void note(RestorePoint point) throws IOException {
+    findOmitted(point);
     progress.step();
     try {
       boolean mayPage =
           groups.first() instanceof Backups own
               && own.source().featureLevel() >= RestorePoints.PAGES_LEVEL;
-      RestorePoints.add(folder, moment, omitted, mayPage, scheduler);
+      RestorePoints.add(folder, point, omitted, mayPage, scheduler);
     } finally {
       progress.pause();
     }
   }
 
-  private void findOmitted(RestorePoint moment) {
+  private void findOmitted(RestorePoint point) {
     SortedSet<String> found = new TreeSet<>(groups.hosted());
-    found.removeAll(moment.groups());
+    found.removeAll(point.groups());
     if (!omitted.containsAll(found)) {
       LOG.warn(
           "{}: groups {} are not being backed up to {}, because they are not part of the"

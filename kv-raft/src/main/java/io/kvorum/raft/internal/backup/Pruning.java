@@ -95,14 +95,15 @@ final class Pruning {
    */
   private static List<Path> ofAllGroups(Path folder, int keep, long since, Ticker ticker)
       throws IOException {
-    RestorePoints moments = new RestorePoints(folder);
-    RestorePoint unused = moments.newest(MvccStore.LATEST); // refuses a folder whose end is lost
+    RestorePoints restorePoints = new RestorePoints(folder);
+    RestorePoint unused =
+        restorePoints.newest(MvccStore.LATEST); // refuses a folder whose end is lost
     Map<Path, Long> needed = new HashMap<>();
-    for (RestorePoint moment : moments.all()) {
-      if (moment.ts() <= since) {
+    for (RestorePoint point : restorePoints.all()) {
+      if (point.ts() <= since) {
         needed.clear();
       }
-      moment.timestamps(folder).forEach((group, ts) -> needed.merge(group, ts, Math::min));
+      point.timestamps(folder).forEach((group, ts) -> needed.merge(group, ts, Math::min));
     }
     List<Path> deleted = new ArrayList<>();
     Map<Path, Long> oldest = new HashMap<>();
@@ -116,23 +117,23 @@ final class Pruning {
     }
     RestorePlan first = new RestorePlan(RestorePoint.ofFirst(folder));
     if (RestorePoints.hasEarlierBackups(folder)
-        && moments.all().get(0).ts() <= since
+        && restorePoints.all().get(0).ts() <= since
         && endsBy(new RestorePlan(folder), since)
         && first.backups().size() >= keep
-        && areSound(folder, moments.newest(since))) {
+        && areSound(folder, restorePoints.newest(since))) {
       deleted.addAll(deleteEarlier(folder, ticker));
     }
     RestorePoints.retain(
         folder,
-        moment ->
-            moment.timestamps(folder).entrySet().stream()
+        point ->
+            point.timestamps(folder).entrySet().stream()
                 .allMatch(group -> group.getValue() >= oldest.getOrDefault(group.getKey(), 0L)),
         ticker);
     return deleted;
   }
 
-  private static boolean areSound(Path folder, RestorePoint moment) throws IOException {
-    for (Map.Entry<Path, Long> group : moment.timestamps(folder).entrySet()) {
+  private static boolean areSound(Path folder, RestorePoint point) throws IOException {
+    for (Map.Entry<Path, Long> group : point.timestamps(folder).entrySet()) {
       if (new RestorePlan(group.getKey())
           .base(group.getValue(), BackupManifest::verify)
           .isEmpty()) {

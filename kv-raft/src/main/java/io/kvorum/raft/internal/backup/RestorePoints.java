@@ -93,7 +93,7 @@ final class RestorePoints {
     }
     for (Newest newest : noted) {
       omitted = newest.omitted();
-      if (all.stream().allMatch(moment -> moment.ts() < newest.ts())) {
+      if (all.stream().allMatch(point -> point.ts() < newest.ts())) {
         damage.putIfAbsent(
             all.size(),
             file
@@ -121,7 +121,7 @@ final class RestorePoints {
     for (int i = text.startsWith(HEAD) ? 1 : 0; i < lines.size(); i++) {
       Matcher line = LINE.matcher(lines.get(i));
       if (line.matches() && line.group(5).equals(NoteFile.checksum(line.group(1)))) {
-        RestorePoint moment =
+        RestorePoint point =
             new RestorePoint(
                 Long.parseLong(line.group(2)),
                 Long.parseLong(line.group(3)),
@@ -129,12 +129,12 @@ final class RestorePoints {
                     line.group(4).equals(NO_GROUPS)
                         ? List.of()
                         : List.of(line.group(4).split(","))));
-        if (seen.add(moment)) {
+        if (seen.add(point)) {
           if (mustRepeat) {
             damage.putIfAbsent(
                 all.size(), "the restore points before those in " + file + " are lost");
           }
-          all.add(moment);
+          all.add(point);
         }
         mustRepeat = false;
       } else {
@@ -250,40 +250,40 @@ final class RestorePoints {
    * @param mayPage whether the store has reached {@link #PAGES_LEVEL}
    */
   static void add(
-      Path folder, RestorePoint moment, SortedSet<String> omitted, boolean mayPage, Ticker ticker)
+      Path folder, RestorePoint point, SortedSet<String> omitted, boolean mayPage, Ticker ticker)
       throws IOException {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
       refuseLaterFormat(folder);
       if (BackupStorage.isBucket(folder)) {
-        addInBucket(folder, moment, mayPage);
+        addInBucket(folder, point, mayPage);
       } else {
-        append(folder, moment);
+        append(folder, point);
       }
-      note(folder).write(List.of(moment.ts() + " " + String.join(",", omitted)));
+      note(folder).write(List.of(point.ts() + " " + String.join(",", omitted)));
     }
   }
 
-  private static void append(Path folder, RestorePoint moment) throws IOException {
+  private static void append(Path folder, RestorePoint point) throws IOException {
     long end = wholeBytes(file(folder));
     try (FileAppender file = DiskStorage.append(file(folder), end)) {
-      file.add(ByteBuffer.wrap(((end == 0 ? HEAD : "") + line(moment)).getBytes(US_ASCII)));
+      file.add(ByteBuffer.wrap(((end == 0 ? HEAD : "") + line(point)).getBytes(US_ASCII)));
       file.sync();
     }
     BackupStorage.of(folder).sync(folder);
   }
 
   /* An object is replaced as a whole, so its older lines move to a page. */
-  private static void addInBucket(Path folder, RestorePoint moment, boolean mayPage)
+  private static void addInBucket(Path folder, RestorePoint point, boolean mayPage)
       throws IOException {
     BackupStorage storage = BackupStorage.of(folder);
     String found = NoteFile.text(file(folder)).orElse("");
     String text = found.contains("\n") ? found.substring(0, found.lastIndexOf('\n') + 1) : HEAD;
     if (mayPage && text.lines().count() > PAGE_LINES) {
-      Path page = pages(folder).resolve(String.format(Locale.ROOT, "%019d", moment.ts()));
+      Path page = pages(folder).resolve(String.format(Locale.ROOT, "%019d", point.ts()));
       storage.replace(page, text.getBytes(ISO_8859_1));
       text = HEAD + text.substring(text.lastIndexOf('\n', text.length() - 2) + 1);
     }
-    storage.replace(file(folder), (text + line(moment)).getBytes(ISO_8859_1));
+    storage.replace(file(folder), (text + line(point)).getBytes(ISO_8859_1));
   }
 
   private static void refuseLaterFormat(Path folder) throws IOException {
@@ -318,29 +318,32 @@ final class RestorePoints {
    */
   static void retain(Path folder, Predicate<RestorePoint> stays, Ticker ticker) throws IOException {
     try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
-      RestorePoints moments = new RestorePoints(folder);
-      long given = moments.all.stream().takeWhile(stays.negate()).count();
-      for (Map.Entry<Path, Integer> page : moments.pages.entrySet()) {
+      RestorePoints restorePoints = new RestorePoints(folder);
+      long given = restorePoints.all.stream().takeWhile(stays.negate()).count();
+      for (Map.Entry<Path, Integer> page : restorePoints.pages.entrySet()) {
         if (page.getValue() > given) {
           return;
         }
         BackupStorage.of(folder).deleteFiles(List.of(page.getKey()));
       }
       String lines =
-          moments.all.stream().filter(stays).map(RestorePoints::line).collect(Collectors.joining());
+          restorePoints.all.stream()
+              .filter(stays)
+              .map(RestorePoints::line)
+              .collect(Collectors.joining());
       BackupStorage.of(folder).replace(file(folder), (HEAD + lines).getBytes(US_ASCII));
     }
   }
 
-  private static String line(RestorePoint moment) {
+  private static String line(RestorePoint point) {
     String content =
-        CommitTimes.time(moment.ts())
+        CommitTimes.time(point.ts())
             + " "
-            + moment.ts()
+            + point.ts()
             + " "
-            + moment.firstTs()
+            + point.firstTs()
             + " "
-            + (moment.groups().isEmpty() ? NO_GROUPS : String.join(",", moment.groups()))
+            + (point.groups().isEmpty() ? NO_GROUPS : String.join(",", point.groups()))
             + " ";
     return content + NoteFile.checksum(content) + "\n";
   }

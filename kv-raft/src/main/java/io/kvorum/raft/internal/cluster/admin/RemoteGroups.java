@@ -67,7 +67,7 @@ final class RemoteGroups implements GroupsArchiver.Groups {
   }
 
   @Override
-  public RestorePoint moment(Deadline deadline) {
+  public RestorePoint restorePoint(Deadline deadline) {
     ResultProto response = node.ask(CallProto.newBuilder().setMoment(true));
     hosted = response.getFactsMap().keySet();
     return new RestorePoint(response.getTimestamp(), response.getOldest(), routed(response));

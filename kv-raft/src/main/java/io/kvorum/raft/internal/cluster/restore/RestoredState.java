@@ -53,7 +53,7 @@ public final class RestoredState implements AutoCloseable {
   private final Path scratch;
   private final Function<Path, CheckpointableStore> opener;
   private final Scheduler scheduler;
-  private final BlobStore parts;
+  private final BlobStore blobStore;
   private final NodeBlobs blobs;
   private final Map<String, CheckpointableStore> stores = new LinkedHashMap<>();
 
@@ -73,11 +73,15 @@ public final class RestoredState implements AutoCloseable {
     this.source = source;
     this.scratch = scratch;
     this.opener = opener;
-    this.parts = BlobStore.open(scratch.resolve("parts"));
+    this.blobStore = BlobStore.open(scratch.resolve("parts"));
     this.scheduler = host.open(NAME);
     this.blobs =
         NodeBlobs.open(
-            NAME, parts, 1, new DiskReserve(NAME, 0, () -> Long.MAX_VALUE, scheduler), scheduler);
+            NAME,
+            blobStore,
+            1,
+            new DiskReserve(NAME, 0, () -> Long.MAX_VALUE, scheduler),
+            scheduler);
   }
 
   /**
@@ -118,8 +122,8 @@ public final class RestoredState implements AutoCloseable {
     stores.put(group, store);
     Commit unused =
         isRestorePoint
-            ? Restore.fillOneOfAll(store, parts, folder, ts, dir.resolve("restoring"))
-            : Restore.fill(store, parts, folder, ts, dir.resolve("restoring"));
+            ? Restore.fillOneOfAll(store, blobStore, folder, ts, dir.resolve("restoring"))
+            : Restore.fill(store, blobStore, folder, ts, dir.resolve("restoring"));
     return store;
   }
 

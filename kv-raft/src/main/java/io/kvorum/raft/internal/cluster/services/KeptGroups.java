@@ -86,7 +86,7 @@ public final class KeptGroups implements GroupsArchiver.Groups {
   }
 
   @Override
-  public RestorePoint moment(Deadline deadline) {
-    return sharding.moment(deadline);
+  public RestorePoint restorePoint(Deadline deadline) {
+    return sharding.restorePoint(deadline);
   }
 }

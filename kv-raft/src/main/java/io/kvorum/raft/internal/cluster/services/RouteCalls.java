@@ -43,7 +43,7 @@ final class RouteCalls {
         threads,
         call -> ResultProto.newBuilder().putAllFacts(status.get()));
     dispatcher.onCall(
-        KindCase.MOMENT, threads, call -> moment(groups.kept(), call.getMoment(), ticker));
+        KindCase.MOMENT, threads, call -> restorePoint(groups.kept(), call.getMoment(), ticker));
     dispatcher.onAuditedCall(
         KindCase.GROUP_STEP, threads, (call, origin) -> take(groups, call.getGroupStep(), origin));
     dispatcher.onAuditedCall(
@@ -126,13 +126,14 @@ final class RouteCalls {
     return result;
   }
 
-  private static ResultProto.Builder moment(KeptGroups groups, boolean isWanted, Ticker ticker) {
+  private static ResultProto.Builder restorePoint(
+      KeptGroups groups, boolean isWanted, Ticker ticker) {
     ResultProto.Builder result = ResultProto.newBuilder();
     Collection<String> routed = groups.routed();
     if (isWanted) {
-      RestorePoint moment = groups.moment(ticker.deadline(groups.timeout()));
-      result.setTimestamp(moment.ts()).setOldest(moment.firstTs());
-      routed = moment.groups();
+      RestorePoint point = groups.restorePoint(ticker.deadline(groups.timeout()));
+      result.setTimestamp(point.ts()).setOldest(point.firstTs());
+      routed = point.groups();
     }
     groups.hosted().forEach(name -> result.putFacts(name, ""));
     routed.forEach(name -> result.putFacts(name, "routes"));

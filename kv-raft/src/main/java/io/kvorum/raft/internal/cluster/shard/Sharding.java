@@ -359,7 +359,7 @@ public final class Sharding {
    *
    * @throws UnavailableException if there is none before the deadline
    */
-  public RestorePoint moment(Deadline deadline) {
+  public RestorePoint restorePoint(Deadline deadline) {
     while (true) {
       RouteTable before = catalog.requireNewest(deadline);
       long firstTs = first.readTimestamps().awaitNewest(deadline);

@@ -49,13 +49,12 @@ public final class BlobCheck {
         unused += wanted.remove(name) == null ? 1 : 0;
         byte[] content = Files.readAllBytes(file);
         if (content.length == 0 || !Blob.of(ByteBuffer.wrap(content)).sha256().equals(name)) {
-          problems.add("part " + name + " is damaged: its bytes are not those that its name says");
+          problems.add("blob " + name + " is damaged: its hash does not match its name");
         }
       }
     }
     for (String name : wanted.keySet()) {
-      problems.add(
-          "part " + name + " is missing; the replica gets it from another one when it runs");
+      problems.add("blob " + name + " is missing; a running node fetches it from another replica");
     }
     return new StoreCheck.Report(
         found, unused, problems.subList(0, Math.min(problems.size(), MAX_PROBLEMS)));

@@ -635,7 +635,8 @@ public final class EligibilityCheck implements AutoCloseable {
         return;
       }
       LOG.warn(
-          "{}: this replica will not vote until more members answer, because the data directory is new. If any members are down, start them. No answer from: {}",
+          "{}: the data directory is new, so this replica may have lost data. It will not vote"
+              + " until more members answer. Start any members that are down. No answer from: {}",
           self,
           reasons);
     }
