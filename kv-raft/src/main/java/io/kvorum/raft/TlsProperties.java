@@ -110,7 +110,12 @@ public final class TlsProperties {
       return Path.of(value);
     } catch (InvalidPathException e) {
       throw new InvalidArgumentException(
-          prefix + name + " is \"" + value + "\", which is not a valid path: " + e.getReason());
+          prefix
+              + name
+              + " is \""
+              + value
+              + "\", which is no path that this system accepts: "
+              + e.getReason());
     }
   }
 }

@@ -35,8 +35,8 @@ public final class CallCursor implements MvccCursor, FetchingCursor {
     } catch (IllegalStateException e) {
       checkServing.run();
       throw new UnavailableException(
-          "the read was aborted because the replica stopped, or a checkpoint"
-              + " replaced its data; retry the read",
+          "the replica has stopped or was replaced from a checkpoint during the read;"
+              + " read again",
           e);
     }
   }

@@ -112,7 +112,7 @@ final class RangeTasks {
       case TIDY -> tidyHere(table, group);
       case KIND_NOT_SET ->
           throw new InvalidArgumentException(
-              "this node does not support the requested sharding operation; upgrade the node");
+              "this node does not support the requested sharding operation; upgrade it");
     };
   }
 
