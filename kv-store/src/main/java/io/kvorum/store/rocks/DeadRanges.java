@@ -196,7 +196,7 @@ final class DeadRanges {
   void endsAt(byte[] from, byte @Nullable [] end) {
     byte[] to = Objects.requireNonNullElse(end, HIGH_KEY);
     Range last = known.at(from, Long.MAX_VALUE);
-    if (last != null && Arrays.equals(last.to(), to)) {
+    if (last != null && Arrays.compareUnsigned(last.to(), to) >= 0) {
       publish(without(known.ranges, from, to));
     }
   }
@@ -273,7 +273,7 @@ final class DeadRanges {
         more = walk.move(newest);
       }
     }
-    walk.end();
+    walk.endAt(more ? null : range.end());
     if (more && met == null) {
       met = KeyRange.of(walk.from, range.end());
     }
@@ -311,7 +311,7 @@ final class DeadRanges {
     while (ranges.size() > MAX_RANGES) {
       int shortest = 0;
       for (int i = 1; i < ranges.size(); i++) {
-        shortest = ranges.get(i).keys() < ranges.get(shortest).keys() ? i : shortest;
+        shortest = ranges.get(i).share() < ranges.get(shortest).share() ? i : shortest;
       }
       ranges.remove(shortest);
     }
@@ -419,8 +419,13 @@ final class DeadRanges {
 
     /** To be called when the walk ends, wherever that is. */
     void end() {
+      endAt(null);
+    }
+
+    /** As {@link #end}, after all records below the bound were taken; null: there is no bound. */
+    private void endAt(byte @Nullable [] bound) {
       if (last != null && keys >= MIN_KEYS) {
-        add(new Range(from, after(last), since, keys));
+        add(new Range(from, bound == null ? after(last) : bound, since, keys));
       }
       if (last != null) {
         from = after(last);

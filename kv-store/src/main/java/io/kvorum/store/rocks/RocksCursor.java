@@ -22,7 +22,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
   private byte @Nullable [] key;
   private byte @Nullable [] version;
 
-  /** The last dead range that the current move has skipped. */
+  /** The dead range that was skipped right before the current record. */
   private DeadRanges.@Nullable Range passed;
 
   /** Under a lease. */
@@ -56,7 +56,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
   }
 
   private boolean advance() {
-    byte[] firstDead = null;
+    byte[] runBegin = null;
     byte[] lastDead = null;
     int stepped = 0;
     passed = null;
@@ -81,24 +81,32 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
         continue;
       }
       if (found != null && DeadRanges.deadSince(found, readTs) >= 0) {
-        if (firstDead == null) {
-          firstDead = reverse || passed == null ? candidate : passed.to();
-        }
+        runBegin = runBegin == null ? beginOfRun(candidate) : runBegin;
         lastDead = candidate;
         stepped++;
       }
+      passed = null;
       more = newest.next();
     }
-    if (firstDead != null && lastDead != null && stepped >= DeadRanges.MIN_KEYS) {
-      // The runs at the head of a queue must adjoin, or their ranges would never merge.
-      byte[] from = !reverse ? firstDead : more ? DeadRanges.after(standing(key)) : lastDead;
-      view.meetsDead(KeyRange.of(from, DeadRanges.after(reverse ? firstDead : lastDead)));
+    if (runBegin != null && lastDead != null && stepped >= DeadRanges.MIN_KEYS) {
+      view.meetsDead(
+          reverse
+              ? KeyRange.of(lastDead, runBegin)
+              : KeyRange.of(runBegin, DeadRanges.after(lastDead)));
     }
     if (!more) {
       key = null;
       version = null;
     }
     return more;
+  }
+
+  /* The runs at the head of a queue must adjoin, or their ranges would never merge. */
+  private byte[] beginOfRun(byte[] firstDead) {
+    if (passed != null) {
+      return reverse ? passed.from() : passed.to();
+    }
+    return reverse ? DeadRanges.after(firstDead) : firstDead;
   }
 
   @Override

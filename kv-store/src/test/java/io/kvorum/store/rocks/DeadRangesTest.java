@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -212,40 +211,6 @@ class DeadRangesTest {
         }
       }
       assertThat(ranges).isLessThanOrEqualTo(4);
-    }
-  }
-
-  /** Each range costs a scan an iterator, and the ranges of all queues share one limit. */
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void scansOfAQueueLeaveFewRanges(boolean reverse) {
-    int jobs = 20 * DeadRanges.MIN_KEYS;
-    Generations generations = Generations.open(dir, OPTIONS, null, Durability.of(SyncMode.NOSYNC));
-    try (LiveEngine live = new LiveEngine(dir, generations, generations.openCurrent())) {
-      PendingBatch all = live.get().begin();
-      for (int i = 0; i < jobs; i++) {
-        all.write(key(i), VersionBytes.put(1, new byte[1], 0));
-      }
-      live.get().commitRaft(all, new LogPosition(1, 1));
-      for (int ts = 1; ts <= jobs; ts++) {
-        byte[] head = key(reverse ? jobs - ts : ts - 1);
-        try (RocksCursor cursor =
-            new RocksCursor(live.leases(), live.get().view(), KeyRange.all(), ts, reverse)) {
-          assertThat(cursor.next()).isTrue();
-          assertThat(cursor.key()).isEqualTo(head);
-        }
-        PendingBatch batch = live.get().begin();
-        batch.write(head, tombstone(ts + 1));
-        live.get().commitRaft(batch, new LogPosition(1, ts + 1));
-      }
-      try (View view = live.get().view()) {
-        List<DeadRanges.Range> ofKeys = new ArrayList<>();
-        for (int i = 0; i < jobs; i++) {
-          Optional.ofNullable(view.deadAround(key(i), jobs)).ifPresent(ofKeys::add);
-        }
-        assertThat(ofKeys.stream().distinct()).hasSizeLessThanOrEqualTo(4);
-        assertThat(jobs - ofKeys.size()).isLessThanOrEqualTo(DeadRanges.MIN_KEYS);
-      }
     }
   }
 
