@@ -64,6 +64,8 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
 
   @Mixin private EarlierRelease earlier = new EarlierRelease();
 
+  @Mixin private StealRetries retries = new StealRetries();
+
   @Option(
       names = "--systems",
       split = ",",
@@ -180,6 +182,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
         !(isGiven("--warmup") && isGiven("--warmup-limit")),
         "--warmup is a fixed time, so it cannot be combined with --warmup-limit");
     earlier.check(spec());
+    retries.check(spec());
     Delays delays = delays();
     try (DelayProgram program = new DelayProgram()) {
       Optional<String> unavailable = program.unavailable(delays);
@@ -256,7 +259,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     double limit = isGiven("--warmup") ? 0 : warmupLimit;
     BlockDevice device = BlockDevice.of(folder);
     List<String> notes = new ArrayList<>();
-    try (CompareRun run = new CompareRun(cases, device, notes, err())) {
+    try (CompareRun run = new CompareRun(cases, device, retries, notes, err())) {
       for (PeerSystem system : systems()) {
         try {
           run.add(system, start(system, program, folder, results), limit);

@@ -25,6 +25,7 @@ final class CompareRun implements AutoCloseable {
   private final List<String> notes;
   private final PrintWriter progress;
   private final BlockDevice device;
+  private final StealRetries retries;
   private final List<Entrant> entrants = new ArrayList<>();
 
   /** A system, and what has been measured of it. */
@@ -54,9 +55,15 @@ final class CompareRun implements AutoCloseable {
    * @param device the device that the systems write to
    * @param notes to which sentences about failures are added
    */
-  CompareRun(Cases cases, BlockDevice device, List<String> notes, PrintWriter progress) {
+  CompareRun(
+      Cases cases,
+      BlockDevice device,
+      StealRetries retries,
+      List<String> notes,
+      PrintWriter progress) {
     this.cases = cases;
     this.device = device;
+    this.retries = retries;
     this.notes = notes;
     this.progress = progress;
   }
@@ -93,8 +100,7 @@ final class CompareRun implements AutoCloseable {
       @Override
       public RoundResult round(LoadCase load, double seconds)
           throws IOException, InterruptedException {
-        entrant.system.fill(load);
-        return CompareRun.this.round(entrant, load, seconds).result();
+        return filledRound(entrant, load, seconds, false).result();
       }
 
       @Override
@@ -118,6 +124,9 @@ final class CompareRun implements AutoCloseable {
   }
 
   void measure(int count, double seconds) throws IOException, InterruptedException {
+    if (retries.count() > 0) {
+      note("rounds with CPU steal were repeated (--steal-retries " + retries.count() + ")");
+    }
     List<Entrant> order = new ArrayList<>(entrants);
     for (int round = 1; round <= count; round++) {
       for (LoadCase load : cases.all()) {
@@ -150,9 +159,18 @@ final class CompareRun implements AutoCloseable {
     return true;
   }
 
-  private RunningSystem.Measured round(Entrant entrant, LoadCase load, double seconds)
+  private RunningSystem.Measured filledRound(
+      Entrant entrant, LoadCase load, double seconds, boolean counts)
       throws IOException, InterruptedException {
+    entrant.system.fill(load);
+    boolean countsBytes = counts && load.workload().writes();
+    Long before = countsBytes ? device.settledBytes() : null;
     RunningSystem.Measured measured = entrant.system.round(load, seconds);
+    Long after = countsBytes ? device.settledBytes() : null;
+    long operations = measured.result().operations();
+    if (before != null && after != null && operations > 0) {
+      measured.costs().put(Cost.DISK, (double) (after - before) / operations);
+    }
     String error = measured.result().firstError();
     if (error != null) {
       note(entrant.name + ", " + load + ": some requests failed, such as " + error);
@@ -166,16 +184,14 @@ final class CompareRun implements AutoCloseable {
       return "";
     }
     try {
-      entrant.system.fill(load);
-      boolean counted = counts && load.workload().writes();
-      Long before = counted ? device.settledBytes() : null;
-      RunningSystem.Measured measured = round(entrant, load, seconds);
+      StealRetries.Attempt<RunningSystem.Measured> attempt =
+          () -> filledRound(entrant, load, seconds, counts);
+      RunningSystem.Measured measured =
+          counts
+              ? retries.leastStolen(attempt, RunningSystem.Measured::disturbance)
+              : attempt.run();
       RoundResult result = measured.result();
-      Long after = counted ? device.settledBytes() : null;
       if (counts) {
-        if (before != null && after != null && result.operations() > 0) {
-          measured.costs().put(Cost.DISK, (double) (after - before) / result.operations());
-        }
         entrant.rounds.computeIfAbsent(load, any -> new ArrayList<>()).add(result);
         entrant.costs.computeIfAbsent(load, any -> new ArrayList<>()).add(measured.costs());
         entrant.disturbances.add(measured.disturbance());

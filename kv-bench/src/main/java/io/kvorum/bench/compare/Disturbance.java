@@ -20,7 +20,15 @@ record Disturbance(LoadCase load, double seconds, double compileSeconds, double 
   private static final double STOLEN_SHARE = 0.05;
 
   boolean disturbed() {
-    return !WarmUp.isIdle(compileSeconds, seconds) || stealSeconds / seconds >= STOLEN_SHARE;
+    return !WarmUp.isIdle(compileSeconds, seconds) || stolen();
+  }
+
+  boolean stolen() {
+    return stolenShare() >= STOLEN_SHARE;
+  }
+
+  double stolenShare() {
+    return stealSeconds / seconds;
   }
 
   @Override

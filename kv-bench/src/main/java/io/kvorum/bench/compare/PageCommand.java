@@ -41,6 +41,8 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
 
   @Mixin private EarlierRelease earlier = new EarlierRelease();
 
+  @Mixin private StealRetries retries = new StealRetries();
+
   @Option(
       names = "--parts",
       split = ",",
@@ -115,6 +117,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     check("--seconds", seconds, 1, MAX_SECONDS);
     check("--warmup-limit", warmupLimit, 1, MAX_SECONDS);
     earlier.check(spec());
+    retries.check(spec());
     String tree = System.getProperty(PeerClassPath.ROOT_PROPERTY);
     if (tree == null) {
       throw new BenchmarkFailedException(
@@ -203,7 +206,11 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
   /** The options of the part's command. */
   List<String> options(PagePart part, Path folder) {
     List<String> lengths =
-        List.of("--rounds=" + rounds, "--seconds=" + seconds, "--warmup-limit=" + warmupLimit);
+        List.of(
+            "--rounds=" + rounds,
+            "--seconds=" + seconds,
+            "--warmup-limit=" + warmupLimit,
+            "--steal-retries=" + retries.count());
     List<String> options = new ArrayList<>(part.options(trial, lengths));
     options.addAll(List.of("--out=" + folder, "--dir=" + (dir == null ? folder : dir)));
     if (part == PagePart.LOOPBACK || PagePart.TPCC.contains(part)) {

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Workload;
 import java.util.List;
+import java.util.ListIterator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
 
 final class DisturbanceTest {
 
@@ -23,6 +25,24 @@ final class DisturbanceTest {
   void aRoundOfTwentySecondsSaysWhetherItWasDisturbed(double compile, double steal, String text) {
     assertThat(new Disturbance(LoadCase.closed(Workload.PUT, 1), 20, compile, steal))
         .hasToString(text);
+  }
+
+  /** The compilers disturb each of these attempts, which is no reason to repeat it. */
+  @ParameterizedTest
+  @CsvSource({"0, 4, 1", "2, 2, 3", "9, 0.9, 4"})
+  void aStolenRoundIsRepeatedUpToALimit(int limit, double keptSteal, int attempts)
+      throws Exception {
+    ListIterator<Double> steal = List.of(4.0, 2.0, 3.0, 0.9, 0.0).listIterator();
+    StealRetries retries =
+        CommandLine.populateCommand(new StealRetries(), "--steal-retries=" + limit);
+
+    Disturbance kept =
+        retries.leastStolen(
+            () -> new Disturbance(LoadCase.closed(Workload.PUT, 1), 20, 5, steal.next()),
+            round -> round);
+
+    assertThat(kept.stealSeconds()).isEqualTo(keptSteal);
+    assertThat(steal.nextIndex()).isEqualTo(attempts);
   }
 
   @Test

@@ -243,7 +243,9 @@ final class PageTest {
 
   @Test
   void theLengthsReachTheComparisonsAndAnEarlierReleaseOnlyOne() {
-    String[] given = {"--rounds=2", "--seconds=12", "--warmup-limit=150", "--earlier=jars"};
+    String[] given = {
+      "--rounds=2", "--seconds=12", "--warmup-limit=150", "--steal-retries=3", "--earlier=jars"
+    };
 
     assertThat(options(PagePart.LOOPBACK, given)).contains(given);
     assertThat(options(PagePart.STANDARD, given))
