@@ -182,7 +182,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
         !(isGiven("--warmup") && isGiven("--warmup-limit")),
         "--warmup is a fixed time, so it cannot be combined with --warmup-limit");
     earlier.check(spec());
-    retries.check(spec());
+    check("--steal-retries", retries.count(), 0, StealRetries.MAX);
     Delays delays = delays();
     try (DelayProgram program = new DelayProgram()) {
       Optional<String> unavailable = program.unavailable(delays);

@@ -117,7 +117,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     check("--seconds", seconds, 1, MAX_SECONDS);
     check("--warmup-limit", warmupLimit, 1, MAX_SECONDS);
     earlier.check(spec());
-    retries.check(spec());
+    check("--steal-retries", retries.count(), 0, StealRetries.MAX);
     String tree = System.getProperty(PeerClassPath.ROOT_PROPERTY);
     if (tree == null) {
       throw new BenchmarkFailedException(

@@ -3,14 +3,12 @@ package io.kvorum.bench.compare;
 
 import java.io.IOException;
 import java.util.function.Function;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 /** The option that repeats a round from which the host has stolen processor time. */
 final class StealRetries {
 
-  private static final int MAX = 100;
+  static final int MAX = 100;
 
   @Option(
       names = "--steal-retries",
@@ -23,14 +21,6 @@ final class StealRetries {
   /** Measures one round. */
   interface Attempt<T> {
     T run() throws IOException, InterruptedException;
-  }
-
-  void check(CommandSpec command) {
-    if (retries < 0 || retries > MAX) {
-      throw new ParameterException(
-          command.commandLine(),
-          "--steal-retries is " + retries + "; it must be between 0 and " + MAX);
-    }
   }
 
   int count() {
