@@ -133,6 +133,7 @@ class ShardedHistoryTest {
 
   /** Two of the groups live on one node each, and the others read and write them there. */
   @Test
+  @Tag("long")
   void alsoWhereGroupsLiveOnOtherNodes() throws Exception {
     homes = Map.of("m", 1, "t", 2);
     clocksApart = 400;

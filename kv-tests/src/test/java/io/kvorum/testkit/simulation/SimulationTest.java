@@ -42,11 +42,8 @@ final class SimulationTest {
 
   @Test
   @Tag("gate")
-  void seedsPassReachEachRareSituationAndGiveTheSameHashInAnotherJvm() {
-    Run all =
-        SimulationJvm.of(Scenario.class)
-            .untilRareSituations(SEEDS_FOR_RARE_SITUATIONS)
-            .run(first, SEEDS);
+  void seedsPassAndGiveTheSameHashInAnotherJvm() {
+    Run all = SimulationJvm.of(Scenario.class).run(first, SEEDS);
     assertThat(all.hasPassed()).as(all.output()).isTrue();
 
     long later = first + SEEDS - REPEATED;
@@ -59,9 +56,13 @@ final class SimulationTest {
 
   @ParameterizedTest
   @MethodSource("offsets")
-  void furtherSeedsPass(int offset) {
+  void furtherSeedsPassAndTheFirstRunReachesEachRareSituation(int offset) {
     int count = Math.min(SEEDS_OF_A_JVM, FURTHER_SEEDS - offset);
-    Run run = SimulationJvm.of(Scenario.class).run(first + SEEDS + offset, count);
+    SimulationJvm jvm = SimulationJvm.of(Scenario.class);
+    if (offset == 0) {
+      jvm = jvm.untilRareSituations(SEEDS_FOR_RARE_SITUATIONS);
+    }
+    Run run = jvm.run(first + SEEDS + offset, count);
     assertThat(run.hasPassed()).as(run.output()).isTrue();
   }
 
