@@ -22,16 +22,20 @@ class WriteBarrierTest {
   @TempDir Path dir;
 
   @Test
-  void aCallerGivesUpWhileItsPauseWaitsForItsTurn() throws InterruptedException {
+  void aCallerGivesUpWhileItsPauseWaitsForItsTurn() {
     try (KvNode node = KvNode.builder().dataDir(dir).start()) {
       node.kv().put(bytes("k"), bytes("before"));
       BarrierCalls calls = new LocalGroup(node.groups().first()).pauses();
 
       // Its owner is silent, so this pause ends by itself. The writes then get as much time.
-      calls.pause(Duration.ofMillis(BarrierCalls.MAX_SILENCE_MILLIS)).join();
+      Duration silence = Duration.ofMillis(BarrierCalls.MAX_SILENCE_MILLIS);
+      calls.pause(silence).join();
       node.kv().put(bytes("k"), bytes("between"));
       assertThatThrownBy(() -> calls.pause().join()).hasMessageContaining("Timeout");
-      Thread.sleep(4_000); // until the second pause has had its turn, and has ended
+      // The next pause shares its turn with the abandoned one. The last begins after both have
+      // ended.
+      calls.pause(silence).thenCompose(calls::resume).join();
+      calls.pause(silence).thenCompose(calls::resume).join();
 
       node.kv().put(bytes("k"), bytes("after"));
       assertThat(node.kv().get(bytes("k"))).isEqualTo(bytes("after"));
