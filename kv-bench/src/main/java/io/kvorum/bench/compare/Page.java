@@ -204,11 +204,21 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
   }
 
   static String notes(CompareReport report) {
-    return report.notes().isEmpty() ? "" : "Notes of the run:\n\n" + list(report.notes().stream());
+    return report.notes().isEmpty() ? "" : "Notes of the run:\n\n" + list(report.notes());
   }
 
-  private static String list(Stream<String> items) {
-    return items.map(item -> "- " + item.replace('\n', ' ')).collect(joining("\n"));
+  /** Notes that differ only in their first word, the name of a system, become one item. */
+  static String list(List<String> notes) {
+    Map<String, List<String>> systems = new LinkedHashMap<>();
+    for (String note : notes) {
+      int end = Math.max(0, note.indexOf(' '));
+      systems
+          .computeIfAbsent(note.substring(end), text -> new ArrayList<>())
+          .add(note.substring(0, end));
+    }
+    return systems.entrySet().stream()
+        .map(item -> "- " + String.join(", ", item.getValue()) + item.getKey().replace('\n', ' '))
+        .collect(joining("\n"));
   }
 
   private String plot(String name, ToDoubleFunction<Latency> percentile) {

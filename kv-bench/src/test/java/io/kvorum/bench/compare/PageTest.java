@@ -209,6 +209,12 @@ final class PageTest {
   }
 
   @Test
+  void theSameNoteOnSeveralSystemsIsListedOnce() {
+    assertThat(Page.list(List.of("kvorum had delays", "etcd is\nskipped", "rheakv had delays")))
+        .isEqualTo("- kvorum, rheakv had delays\n- etcd is skipped");
+  }
+
+  @Test
   void aPartThatDidNotEndIsRefused() throws IOException {
     Files.delete(results.resolve("loopback").resolve(Page.COMMIT_FILE));
 
@@ -280,6 +286,16 @@ final class PageTest {
     assertThatThrownBy(command::call)
         .isInstanceOf(CommandLine.ParameterException.class)
         .hasMessageContaining("--all cannot be combined");
+  }
+
+  @Test
+  void aNegativeNumberOfRetriesIsRefused() {
+    PageCommand command = new PageCommand();
+    new CommandLine(command).parseArgs("--steal-retries=-1");
+
+    assertThatThrownBy(command::call)
+        .isInstanceOf(CommandLine.ParameterException.class)
+        .hasMessageContaining("--steal-retries is -1");
   }
 
   @Test
