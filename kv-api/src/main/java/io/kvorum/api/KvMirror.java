@@ -354,7 +354,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
     Preconditions.notNull(other, "other");
     if (!other.format().range().equals(map.format().range())) {
       throw new InvalidArgumentException(
-          "cannot move the mirror: the other map has a different prefix than the mirrored map");
+          "cannot switch the mirror to a map with a different prefix; pass a map with the"
+              + " same prefix");
     }
     synchronized (this) {
       if (isClosed) {

@@ -577,7 +577,8 @@ final class NodeBuilder
         seeds.stream().map(seed -> Member.of("seed", seed).port()).distinct().toList();
     if (ports.size() > 1) {
       throw new InvalidArgumentException(
-          "cannot choose a port for this replica: the seeds have the ports "
+          "cannot choose a port to listen on, because it is ambiguous: the seeds have the"
+              + " ports "
               + ports
               + ". The replica needs an address of its own: set"
               + " address(\"host:port\") to one of the seeds. If replicas share a host, also"

@@ -184,7 +184,7 @@ final class RecurringJobs {
       }
       next = next(schedule, now - due > CATCH_UP_MILLIS ? now : due);
     } catch (RuntimeException e) { // for example a time zone that only a newer JDK knows
-      throw new SchemaException(queue.name, "cannot evaluate the recurring job " + name + ": " + e);
+      throw new SchemaException(queue.name, "cannot schedule the recurring job " + name + ": " + e);
     }
     var content =
         new QueueStore.Content(

@@ -35,8 +35,8 @@ public final class KvorumJars {
 
   /** A constant, which the compiler copies into the caller. */
   public static final String OLD_API =
-      "Kvorum's jars must have one version, but kv-api is older than others. Below, VERSION is the"
-          + " newest one that your build names.\n"
+      "Kvorum's jars must have one version, but kv-api is older than the others. Below,"
+          + " replace VERSION with the newest Kvorum version in your build.\n"
           + FIX;
 
   private static final List<String> ARTIFACTS =

@@ -359,7 +359,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       return Files.createDirectories(path).toRealPath();
     } catch (IOException e) {
       throw new ParameterException(
-          spec().commandLine(), "--out " + path + " is no folder that can be used: " + e);
+          spec().commandLine(), "--out " + path + " cannot be used as a folder: " + e);
     }
   }
 

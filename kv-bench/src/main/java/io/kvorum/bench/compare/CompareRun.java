@@ -240,7 +240,7 @@ final class CompareRun implements AutoCloseable {
     try {
       return entrant.system.replicaCompileSeconds();
     } catch (LoadFailedException e) {
-      note(entrant.name + " does not tell its compile time: " + e.getMessage());
+      note(entrant.name + " does not report its compile time: " + e.getMessage());
       return null;
     }
   }

@@ -29,7 +29,7 @@ public record BlockDevice(Path folder, @Nullable Path stat, String source) {
     try {
       device = ((Number) Files.getAttribute(folder, "unix:dev")).longValue();
     } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
-      return unknown(folder, "the device of " + folder + " is not told here: " + e);
+      return unknown(folder, "the device of " + folder + " cannot be determined: " + e);
     }
     return of(folder, DEVICES, numbers(device));
   }

@@ -27,7 +27,8 @@ public final class EarlierRelease {
     String[] names = folder.toFile().list();
     if (names == null || Stream.of(names).noneMatch(name -> name.matches("kv-raft-.*\\.jar"))) {
       throw new ParameterException(
-          command.commandLine(), "--earlier " + folder + " is no folder with a jar of kv-raft");
+          command.commandLine(),
+          "--earlier " + folder + " is not a folder that contains a kv-raft jar");
     }
   }
 

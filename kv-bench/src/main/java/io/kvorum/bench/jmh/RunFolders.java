@@ -54,7 +54,7 @@ public final class RunFolders {
       return Files.createDirectories(path).toRealPath();
     } catch (IOException e) {
       throw new ParameterException(
-          spec().commandLine(), option + " " + path + " is no folder that can be used: " + e);
+          spec().commandLine(), option + " " + path + " cannot be used as a folder: " + e);
     }
   }
 

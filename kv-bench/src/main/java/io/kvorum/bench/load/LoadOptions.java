@@ -205,7 +205,7 @@ public final class LoadOptions {
       return Files.createTempDirectory(Files.createDirectories(dir).toRealPath(), name + "-");
     } catch (IOException e) {
       throw new ParameterException(
-          spec().commandLine(), "--dir " + dir + " is no folder that can be used: " + e);
+          spec().commandLine(), "--dir " + dir + " cannot be used as a folder: " + e);
     }
   }
 

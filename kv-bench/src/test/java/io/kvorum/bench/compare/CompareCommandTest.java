@@ -39,8 +39,9 @@ final class CompareCommandTest {
         "--systems=kvorum,nobody | expected one of",
         "--rounds=0 | --rounds is 0; it must be between 1 and 100",
         "--warmup-limit=0 | --warmup-limit is 0; it must be between 1 and 3600",
+        "--steal-retries=-1 | --steal-retries is -1; it must be between 0 and",
         "--warmup=1 --warmup-limit=9 | --warmup is a fixed time",
-        "--earlier=src | --earlier src is no folder with a jar of kv-raft",
+        "--earlier=src | --earlier src is not a folder that contains a kv-raft jar",
         "--workloads=tpcc --rates=10 | and no --rates",
         "--workloads=tpcc --in-flight=129 | 1 to 128 terminals",
         "--warehouses=0 | --warehouses is 0",
@@ -48,7 +49,7 @@ final class CompareCommandTest {
         "--round-trip=-1 | --round-trip is -1.0; it must be between 0 and 100",
         "--fsync=NaN | --fsync is NaN; it must be between 0 and 100",
         "--fsync=101 | --fsync is 101.0; it must be between 0 and 100",
-        "--out=/dev/null/x | --out /dev/null/x is no folder that can be used"
+        "--out=/dev/null/x | --out /dev/null/x cannot be used as a folder"
       })
   void aBadOptionIsRefusedWithASentence(String option, String sentence) {
     assertThat(run(option.split(" ", -1))).isEqualTo(2);

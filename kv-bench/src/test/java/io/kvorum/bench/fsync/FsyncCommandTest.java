@@ -31,8 +31,8 @@ final class FsyncCommandTest {
         "--writers=0 | --writers is 0; it must be between 1 and 1024",
         "--rounds=101 | --rounds is 101; it must be between 1 and 100",
         "--seconds=0 | --seconds is 0; it must be between 1 and 3600",
-        "--dir=/dev/null/x | --dir /dev/null/x is no folder that can be used",
-        "--out=/dev/null/x | --out /dev/null/x is no folder that can be used"
+        "--dir=/dev/null/x | --dir /dev/null/x cannot be used as a folder",
+        "--out=/dev/null/x | --out /dev/null/x cannot be used as a folder"
       })
   void aBadOptionIsRefusedWithASentence(String option, String sentence, @TempDir Path folder) {
     String out = option.startsWith("--out") ? "--rounds=1" : "--out=" + folder;

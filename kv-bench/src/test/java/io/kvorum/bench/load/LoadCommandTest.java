@@ -40,7 +40,7 @@ final class LoadCommandTest {
         "--replicas=2 | --replicas is 2; it must be one of 1, 3, 5",
         "--mode=fast | --mode is fast; it must be one of sync, nosync, nowal",
         "--workloads=put,pot | expected one of",
-        "--dir=/dev/null/x | --dir /dev/null/x is no folder that can be used",
+        "--dir=/dev/null/x | --dir /dev/null/x cannot be used as a folder",
         "--unknown | Unknown option: '--unknown'"
       })
   void aBadOptionIsRefusedWithASentence(String option, String sentence) {

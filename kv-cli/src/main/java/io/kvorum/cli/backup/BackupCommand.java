@@ -29,8 +29,8 @@ import picocli.CommandLine.Spec;
     description = "Backs up a running cluster to a local folder or a bucket.",
     footer = {
       "",
-      "Only what the last backup in the folder does not have is copied. kv check reads a backup"
-          + " again, kv restore makes a new group from it.",
+      "Backups are incremental. kv check verifies a backup, and kv restore creates a new"
+          + " cluster from it.",
       "Exit code: 0 written, 1 it failed and nothing of it stays, 2 the options cannot be used."
     })
 public final class BackupCommand implements Callable<Integer> {
@@ -39,7 +39,9 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Mixin private GroupOption group = new GroupOption();
 
-  @Option(names = "--sharded", description = "back up all groups that have routes, at one moment")
+  @Option(
+      names = "--sharded",
+      description = "back up all groups of a sharded store at one restore point")
   private boolean sharded;
 
   @Mixin private TlsFiles tls = new TlsFiles();

@@ -92,7 +92,7 @@ public final class BackupsCommand {
       @Option(
               names = "--older-than",
               paramLabel = "AGE",
-              description = "keep each moment up to this age, such as 30d, 12h or 90min")
+              description = "keep all restore points up to this age, such as 30d, 12h or 90min")
           @Nullable String olderThan) {
     if (keep == null && olderThan == null) {
       throw new InvalidInputException("specify --keep, --older-than, or both");

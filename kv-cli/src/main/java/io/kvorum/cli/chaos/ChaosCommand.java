@@ -45,7 +45,7 @@ public final class ChaosCommand implements Callable<Integer> {
       names = "--minutes",
       paramLabel = "N",
       defaultValue = "2",
-      description = "How long faults are made; 0.5 is half a minute. Default: 2.")
+      description = "How long to inject faults; 0.5 is half a minute. Default: 2.")
   private double minutes = 2;
 
   @Option(
@@ -61,7 +61,7 @@ public final class ChaosCommand implements Callable<Integer> {
       converter = FaultNames.class,
       completionCandidates = FaultNames.class,
       description =
-          "Make only these, with commas between them. Default: all, which are"
+          "Inject only these faults, separated by commas. Default: all, which are"
               + " ${COMPLETION-CANDIDATES}.")
   private List<Fault> faults = List.of(Fault.values());
 
@@ -69,7 +69,8 @@ public final class ChaosCommand implements Callable<Integer> {
       names = "--origin",
       paramLabel = "ORIGIN",
       description =
-          "How the cluster came to be: listed, grown, restored or recovered. Default: by the seed.")
+          "How the cluster is created: listed, grown, restored or recovered. Default: by"
+              + " the seed.")
   private ChaosSetup.@Nullable Origin origin;
 
   @Option(

@@ -35,7 +35,7 @@ public final class KeySpaceOptions {
 
   @Mixin private GroupOption group = new GroupOption();
 
-  @Option(names = "--sharded", description = "use the store over all groups that have routes")
+  @Option(names = "--sharded", description = "use the whole sharded store")
   private boolean sharded;
 
   @Mixin private TlsFiles tls = new TlsFiles();

@@ -18,7 +18,7 @@ public final class RangeOptions {
   @Option(
       names = "--prefix",
       paramLabel = "KEY",
-      description = "only keys that begin so; not with --from and --to")
+      description = "only keys with this prefix; not with --from and --to")
   private @Nullable String prefix;
 
   /** The range, whose bounds are written as the keys are. */

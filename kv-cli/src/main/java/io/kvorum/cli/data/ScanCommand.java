@@ -31,7 +31,7 @@ public final class ScanCommand implements Callable<Integer> {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "print at most so many (default: ${DEFAULT-VALUE})")
+      description = "print at most this many (default: ${DEFAULT-VALUE})")
   private int limit = 100;
 
   @Option(names = "--reverse", description = "begin with the last key")

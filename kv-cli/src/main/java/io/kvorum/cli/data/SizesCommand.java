@@ -40,7 +40,7 @@ public final class SizesCommand implements Callable<Integer> {
 
   @Mixin private GroupOption group = new GroupOption();
 
-  @Option(names = "--sharded", description = "use the store over all groups that have routes")
+  @Option(names = "--sharded", description = "use the whole sharded store")
   private boolean sharded;
 
   @Mixin private TlsFiles tls = new TlsFiles();
@@ -54,7 +54,7 @@ public final class SizesCommand implements Callable<Integer> {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "print at most so many prefixes (default: ${DEFAULT-VALUE})")
+      description = "print at most this many prefixes (default: ${DEFAULT-VALUE})")
   private int limit = 100;
 
   @Option(names = "--json", description = "print each prefix as JSON, on a line of its own")

@@ -44,7 +44,7 @@ public final class DemoCommand implements Callable<Integer> {
       names = "--sync-mode",
       paramLabel = "MODE",
       description = {
-        "What the state machines obey: sync, nosync or nowal. Default: the environment variable"
+        "The sync mode: sync, nosync or nowal. Default: the environment variable"
             + " FSM_SYNC_MODE, else sync."
       })
   private @Nullable SyncMode syncMode;

@@ -26,7 +26,10 @@ import picocli.CommandLine.Spec;
       "Migrates large values that release 0.1 wrote from the store to separate files.",
       "The values do not change, and can be read and written during the migration."
     },
-    footer = {"", "It goes on when this command is ended. Run it again to see how far it is."})
+    footer = {
+      "",
+      "The migration continues if you stop this command. Run it again to see the progress."
+    })
 public final class MoveLargeCommand implements Callable<Integer> {
 
   private static final long PAUSE_MILLIS = 500;

@@ -47,9 +47,9 @@ public final class LocksCommand {
               names = "--prefix",
               paramLabel = "TEXT",
               defaultValue = "",
-              description = "only locks whose name begins so")
+              description = "only locks whose name has this prefix")
           String prefix,
-      @Option(names = "--since", description = "also print since when each holder has its lock")
+      @Option(names = "--since", description = "also print when each lock was acquired")
           boolean since,
       @Option(names = "--json", description = "print a line of JSON for each") boolean json) {
     String start = name(prefix);

@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
     description = "Moves all replicas off the given nodes, so that they can be removed.",
     footer = {
       "",
-      "The cluster must place its replicas itself. After a timeout the drain goes on: repeat the"
+      "Requires automatic placement. After a timeout the drain continues: repeat the"
           + " command to wait for it."
     })
 public final class DrainCommand implements Runnable {

@@ -14,10 +14,10 @@ import picocli.CommandLine.Parameters;
     footer = {"", "The new one must run already. The old one is removed when the new one votes."})
 public final class ReplaceCommand implements Runnable {
 
-  @Parameters(index = "0", paramLabel = "OLD", description = "name of the replica that leaves")
+  @Parameters(index = "0", paramLabel = "OLD", description = "name of the old replica")
   private String old = "";
 
-  @Parameters(index = "1", paramLabel = "ID", description = "name of the replica that comes")
+  @Parameters(index = "1", paramLabel = "ID", description = "name of the new replica")
   private String id = "";
 
   @Parameters(index = "2", paramLabel = "HOST:PORT", description = "where the others reach it")

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     footer = {
       "",
-      "Exit code: 0 done, 1 an id is no dead letter or it failed, 2 invalid arguments."
+      "Exit code: 0 done, 1 an id is not a dead letter or it failed, 2 invalid arguments."
     })
 abstract class ResolveCommand implements Callable<Integer> {
 

@@ -60,7 +60,7 @@ final class ListRowsCommand implements Callable<Integer> {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "print at most so many rows (default: ${DEFAULT-VALUE})")
+      description = "print at most this many rows (default: ${DEFAULT-VALUE})")
   private int limit = 100;
 
   @Option(

@@ -44,7 +44,7 @@ public final class ExportCommand implements Callable<Integer> {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description = "json, csv, tsv or xlsx; by default the name of the file says it")
+      description = "json, csv, tsv or xlsx; taken from the file's extension by default")
   private @Nullable FileFormat format;
 
   @Option(

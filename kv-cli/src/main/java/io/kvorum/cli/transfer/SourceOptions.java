@@ -12,7 +12,7 @@ final class SourceOptions {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description = "json, csv, tsv or xlsx; by default the content tells")
+      description = "json, csv, tsv or xlsx; detected from the content by default")
   private @Nullable FileFormat format;
 
   @Option(

@@ -59,7 +59,9 @@ record TimeText(@Nullable Order order, @Nullable ZoneId zone) {
     if (time.toLocalDate().equals(epoch)) {
       return time.toLocalTime().toString();
     } else if (time.toLocalDate().isBefore(FIRST_CERTAIN_DAY)) {
-      throw new IllegalArgumentException("is a date before March 1900; write it as text");
+      throw new IllegalArgumentException(
+          "is a date before March 1900, which spreadsheets do not store reliably; write it as"
+              + " text");
     }
     return time.toString();
   }

@@ -67,7 +67,7 @@ public final class UndoCommand implements Callable<Integer> {
       names = "--prefix",
       required = true,
       paramLabel = "KEY",
-      description = "the keys that begin so; '' for all")
+      description = "the prefix of the keys; '' for all")
   private String prefix = "";
 
   @Mixin private MomentOptions moment = new MomentOptions();

@@ -183,7 +183,7 @@ public final class LogArchiver extends ContinuousBackup {
       try {
         follow();
         if (problem != null) {
-          LOG.info("{}: log archiving to {} has resumed", replica, folder);
+          LOG.info("{}: archiving of commits to {} has resumed", replica, folder);
           problem = null;
         }
       } catch (IOException | RuntimeException e) {

@@ -78,7 +78,8 @@ public final class PlacementControl {
     ClusterView view = monitor.poll(catalog);
     List<ClusterView.Configuration> found = view.named(name);
     if (found.size() > 1) {
-      throw new GroupExistsException("several groups are named " + name + ": remove all but one");
+      throw new GroupExistsException(
+          "several groups are named " + name + ": remove all but one of these groups");
     }
     PlacementProto.Group.Builder group =
         PlacementProto.Group.newBuilder().putAllVoters(view.voters(name));

@@ -519,7 +519,7 @@ public final class Reconciler {
                 + name
                 + ", with the members "
                 + twins
-                + ": remove all but one");
+                + ": remove all but one of these groups");
       }
     }
   }

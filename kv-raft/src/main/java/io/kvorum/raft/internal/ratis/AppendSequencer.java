@@ -341,8 +341,9 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
       }
       if (TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begin) >= maxWaitMillis) {
         LOG.warn(
-            "a write to this node's Raft log is taking more than {} ms; the disk may"
-                + " be slow. The leader will resend the remaining entries",
+            "a write to this node's Raft log is taking more than {} ms; the disk may be"
+                + " slow. Nothing is lost: the leader will resend the entries that this node"
+                + " could not accept in the meantime",
             maxWaitMillis);
         // An error would not tell the leader which request failed, and the leader would go on after
         // that request.

@@ -620,7 +620,8 @@ public final class EligibilityCheck implements AutoCloseable {
       silent.forEach((peer, error) -> reasons.put(peer, CompletionCause.reason(error)));
       if (objection.isPresent()) {
         LOG.warn(
-            "{}: all members are empty. This node is waiting and will not create a new cluster. Reason: {}",
+            "{}: refusing to bootstrap a new cluster. All members are empty, so this node"
+                + " keeps waiting. Reason: {}",
             self,
             objection.get());
         return;

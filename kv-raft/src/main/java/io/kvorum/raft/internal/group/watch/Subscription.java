@@ -225,9 +225,10 @@ final class Subscription implements Flow.Subscription, Runnable {
       signal(() -> aware.onSkipped(skippedTs));
     } else {
       LOG.warn(
-          "a watch skipped the commits up to timestamp {}, because they were already compacted."
-              + " To handle such gaps, implement WatchSubscriber in {}. To make the watch fail"
-              + " instead of skipping commits, start it at timestamp 1 rather than 0",
+          "a watch skipped the commits up to timestamp {}, because they were already"
+              + " compacted. To be notified of such gaps, make {} implement WatchSubscriber. A"
+              + " watch that starts at timestamp 0 may skip commits; start it at 1 to get an"
+              + " error instead",
           skippedTs,
           known.getClass().getName());
     }

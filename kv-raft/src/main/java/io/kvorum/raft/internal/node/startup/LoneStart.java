@@ -115,9 +115,8 @@ public final class LoneStart {
     caller = by;
     if (!addresses.isEmpty() && members.complete(addresses)) {
       LOG.warn(
-          "{}: joining an existing group instead of starting standalone, because replica {}"
-              + " reports that this node is a member. This node is empty and will fetch the data"
-              + " from {}",
+          "{}: the data directory is empty, but node {} lists this node as a member of its"
+              + " cluster. Joining that cluster, and copying the data from {}",
           settings.self().id(),
           by,
           addresses);

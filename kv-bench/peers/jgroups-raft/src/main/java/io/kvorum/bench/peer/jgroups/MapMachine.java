@@ -32,11 +32,11 @@ final class MapMachine implements StateMachine {
 
   @Override
   public void readContentFrom(DataInput in) throws IOException {
-    throw new IOException("a run takes no snapshots");
+    throw new IOException("the benchmark does not support snapshots");
   }
 
   @Override
   public void writeContentTo(DataOutput out) throws IOException {
-    throw new IOException("a run takes no snapshots");
+    throw new IOException("the benchmark does not support snapshots");
   }
 }

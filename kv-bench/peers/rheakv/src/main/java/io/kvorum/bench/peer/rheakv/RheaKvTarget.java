@@ -66,7 +66,7 @@ final class RheaKvTarget implements Target {
 
   private static Boolean done(Boolean ok) {
     if (!ok) {
-      throw new IllegalStateException("not carried out");
+      throw new IllegalStateException("RheaKV did not execute the request");
     }
     return ok;
   }
