@@ -72,8 +72,8 @@ final class Closure {
     if (schema == null || !schema.isClosedBy(owner)) {
       throw new SchemaException(
           name,
-          "stopped, because another command has taken over the table or queue (an undo,"
-              + " import or repair); look up who started it in the audit log before you try again");
+          "stopped, because another command has taken over the table or queue; look up who"
+              + " started it in the audit log before you try again");
     }
     return schema;
   }

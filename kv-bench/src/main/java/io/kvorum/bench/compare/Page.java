@@ -211,7 +211,7 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
   static String list(List<String> notes) {
     Map<String, List<String>> systems = new LinkedHashMap<>();
     for (String note : notes) {
-      int end = Math.max(0, note.indexOf(' '));
+      int end = note.split("[ ,:]", 2)[0].length();
       systems
           .computeIfAbsent(note.substring(end), text -> new ArrayList<>())
           .add(note.substring(0, end));

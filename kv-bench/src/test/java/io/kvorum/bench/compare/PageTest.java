@@ -212,6 +212,8 @@ final class PageTest {
   void theSameNoteOnSeveralSystemsIsListedOnce() {
     assertThat(Page.list(List.of("kvorum had delays", "etcd is\nskipped", "rheakv had delays")))
         .isEqualTo("- kvorum, rheakv had delays\n- etcd is skipped");
+    assertThat(Page.list(List.of("kvorum, put: failed", "etcd, put: failed")))
+        .isEqualTo("- kvorum, etcd, put: failed");
   }
 
   @Test

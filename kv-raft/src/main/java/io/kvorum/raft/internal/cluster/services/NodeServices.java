@@ -191,8 +191,8 @@ public final class NodeServices implements NodeExtension {
     ArgumentChecks.notNull(routes, "routes");
     if (routes.groups().contains(Sharding.FIRST) && routes.groups().size() > 1) {
       throw new InvalidArgumentException(
-          "cannot divide keys between the first group and other groups in a single route()"
-              + " call. Call route(Routes.all(FIRST)), and then move keys to the other groups");
+          "cannot divide keys between the first group and other groups with route(). Call"
+              + " route(Routes.all(FIRST)), and then move keys to the other groups");
     }
     List<String> additional =
         routes.groups().stream()
