@@ -12,11 +12,11 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
-import io.kvorum.records.Catalogs;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
-import io.kvorum.records.internal.Findings;
+import io.kvorum.records.internal.tools.Findings;
+import io.kvorum.records.internal.tools.Schemas;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,7 +66,7 @@ class RecordsStatusTest {
   void eachIncidentIsNamedAndOrdinaryWorkIsNone() {
     try (KvNode node = node("data").start()) {
       ReplicatedKv kv = node.kv();
-      Findings findings = new Findings(Catalogs.of(kv));
+      Findings findings = new Findings(Schemas.of(kv));
       Table.builder("closed", Mail.class, "id", String.class).open(kv);
       Table.builder("building", Mail.class, "id", String.class).index("by-id", "id").open(kv);
       editSchema(kv, "building", "\"ready\":true", "\"ready\":false");

@@ -8,12 +8,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.records.Catalogs;
 import io.kvorum.records.JobState;
 import io.kvorum.records.Schedule;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
-import io.kvorum.records.internal.Reversal;
+import io.kvorum.records.internal.tools.Reversal;
+import io.kvorum.records.internal.tools.Schemas;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +55,7 @@ final class ReopenQueueTest extends OneNodeFixture {
       String name = store(mixed);
       close(name);
 
-      Catalogs.of(kv).queue(name).reopen();
+      Schemas.of(kv).queue(name).reopen();
 
       assertRuns(open(name, isOrdered), idsWithPayload(mixed), stop);
     }
@@ -182,7 +182,7 @@ final class ReopenQueueTest extends OneNodeFixture {
   private Reversal close(String name) {
     byte[] schema = kv.get(bytes(name + "/schema"));
     Reversal undo =
-        Catalogs.of(kv).reversal(name, new Reversal.History(schema, false, null, schema), true);
+        Schemas.of(kv).reversal(name, new Reversal.History(schema, false, null, schema), true);
     undo.close();
     return undo;
   }

@@ -18,12 +18,12 @@ import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvMap;
 import io.kvorum.cli.TableService.Member;
 import io.kvorum.cli.TableService.User;
-import io.kvorum.records.Catalogs;
 import io.kvorum.records.Schedule;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.internal.Json;
-import io.kvorum.records.internal.Reversal;
+import io.kvorum.records.internal.tools.Reversal;
+import io.kvorum.records.internal.tools.Schemas;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -226,7 +226,7 @@ final class UndoRowsTest extends OneNodeFixture {
     table.remove(1L);
     byte[] schema = kv.get(bytes("two/schema"));
     Reversal earlier =
-        Catalogs.of(kv).reversal("two", new Reversal.History(schema, false, null, schema), false);
+        Schemas.of(kv).reversal("two", new Reversal.History(schema, false, null, schema), false);
     earlier.close();
 
     assertThat(run(0, undo).err()).contains("this one stops it");

@@ -21,12 +21,12 @@ import io.kvorum.cli.TableService.Member;
 import io.kvorum.cli.TableService.User;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
-import io.kvorum.records.Catalogs;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.internal.Json;
-import io.kvorum.records.internal.Reversal;
+import io.kvorum.records.internal.tools.Reversal;
+import io.kvorum.records.internal.tools.Schemas;
 import io.kvorum.testkit.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -235,7 +235,7 @@ final class WritingCommandsTest {
         IntStream.range(0, 100).forEach(job -> queue.enqueue(user(job)));
         long depth = queue.statistics().depth();
         byte[] schema = kv.get(bytes("q/schema"));
-        Catalogs.of(kv)
+        Schemas.of(kv)
             .reversal("q", new Reversal.History(schema, false, null, schema), true)
             .close();
         kv.deletePrefix(bytes("q/live/"));
@@ -324,7 +324,7 @@ final class WritingCommandsTest {
       command.join(1 + random.nextInt(100));
       command.interrupt();
       command.join();
-      if (Catalogs.of(kv).describe("t").orElseThrow().isClosed()) {
+      if (Schemas.of(kv).describe("t").orElseThrow().isClosed()) {
         leftClosed++;
       } else if (turn.step() != Step.REPAIR) {
         assertSound(kv, "t", newer);

@@ -2,8 +2,8 @@
 package io.kvorum.metrics;
 
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.records.Catalogs;
-import io.kvorum.records.internal.Findings;
+import io.kvorum.records.internal.tools.Findings;
+import io.kvorum.records.internal.tools.Schemas;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -32,7 +32,7 @@ public final class RecordsMetrics implements MeterBinder {
   public RecordsMetrics(ReplicatedKv kv) {
     findings =
         new BackgroundReading<>(
-            new Findings(Catalogs.of(Objects.requireNonNull(kv, "kv")))::find,
+            new Findings(Schemas.of(Objects.requireNonNull(kv, "kv")))::find,
             Duration.ofSeconds(30),
             /* bridgesSlowReads= */ true);
   }

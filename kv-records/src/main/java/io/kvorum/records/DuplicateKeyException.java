@@ -17,13 +17,23 @@ public final class DuplicateKeyException extends KvException {
   private final String table;
   private final @Nullable String index;
 
-  DuplicateKeyException(String table, String key) {
+  /**
+   * Creates the exception for a primary key that is taken.
+   *
+   * @since 0.7
+   */
+  public DuplicateKeyException(String table, String key) {
     super("table \"" + table + "\" already has a row with the key " + key);
     this.table = table;
     this.index = null;
   }
 
-  DuplicateKeyException(String table, String index, String key, String otherKey) {
+  /**
+   * Creates the exception for two rows, given by their keys, that violate a unique index.
+   *
+   * @since 0.7
+   */
+  public DuplicateKeyException(String table, String index, String key, String otherKey) {
     super(
         String.format(
             Locale.ROOT,

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.kvorum.api.Codec;
-import io.kvorum.records.internal.Jobs;
+import io.kvorum.records.internal.JobEntry;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -20,10 +20,10 @@ import java.util.Optional;
  */
 public final class QueuedJob<J> {
 
-  private final Jobs.Entry job;
+  private final JobEntry job;
   private final Codec<J> codec;
 
-  QueuedJob(Jobs.Entry job, Codec<J> codec) {
+  QueuedJob(JobEntry job, Codec<J> codec) {
     this.job = job;
     this.codec = codec;
   }
@@ -35,7 +35,7 @@ public final class QueuedJob<J> {
 
   /** Returns the state, judged by the {@linkplain WorkQueue.Builder#clock queue's clock}. */
   public JobState state() {
-    return JobState.valueOf(job.state());
+    return job.state();
   }
 
   /** Returns the payload; empty if this version cannot decode it. */

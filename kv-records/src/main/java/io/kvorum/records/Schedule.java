@@ -3,6 +3,8 @@ package io.kvorum.records;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.records.internal.Arguments;
+import io.kvorum.records.internal.queue.CronTimes;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;

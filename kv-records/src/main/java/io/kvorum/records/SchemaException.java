@@ -11,7 +11,12 @@ public final class SchemaException extends KvException {
 
   private static final long serialVersionUID = 1L;
 
-  SchemaException(String name, String problem) {
+  /**
+   * Creates the exception for the table or queue with this name.
+   *
+   * @since 0.7
+   */
+  public SchemaException(String name, String problem) {
     super("\"" + name + "\": " + problem);
   }
 }

@@ -12,7 +12,22 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
 import io.kvorum.api.internal.StackReserve;
-import io.kvorum.records.internal.Jobs;
+import io.kvorum.records.internal.Arguments;
+import io.kvorum.records.internal.JarVersions;
+import io.kvorum.records.internal.JobEntry;
+import io.kvorum.records.internal.queue.JobReader;
+import io.kvorum.records.internal.queue.PayloadReader;
+import io.kvorum.records.internal.queue.QueueGauges;
+import io.kvorum.records.internal.queue.QueueSettings;
+import io.kvorum.records.internal.queue.QueueStore;
+import io.kvorum.records.internal.queue.RecurringJobs;
+import io.kvorum.records.internal.queue.StoredDeadLetter;
+import io.kvorum.records.internal.schema.Binder;
+import io.kvorum.records.internal.schema.Binding;
+import io.kvorum.records.internal.schema.Opening;
+import io.kvorum.records.internal.schema.RowCodec;
+import io.kvorum.records.internal.schema.Schema;
+import io.kvorum.records.internal.schema.Shape;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -240,7 +255,7 @@ public final class WorkQueue<J extends Record> {
    */
   public KvPage<QueuedJob<J>> jobs(JobState state, @Nullable String token, int limit) {
     Codec<J> codec = opened().codec();
-    KvPage<Jobs.Entry> page = JobReader.of(store, transaction).page(state, token, limit);
+    KvPage<JobEntry> page = JobReader.of(store, transaction).page(state, token, limit);
     return new KvPage<>(
         page.items().stream().map(job -> new QueuedJob<>(job, codec)).toList(), page.next());
   }
@@ -425,10 +440,10 @@ public final class WorkQueue<J extends Record> {
 
   /** A job that has used up its attempts. Jackson can serialize it. */
   public static final class DeadLetter<J> {
-    private final Letter letter;
+    private final StoredDeadLetter letter;
     private final Codec<J> codec;
 
-    DeadLetter(Letter letter, Codec<J> codec) {
+    DeadLetter(StoredDeadLetter letter, Codec<J> codec) {
       this.letter = letter;
       this.codec = codec;
     }

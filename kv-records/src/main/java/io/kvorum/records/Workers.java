@@ -4,10 +4,18 @@ package io.kvorum.records;
 import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.internal.StoreLifeCycle;
-import io.kvorum.records.QueueStore.Claim;
-import io.kvorum.records.QueueStore.Claimed;
-import io.kvorum.records.QueueStore.Outcome;
-import io.kvorum.records.QueueStore.Settlement;
+import io.kvorum.records.internal.Arguments;
+import io.kvorum.records.internal.queue.Backlog;
+import io.kvorum.records.internal.queue.DetailsSweep;
+import io.kvorum.records.internal.queue.ErrorText;
+import io.kvorum.records.internal.queue.JobTicket;
+import io.kvorum.records.internal.queue.LostThreads;
+import io.kvorum.records.internal.queue.PayloadReader;
+import io.kvorum.records.internal.queue.QueueStore;
+import io.kvorum.records.internal.queue.QueueStore.Claim;
+import io.kvorum.records.internal.queue.QueueStore.Claimed;
+import io.kvorum.records.internal.queue.QueueStore.Outcome;
+import io.kvorum.records.internal.queue.QueueStore.Settlement;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.BitSet;
@@ -287,7 +295,7 @@ public final class Workers implements AutoCloseable {
       }
       return new Settlement(job.claim(), Outcome.DEFERRED, reason);
     } catch (Throwable e) { // an Error, too, must neither end the thread nor keep the job
-      Ticket ticket = job.ticket();
+      JobTicket ticket = job.ticket();
       String event =
           "queue "
               + queue.name

@@ -4,9 +4,9 @@ package io.kvorum.spring;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.metrics.QueueMetrics;
 import io.kvorum.metrics.RecordsMetrics;
-import io.kvorum.records.Catalogs;
 import io.kvorum.records.WorkQueue;
-import io.kvorum.records.internal.Findings;
+import io.kvorum.records.internal.tools.Findings;
+import io.kvorum.records.internal.tools.Schemas;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.observation.ObservationRegistry;
 import org.springframework.beans.factory.ObjectProvider;
@@ -48,7 +48,7 @@ final class KvorumRecordsAutoConfiguration {
     return new RecordsStatus(
         beans::unopened,
         workers::problems,
-        kv -> new Findings(Catalogs.of(kv)).find().stream().map(Findings.Finding::text).toList());
+        kv -> new Findings(Schemas.of(kv)).find().stream().map(Findings.Finding::text).toList());
   }
 
   @Configuration(proxyBeanMethods = false)

@@ -78,6 +78,31 @@ final class ModuleRules {
           .ensureAllClassesAreContainedInArchitecture();
 
   @ArchTest
+  static final ArchRule THE_PARTS_OF_RECORDS_DEPEND_ONE_WAY =
+      layeredArchitecture()
+          .consideringOnlyDependenciesInAnyPackage("io.kvorum..")
+          .layer("api")
+          .definedBy("io.kvorum.records")
+          .layer("schema")
+          .definedBy("io.kvorum.records.internal.schema")
+          .layer("table")
+          .definedBy("io.kvorum.records.internal.table")
+          .layer("queue")
+          .definedBy("io.kvorum.records.internal.queue")
+          .layer("tools")
+          .definedBy("io.kvorum.records.internal.tools")
+          .layer("other modules")
+          .definedBy("io.kvorum.cli..", "io.kvorum.metrics..", "io.kvorum.spring..")
+          .whereLayer("schema")
+          .mayOnlyBeAccessedByLayers("api", "table", "queue", "tools")
+          .whereLayer("table")
+          .mayOnlyBeAccessedByLayers("api", "tools")
+          .whereLayer("queue")
+          .mayOnlyBeAccessedByLayers("api", "tools")
+          .whereLayer("tools")
+          .mayOnlyBeAccessedByLayers("other modules");
+
+  @ArchTest
   static final ArchRule API_STANDS_ALONE =
       classes()
           .that()
@@ -151,6 +176,10 @@ final class ModuleRules {
           .ignoreDependency(
               resideInAPackage("io.kvorum.raft.backup"),
               resideInAPackage("io.kvorum.raft.internal.backup"))
+          // Tables and queues are facades too, and their implementation throws their exceptions.
+          .ignoreDependency(
+              resideInAPackage("io.kvorum.records"),
+              resideInAPackage("io.kvorum.records.internal.."))
           // What maps and guards ask of Kvorum's own stores names types of the API, and is not
           // promised.
           .ignoreDependency(

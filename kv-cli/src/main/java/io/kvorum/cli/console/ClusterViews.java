@@ -8,7 +8,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.cli.locks.LockClaim;
-import io.kvorum.records.internal.Findings;
+import io.kvorum.records.internal.tools.Findings;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ record ClusterViews(Connection connection) {
   Object problems() {
     List<String> problems = new ArrayList<>(connection.admin().diagnose().problems());
     try {
-      Findings findings = new Findings(connection.catalog());
+      Findings findings = new Findings(connection.schemas());
       findings
           .find(findings.search().found(), Instant.ofEpochMilli(connection.member().millis()))
           .forEach(finding -> problems.add(finding.text()));

@@ -6,10 +6,9 @@ import io.kvorum.cli.data.RunningMember;
 import io.kvorum.raft.internal.cluster.admin.AdminClient;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.records.Catalogs;
-import io.kvorum.records.internal.Catalog;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.Findings;
+import io.kvorum.records.internal.tools.Findings;
+import io.kvorum.records.internal.tools.Schemas;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -35,13 +34,13 @@ record Connection(RunningMember member, AdminClient admin) implements AutoClosea
     return member.kv().withTimeout(READ_TIMEOUT);
   }
 
-  Catalog catalog() {
-    return Catalogs.of(kv());
+  Schemas schemas() {
+    return Schemas.of(kv());
   }
 
   /** Lists either the queues or the tables. */
   Object list(boolean queues, Function<Description, ?> describe) {
-    Catalog.Search search = new Findings(catalog()).search();
+    Schemas.Search search = new Findings(schemas()).search();
     return Answers.list(
         search.found().stream().filter(each -> each.isQueue() == queues).toList(),
         search.isComplete(),

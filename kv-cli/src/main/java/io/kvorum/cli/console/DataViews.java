@@ -19,7 +19,7 @@ import io.kvorum.cli.text.Shown;
 import io.kvorum.raft.internal.backup.CommitTimes;
 import io.kvorum.raft.internal.cluster.admin.PrefixSize;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.Rows;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -109,7 +109,7 @@ record DataViews(Connection connection) {
       try {
         long ts =
             connection.member().timestampOf(table.description().keys(), MomentOptions.parse(at));
-        Rows then = connection.catalog().with(ReadOptions.at(ts)).rows(table.description().name());
+        Rows then = connection.schemas().with(ReadOptions.at(ts)).rows(table.description().name());
         earlier = renamed(table.description(), fields(then.getAll(key).get(0)));
       } catch (ReadTimestampCompactedException e) {
         error =
@@ -148,7 +148,7 @@ record DataViews(Connection connection) {
   }
 
   private Rows table(Query query) {
-    return connection.catalog().rows(query.required("table"));
+    return connection.schemas().rows(query.required("table"));
   }
 
   private static Map<String, Object> fields(Rows.@Nullable Row row) {

@@ -9,13 +9,14 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Transaction;
-import io.kvorum.cli.data.Written;
+import io.kvorum.cli.data.AuditedWrites;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.raft.internal.cluster.diagnosis.Amounts;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.records.JobState;
-import io.kvorum.records.internal.Jobs;
+import io.kvorum.records.internal.JobEntry;
+import io.kvorum.records.internal.tools.Jobs;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -30,7 +31,7 @@ record JobViews(Connection connection, boolean allowsChanges) {
 
   Object queues() {
     return connection.list(
-        true, queue -> status(queue.name(), connection.catalog().queue(queue.name())));
+        true, queue -> status(queue.name(), connection.schemas().queue(queue.name())));
   }
 
   Object queue(Query query) {
@@ -65,7 +66,7 @@ record JobViews(Connection connection, boolean allowsChanges) {
 
   Object jobs(Query query) {
     Jobs jobs = open(query);
-    String state = query.required("state").toUpperCase(Locale.ROOT);
+    JobState state = JobState.valueOf(query.required("state").toUpperCase(Locale.ROOT));
     return Answers.page(
         query,
         (token, limit) -> jobs.page(state, token, limit),
@@ -92,12 +93,12 @@ record JobViews(Connection connection, boolean allowsChanges) {
   private long change(String action, Change change, Query query) {
     Jobs jobs = open(query);
     String id = query.required("id");
-    KeyRange keys = connection.catalog().describe(query.required("queue")).orElseThrow().keys();
+    KeyRange keys = connection.schemas().describe(query.required("queue")).orElseThrow().keys();
     AuditEvent event =
         AuditEvent.of(action, Origin.here())
             .with("prefix", requireNonNull(keys.start()))
             .with("jobs", id);
-    return Written.audited(
+    return AuditedWrites.audited(
             connection.member(),
             event,
             tx -> {
@@ -111,7 +112,7 @@ record JobViews(Connection connection, boolean allowsChanges) {
   }
 
   private Jobs open(Query query) {
-    return connection.catalog().queue(query.required("queue"));
+    return connection.schemas().queue(query.required("queue"));
   }
 
   private static Object status(String name, Jobs jobs) {
@@ -126,16 +127,16 @@ record JobViews(Connection connection, boolean allowsChanges) {
         .with("isUnattended", status.isUnattended());
   }
 
-  private Object describe(Jobs.Entry job, int length) {
+  private Object describe(JobEntry job, int length) {
     List<String> actions =
-        switch (JobState.valueOf(job.state())) {
+        switch (job.state()) {
           case DEAD -> List.of("retry", "discard");
           case WAITING, DELAYED, BLOCKED -> List.of("cancel");
           case RUNNING -> List.of();
         };
     return object()
         .with("id", job.id())
-        .with("state", job.state().toLowerCase(Locale.ROOT))
+        .with("state", job.state().name().toLowerCase(Locale.ROOT))
         .with("due", job.dueAt())
         .with("attempts", job.attempts())
         .with("payload", text(job.json(), length))

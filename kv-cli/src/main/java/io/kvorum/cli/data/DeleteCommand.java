@@ -37,7 +37,7 @@ public final class DeleteCommand implements Callable<Integer> {
     try (KeySpace from = keySpace.toWrite()) {
       List<Mutation> deletes =
           keys.stream().map(key -> Mutation.delete(forms.key(key, from))).toList();
-      Terminal.of(spec).print(Written.of(from, "delete", deletes, json));
+      Terminal.of(spec).print(AuditedWrites.of(from, "delete", deletes, json));
     }
     return 0;
   }

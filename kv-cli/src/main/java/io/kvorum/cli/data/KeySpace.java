@@ -10,8 +10,8 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.records.Catalogs;
 import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.tools.Schemas;
 import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -71,7 +71,7 @@ public interface KeySpace extends AutoCloseable {
 
   /** The tables and queues that own any of these keys; see {@link #write}. */
   default List<Description> owners(List<byte[]> keys) {
-    return Catalogs.of(kv()).owners(keys);
+    return Schemas.of(kv()).owners(keys);
   }
 
   /** Has the node log an action of this command; see {@link #write}. */

@@ -37,7 +37,7 @@ public final class PutCommand implements Callable<Integer> {
     byte[] bytes = forms.value(value);
     try (KeySpace keys = keySpace.toWrite()) {
       Mutation put = Mutation.put(forms.key(key, keys), bytes);
-      Terminal.of(spec).print(Written.of(keys, "put", List.of(put), json));
+      Terminal.of(spec).print(AuditedWrites.of(keys, "put", List.of(put), json));
     }
     return 0;
   }

@@ -20,8 +20,8 @@ import io.kvorum.raft.internal.cluster.admin.RemoteCluster;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.records.Catalogs;
 import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.tools.Schemas;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -150,7 +150,7 @@ public final class RunningMember implements KeySpace {
       return List.of();
     }
     boolean isPart = group != null && Omissions.lacksKeys(records(), KeyRange.all());
-    return Catalogs.of(isPart ? cluster.sharded() : kv()).owners(keys);
+    return Schemas.of(isPart ? cluster.sharded() : kv()).owners(keys);
   }
 
   @Override

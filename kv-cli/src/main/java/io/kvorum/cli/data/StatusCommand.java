@@ -9,9 +9,8 @@ import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.cluster.admin.AdminClient;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.Diagnosis;
-import io.kvorum.records.Catalogs;
-import io.kvorum.records.internal.Catalog;
-import io.kvorum.records.internal.Findings;
+import io.kvorum.records.internal.tools.Findings;
+import io.kvorum.records.internal.tools.Schemas;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -108,8 +107,8 @@ public final class StatusCommand implements Callable<Integer> {
     }
     try (RunningMember cluster =
         RunningMember.reach(List.of(address), tls.dialling(), group.name())) {
-      Findings findings = new Findings(Catalogs.of(cluster.kv().withTimeout(READ_TIMEOUT)));
-      Catalog.Search search = findings.search();
+      Findings findings = new Findings(Schemas.of(cluster.kv().withTimeout(READ_TIMEOUT)));
+      Schemas.Search search = findings.search();
       findings
           .find(search.found(), Instant.ofEpochMilli(cluster.millis()))
           .forEach(finding -> problems.add(finding.text()));

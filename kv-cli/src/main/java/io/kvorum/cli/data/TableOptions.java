@@ -13,12 +13,11 @@ import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
-import io.kvorum.records.Catalogs;
-import io.kvorum.records.internal.Catalog;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.FieldException;
 import io.kvorum.records.internal.Json;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.FieldException;
+import io.kvorum.records.internal.tools.Rows;
+import io.kvorum.records.internal.tools.Schemas;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -53,16 +52,16 @@ public final class TableOptions {
   /** Connects, and runs an action on the table as it is now, or as it was at a moment. */
   public int run(OptionalLong moment, Action action) {
     try (RunningMember cluster = keySpace.toRunning("kv tables")) {
-      Catalog catalog = Catalogs.of(cluster.kv());
+      Schemas schemas = Schemas.of(cluster.kv());
       if (moment.isPresent()) {
-        catalog =
-            catalog.with(
+        schemas =
+            schemas.with(
                 ReadOptions.at(
                     cluster.timestampOf(
                         KeyRange.prefix(name.getBytes(UTF_8)), moment.getAsLong())));
       }
       Description found =
-          catalog
+          schemas
               .describe(name)
               .orElseThrow(
                   () ->
@@ -73,7 +72,7 @@ public final class TableOptions {
       if (found.isQueue()) {
         throw new InvalidInputException(name + " is a queue, not a table; use kv queues");
       }
-      return action.run(cluster, catalog.rows(name));
+      return action.run(cluster, schemas.rows(name));
     } catch (FieldException e) {
       throw new InvalidInputException(Shown.sentence(String.valueOf(e.getMessage())));
     } catch (CodecException e) {

@@ -8,9 +8,9 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.internal.LockKeys.SeatKey;
+import io.kvorum.cli.data.AuditedWrites;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.data.KeySpaceOptions;
-import io.kvorum.cli.data.Written;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
@@ -99,7 +99,7 @@ public final class LocksCommand {
           AuditEvent.of("release-lock", Origin.here())
               .with("lock", lock)
               .with("holders", String.join(",", holders.stream().map(LockClaim::holder).toList()));
-      Commit unused = Written.audited(store, event, deletes);
+      Commit unused = AuditedWrites.audited(store, event, deletes);
       holders.forEach(holder -> terminal.print("released: " + holder.line(false)));
       return 0;
     }

@@ -7,10 +7,9 @@ import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.records.Catalogs;
-import io.kvorum.records.internal.Catalog;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.Jobs;
+import io.kvorum.records.internal.tools.Jobs;
+import io.kvorum.records.internal.tools.Schemas;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -39,9 +38,9 @@ final class QueueOptions {
 
   int run(Action action) {
     try (RunningMember cluster = keySpace.toRunning("kv queues")) {
-      Catalog catalog = Catalogs.of(cluster.kv());
+      Schemas schemas = Schemas.of(cluster.kv());
       Description queue =
-          catalog
+          schemas
               .describe(name)
               .orElseThrow(
                   () ->
@@ -52,7 +51,7 @@ final class QueueOptions {
       if (!queue.isQueue()) {
         throw new InvalidInputException(name + " is a table, not a queue; use kv tables");
       }
-      return action.run(cluster, queue, catalog.queue(name));
+      return action.run(cluster, queue, schemas.queue(name));
     }
   }
 

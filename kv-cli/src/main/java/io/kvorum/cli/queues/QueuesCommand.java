@@ -10,11 +10,11 @@ import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.records.Catalogs;
 import io.kvorum.records.JobState;
-import io.kvorum.records.internal.Catalog;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.Jobs;
+import io.kvorum.records.internal.JobEntry;
+import io.kvorum.records.internal.tools.Jobs;
+import io.kvorum.records.internal.tools.Schemas;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -37,10 +37,10 @@ public final class QueuesCommand extends ListingCommand {
   @Override
   protected void printList(KeySpaceOptions keySpace, boolean json, Terminal terminal) {
     try (RunningMember cluster = keySpace.toRunning("kv queues")) {
-      Catalog catalog = Catalogs.of(cluster.kv());
-      List<Description> queues = catalog.list().stream().filter(Description::isQueue).toList();
+      Schemas schemas = Schemas.of(cluster.kv());
+      List<Description> queues = schemas.list().stream().filter(Description::isQueue).toList();
       for (Description queue : queues) {
-        Report.ofQueue(queue, catalog.queue(queue.name()).status()).print(terminal, json);
+        Report.ofQueue(queue, schemas.queue(queue.name()).status()).print(terminal, json);
       }
       if (queues.isEmpty()) {
         terminal.say("there are no queues");
@@ -101,7 +101,7 @@ public final class QueuesCommand extends ListingCommand {
         (cluster, queue, jobs) -> {
           // One snapshot, or a job that changes its state would be listed twice or not at all.
           Jobs snapshot =
-              Catalogs.of(cluster.kv())
+              Schemas.of(cluster.kv())
                   .with(ReadOptions.at(cluster.timestamp(queue.keys())))
                   .queue(queue.name());
           long printed = 0;
@@ -119,8 +119,7 @@ public final class QueuesCommand extends ListingCommand {
     Terminal terminal = options.terminal();
     long printed = 0;
     for (String token = ""; token != null && printed < limit && terminal.isTaken(); ) {
-      KvPage<Jobs.Entry> page =
-          jobs.page(state.name(), token, (int) Math.min(PAGE, limit - printed));
+      KvPage<JobEntry> page = jobs.page(state, token, (int) Math.min(PAGE, limit - printed));
       page.items().forEach(job -> Report.ofJob(job).print(terminal, options.json));
       printed += page.items().size();
       token = page.next();

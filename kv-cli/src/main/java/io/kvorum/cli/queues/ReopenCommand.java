@@ -8,9 +8,9 @@ import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
-import io.kvorum.records.Catalogs;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.Jobs;
+import io.kvorum.records.internal.tools.Jobs;
+import io.kvorum.records.internal.tools.Schemas;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -47,7 +47,7 @@ final class ReopenCommand implements Callable<Integer> {
       repair = jobs.reopen();
       audit.done(repair.corrections(), cluster.timestamp(queue.keys()));
     }
-    Description opened = Catalogs.of(cluster.kv()).describe(queue.name()).orElse(queue);
+    Description opened = Schemas.of(cluster.kv()).describe(queue.name()).orElse(queue);
     Report report = Report.ofQueue(opened, jobs.status());
     report.fields().put("lost_jobs", repair.lostJobs());
     report.fields().put("lost_recurring", repair.lostRecurring());

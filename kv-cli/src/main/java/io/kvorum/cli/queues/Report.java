@@ -6,8 +6,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.Jobs;
+import io.kvorum.records.internal.JobEntry;
 import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.RecurringJob;
+import io.kvorum.records.internal.tools.Jobs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -66,7 +68,7 @@ record Report(List<String> lines, Map<String, Object> fields) {
         fields);
   }
 
-  static Report ofRecurring(Jobs.Recurring job) {
+  static Report ofRecurring(RecurringJob job) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("name", job.name());
     fields.put("schedule", job.schedule());
@@ -77,8 +79,8 @@ record Report(List<String> lines, Map<String, Object> fields) {
         fields);
   }
 
-  static Report ofJob(Jobs.Entry job) {
-    String state = job.state().toLowerCase(Locale.ROOT);
+  static Report ofJob(JobEntry job) {
+    String state = job.state().name().toLowerCase(Locale.ROOT);
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("id", job.id());
     fields.put("state", state);

@@ -14,7 +14,7 @@ import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.records.JobState;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.Jobs;
+import io.kvorum.records.internal.tools.Jobs;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -72,7 +72,7 @@ abstract class ResolveCommand implements Callable<Integer> {
   private int run(RunningMember cluster, Description queue, Jobs jobs) {
     List<String> named = shownIds.stream().map(QueueOptions::id).distinct().toList();
     for (String id : named) {
-      if (jobs.find(id).filter(job -> job.state().equals(JobState.DEAD.name())).isEmpty()) {
+      if (jobs.find(id).filter(job -> job.state() == JobState.DEAD).isEmpty()) {
         throw new KvException(
             queue + " has no dead letter " + Shown.text(id) + "; nothing was changed");
       }

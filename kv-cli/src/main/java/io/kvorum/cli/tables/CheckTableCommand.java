@@ -4,10 +4,9 @@ package io.kvorum.cli.tables;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.text.Shown;
-import io.kvorum.records.Catalogs;
-import io.kvorum.records.internal.Catalog;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.Rows;
+import io.kvorum.records.internal.tools.Schemas;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,11 +31,11 @@ final class CheckTableCommand implements Callable<Integer> {
 
   private int check(RunningMember cluster, Rows table) {
     DefectReport.checkOpen(table.description());
-    Catalog catalog = Catalogs.of(cluster.kv());
+    Schemas schemas = Schemas.of(cluster.kv());
     DefectReport report = new DefectReport(options, false);
     long rows;
     try (report) {
-      rows = catalog.check(options.name, report);
+      rows = schemas.check(options.name, report);
     }
     for (Description.Index index : table.description().indexes()) {
       if (!index.isReady()) {

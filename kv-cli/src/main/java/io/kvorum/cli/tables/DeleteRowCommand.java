@@ -2,10 +2,10 @@
 package io.kvorum.cli.tables;
 
 import io.kvorum.api.Commit;
+import io.kvorum.cli.data.AuditedWrites;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TableOptions;
-import io.kvorum.cli.data.Written;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.Rows;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -33,11 +33,11 @@ final class DeleteRowCommand implements Callable<Integer> {
   private int delete(RunningMember cluster, Rows table) {
     byte[] encoded = table.key(key);
     Optional<Commit> commit =
-        Written.audited(
+        AuditedWrites.audited(
             cluster,
             TableOptions.event("delete-row", table).with("row", key),
             tx -> table.delete(tx, encoded));
-    commit.ifPresent(done -> options.terminal().print(Written.line(done, options.json)));
+    commit.ifPresent(done -> options.terminal().print(AuditedWrites.line(done, options.json)));
     return commit.isPresent() ? 0 : options.absent(key);
   }
 }

@@ -4,7 +4,7 @@ package io.kvorum.cli.tables;
 import io.kvorum.cli.data.MomentOptions;
 import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.text.Shown;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.Rows;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

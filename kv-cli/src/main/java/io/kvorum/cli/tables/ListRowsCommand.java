@@ -11,7 +11,7 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.Rows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;

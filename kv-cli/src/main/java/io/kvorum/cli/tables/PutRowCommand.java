@@ -2,13 +2,13 @@
 package io.kvorum.cli.tables;
 
 import io.kvorum.api.Commit;
+import io.kvorum.cli.data.AuditedWrites;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TableOptions;
-import io.kvorum.cli.data.Written;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.records.internal.Json;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.Rows;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,7 +56,7 @@ final class PutRowCommand implements Callable<Integer> {
   private int put(RunningMember cluster, Rows table, Map<String, Object> fields) {
     Rows.Row draft = table.draft(fields, table.getAll(List.of(table.keyOf(fields))).get(0));
     Optional<Commit> commit =
-        Written.audited(
+        AuditedWrites.audited(
             cluster,
             TableOptions.event("put-row", table).with("row", draft.keyText()),
             tx -> table.putAll(tx, List.of(fields)));
@@ -64,7 +64,7 @@ final class PutRowCommand implements Callable<Integer> {
         .terminal()
         .print(
             commit
-                .map(done -> Written.line(done, options.json))
+                .map(done -> AuditedWrites.line(done, options.json))
                 .orElse(
                     options.json
                         ? new JsonObject().put("unchanged", true).toString()

@@ -5,8 +5,8 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.cli.data.AuditedRun;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TableOptions;
-import io.kvorum.records.Catalogs;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.Rows;
+import io.kvorum.records.internal.tools.Schemas;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -50,7 +50,7 @@ final class RepairTableCommand implements Callable<Integer> {
                 cluster,
                 TableOptions.event("repair-table", table).with("reopen", reopen),
                 cluster.timestamp(keys))) {
-      rows = Catalogs.of(cluster.kv()).repair(options.name, reopen, report);
+      rows = Schemas.of(cluster.kv()).repair(options.name, reopen, report);
       audit.done(report.wrongEntries(), cluster.timestamp(keys));
     }
     return report.summarize(rows);

@@ -6,14 +6,13 @@ import io.kvorum.cli.data.ListingCommand;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.cli.transfer.ExportRowsCommand;
-import io.kvorum.cli.transfer.ImportRowsCommand;
+import io.kvorum.cli.transfer.rows.ExportRowsCommand;
+import io.kvorum.cli.transfer.rows.ImportRowsCommand;
 import io.kvorum.raft.internal.cluster.admin.PrefixSize;
 import io.kvorum.raft.internal.cluster.diagnosis.Amounts;
-import io.kvorum.records.Catalogs;
-import io.kvorum.records.internal.Catalog;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.tools.Schemas;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,10 +43,10 @@ public final class TablesCommand extends ListingCommand {
     List<Description> tables;
     List<byte[]> prefixes = new ArrayList<>();
     try (RunningMember cluster = keySpace.toRunning("kv tables")) {
-      Catalog catalog = Catalogs.of(cluster.kv());
-      tables = catalog.list().stream().filter(found -> !found.isQueue()).toList();
+      Schemas schemas = Schemas.of(cluster.kv());
+      tables = schemas.list().stream().filter(found -> !found.isQueue()).toList();
       for (Description table : tables) {
-        prefixes.add(catalog.rows(table.name()).range().start());
+        prefixes.add(schemas.rows(table.name()).range().start());
         prefixes.add(table.keys().start());
       }
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code kv tables}: the rows and indexes of tables, through the catalog of kv-records. */
+/** {@code kv tables}: the rows and indexes of tables, through the tools of kv-records. */
 @NullMarked
 package io.kvorum.cli.tables;
 

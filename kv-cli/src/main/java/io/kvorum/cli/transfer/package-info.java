@@ -28,8 +28,8 @@
  *
  * <p>{@code kv tables export} and {@code import} use the same formats for rows, with one column for
  * each field. An empty cell is null. A record, list or map is JSON, and a string is a {@link
- * io.kvorum.cli.transfer.TextCell}. An import reads the file once into an {@link
- * io.kvorum.cli.transfer.ImportPlan}, and writes that only if it has no errors.
+ * io.kvorum.cli.transfer.rows.TextCell}. An import reads the file once into an {@link
+ * io.kvorum.cli.transfer.rows.ImportPlan}, and writes that only if it has no errors.
  */
 @NullMarked
 package io.kvorum.cli.transfer;

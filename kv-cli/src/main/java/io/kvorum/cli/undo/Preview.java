@@ -8,7 +8,7 @@ import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.records.internal.Json;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.Rows;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;

@@ -5,12 +5,12 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;
-import io.kvorum.records.internal.Catalog;
-import io.kvorum.records.internal.Defect;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Description.Closure;
-import io.kvorum.records.internal.Reversal;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.Defect;
+import io.kvorum.records.internal.tools.Reversal;
+import io.kvorum.records.internal.tools.Rows;
+import io.kvorum.records.internal.tools.Schemas;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TableUndo {
 
-  private final Catalog catalog;
+  private final Schemas schemas;
   private final Description table;
   private final Optional<Description> old;
   private final Closure closure;
@@ -45,18 +45,18 @@ final class TableUndo {
   /**
    * @throws InvalidInputException if another undo has left one of the states half done
    */
-  TableUndo(Catalog catalog, Description table, Comparison states) throws IOException {
-    this.catalog = catalog;
+  TableUndo(Schemas schemas, Description table, Comparison states) throws IOException {
+    this.schemas = schemas;
     this.table = table;
-    byte[] key = catalog.schemaKey(table.name());
+    byte[] key = schemas.schemaKey(table.name());
     Version before = states.before().get(key);
     Version after = states.after() == null ? null : states.after().get(key);
     Version now = states.now().get(key);
-    old = Optional.ofNullable(before).map(Version::entry).flatMap(catalog::describe);
+    old = Optional.ofNullable(before).map(Version::entry).flatMap(schemas::describe);
     closure =
         Optional.ofNullable(now)
             .map(Version::entry)
-            .flatMap(catalog::describe)
+            .flatMap(schemas::describe)
             .map(Description::closure)
             .orElse(Closure.OPEN);
     if (old.filter(then -> then.closure() == Closure.IMPORT).isPresent()) {
@@ -80,7 +80,7 @@ final class TableUndo {
     boolean hasEnd =
         states.after() != null && (old.isPresent() || states.before().first(table.keys()) == null);
     reversal =
-        catalog.reversal(
+        schemas.reversal(
             table.name(),
             new Reversal.History(value(before), hasEnd, value(after), value(now)),
             states.overwrites());
@@ -108,8 +108,8 @@ final class TableUndo {
       return comparison.overwrites();
     } else if (changes > 0 || reversal.changesSchema()) {
       return true;
-    } else if (rows.isPresent() && catalog.describe(table.name()).isPresent()) {
-      catalog.check(table.name(), defect -> repairsIndexes |= defect.kind().isRepairable());
+    } else if (rows.isPresent() && schemas.describe(table.name()).isPresent()) {
+      schemas.check(table.name(), defect -> repairsIndexes |= defect.kind().isRepairable());
     }
     return repairsIndexes;
   }

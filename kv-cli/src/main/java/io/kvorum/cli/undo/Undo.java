@@ -6,9 +6,9 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.records.internal.Catalog;
-import io.kvorum.records.internal.Defect;
 import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.tools.Defect;
+import io.kvorum.records.internal.tools.Schemas;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,12 +25,12 @@ final class Undo implements AutoCloseable {
   private final Comparison comparison;
   private final Path scratch;
   private final PlanFile plain;
-  private final Catalog catalog;
+  private final Schemas schemas;
   private final List<TableUndo> changed = new ArrayList<>();
   private long unreverted;
 
-  Undo(Catalog catalog, byte[] prefix, Comparison comparison, Path scratch) throws IOException {
-    this.catalog = catalog;
+  Undo(Schemas schemas, byte[] prefix, Comparison comparison, Path scratch) throws IOException {
+    this.schemas = schemas;
     this.prefix = prefix.clone();
     this.comparison = comparison;
     this.scratch = scratch;
@@ -58,7 +58,7 @@ final class Undo implements AutoCloseable {
       for (Description table : tables) {
         comparison.walk(KeyRange.of(rest.start(), table.keys().start()), kept);
         if (!comparison.hasSpared(table.keys())) {
-          TableUndo undo = new TableUndo(catalog, table, comparison);
+          TableUndo undo = new TableUndo(schemas, table, comparison);
           if (undo.plan(preview, progress)) {
             changed.add(undo);
           } else {
@@ -74,15 +74,15 @@ final class Undo implements AutoCloseable {
   /** The tables and queues of the old and the present state, in the order of their keys. */
   private Collection<Description> findTables() throws IOException {
     KeyRange range = KeyRange.prefix(prefix);
-    KeyRange schemas =
-        catalog.nameOf(prefix).map(catalog::schemaKey).map(KeyRange::only).orElse(range);
+    KeyRange schemaRange =
+        schemas.nameOf(prefix).map(schemas::schemaKey).map(KeyRange::only).orElse(range);
     Map<byte[], Description> found = new TreeMap<>(Arrays::compareUnsigned);
     try (Progress progress = new Progress("searching", "keys", -1)) {
       long keys = 0;
       for (State state : List.of(comparison.before(), comparison.now())) {
-        try (State.Walk walk = state.walk(schemas)) {
+        try (State.Walk walk = state.walk(schemaRange)) {
           for (Version version; (version = walk.next()) != null; progress.reached(++keys)) {
-            catalog
+            schemas
                 .describe(version.entry())
                 .ifPresent(table -> found.put(table.keys().start(), table));
           }
@@ -119,7 +119,7 @@ final class Undo implements AutoCloseable {
   void write(PlanWriter writer, Terminal terminal) throws IOException {
     for (TableUndo planned : changed) {
       Description table = planned.table();
-      TableUndo undo = new TableUndo(catalog, table, comparison);
+      TableUndo undo = new TableUndo(schemas, table, comparison);
       Indexing indexing = new Indexing(table, terminal);
       undo.write(writer, scratch.resolve("table"), indexing);
       unreverted += undo.unreverted();

@@ -26,8 +26,8 @@ import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
-import io.kvorum.records.Catalogs;
 import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.tools.Schemas;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -149,7 +149,7 @@ public final class UndoCommand implements Callable<Integer> {
                   cluster, kv, KeyRange.prefix(keys), folder, scratch.path(), Terminal.of(spec));
           Undo undo =
               new Undo(
-                  Catalogs.of(kv),
+                  Schemas.of(kv),
                   keys,
                   new Comparison(
                       moments.before(before, until != null),

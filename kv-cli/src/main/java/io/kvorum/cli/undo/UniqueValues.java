@@ -2,8 +2,8 @@
 package io.kvorum.cli.undo;
 
 import io.kvorum.cli.text.Shown;
-import io.kvorum.records.internal.Fingerprints;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.Fingerprints;
+import io.kvorum.records.internal.tools.Rows;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -11,15 +11,14 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.records.Catalogs;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
-import io.kvorum.records.internal.Catalog;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.FieldException;
 import io.kvorum.records.internal.Json;
-import io.kvorum.records.internal.Rows;
+import io.kvorum.records.internal.tools.FieldException;
+import io.kvorum.records.internal.tools.Rows;
+import io.kvorum.records.internal.tools.Schemas;
 import io.kvorum.testkit.KvorumTest;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -100,8 +99,8 @@ final class CatalogTest {
                                     key(random),
                                     Set.of(9L, 10L),
                                     Map.of(Size.LARGE, List.of(new Inner(null, i)))))));
-    List<Rows.Row> rows = Catalogs.of(kv).rows("typed").list().stream().toList();
-    Rows copy = Catalogs.of(kv).rows("copy");
+    List<Rows.Row> rows = Schemas.of(kv).rows("typed").list().stream().toList();
+    Rows copy = Schemas.of(kv).rows("copy");
 
     kv.transact(tx -> copy.putAll(tx, rows.stream().map(Rows.Row::fields).toList()));
 
@@ -142,7 +141,7 @@ final class CatalogTest {
   @Test
   void inputThatDoesNotFitIsRefusedWithItsField(ReplicatedKv kv) {
     Table.builder("strict", Wide.class, "id", Key.class).open(kv);
-    Rows rows = Catalogs.of(kv).rows("strict");
+    Rows rows = Schemas.of(kv).rows("strict");
     Map.of(
             "flag",
             "yes",
@@ -179,8 +178,8 @@ final class CatalogTest {
     old.insert(new User(2, "bob", "Rome"));
     newer("users").index("town", "town", "points").open(kv);
     Optional<Instant> expiry = old.expiryOf(-1L);
-    Rows past = Catalogs.of(kv).with(ReadOptions.at(kv.readTimestamp())).rows("users");
-    Rows rows = Catalogs.of(kv).rows("users");
+    Rows past = Schemas.of(kv).with(ReadOptions.at(kv.readTimestamp())).rows("users");
+    Rows rows = Schemas.of(kv).rows("users");
     var swap = List.of(Map.of("id", "-1", "email", "bob"), Map.of("id", "2", "email", "ann"));
 
     assertThat(kv.<Integer>transact(tx -> rows.putAll(tx, swap))).isEqualTo(2);
@@ -211,14 +210,14 @@ final class CatalogTest {
             .mapToObj(i -> Mutation.put(bytes(List.of("sm/", "s:", "s").get(i % 3) + i), bytes("")))
             .toList());
 
-    Catalog.Search search = Catalogs.of(kv).search(50);
+    Schemas.Search search = Schemas.of(kv).search(50);
 
     assertThat(search.isComplete()).isTrue();
     assertThat(search.found())
         .map(Description::toString)
         .doesNotHaveDuplicates()
         .containsSequence("table s-1", "table s", "table s0", "queue sq");
-    assertThat(Catalogs.of(kv).search(2).isComplete()).isFalse();
+    assertThat(Schemas.of(kv).search(2).isComplete()).isFalse();
   }
 
   @Test
@@ -234,11 +233,11 @@ final class CatalogTest {
               return store.call();
             });
     assertThatThrownBy(() -> newer("idle").index("town", "town").open(dying)).hasMessage("crashed");
-    Catalog catalog = Catalogs.of(kv);
-    Description table = catalog.describe("idle").orElseThrow();
+    Schemas schemas = Schemas.of(kv);
+    Description table = schemas.describe("idle").orElseThrow();
 
-    assertThat(catalog.stoppedBuilds(table, Instant.now())).isEmpty();
-    assertThat(catalog.stoppedBuilds(table, Instant.now().plusSeconds(90))).containsExactly("town");
+    assertThat(schemas.stoppedBuilds(table, Instant.now())).isEmpty();
+    assertThat(schemas.stoppedBuilds(table, Instant.now().plusSeconds(90))).containsExactly("town");
   }
 
   @Test

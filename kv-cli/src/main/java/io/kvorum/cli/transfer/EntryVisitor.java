@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-package io.kvorum.cli.transfer;
-
-import io.kvorum.api.Mutation;
-
-/** Takes the entries of a file, one after the other. */
-interface EntryVisitor {
-  void visit(Mutation.Put entry, Place place);
-}

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.entries;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.cli.data.AuditedRun;
+import io.kvorum.cli.data.AuditedWrites;
+import io.kvorum.cli.data.KeySpace;
+import io.kvorum.cli.data.KeySpaceOptions;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.JsonObject;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.cli.transfer.format.Notices;
+import io.kvorum.cli.transfer.format.Source;
+import io.kvorum.cli.transfer.format.SourceOptions;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code kv import}: writes the entries of a file. */
+@Command(
+    name = "import",
+    mixinStandardHelpOptions = true,
+    description = "Imports entries from a file, overwriting existing keys.",
+    footer = {
+      "",
+      "Reads JSON objects like {\"key\":\"k\",\"value\":\"v\"}, and CSV or a workbook (.xlsx)"
+          + " with a line that names the columns key and value. A field or column key_hex,"
+          + " key_base64, value_hex or value_base64 holds bytes, and expire_at a time like"
+          + " 2030-01-31T12:00:00Z. It also reads the output of etcdctl get -w json, and one"
+          + " object like {\"k\":\"v\"}.",
+      "All input is checked before the first entry is written. What is trimmed, merged or left out"
+          + " is reported. For rows of a table, use kv tables import.",
+      "Exit code: 0 all is written, 1 it failed, 2 the file cannot be used."
+    })
+public final class ImportCommand implements Callable<Integer> {
+
+  @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
+
+  @Mixin private SourceOptions input = new SourceOptions();
+
+  @Option(
+      names = "--keep-existing",
+      description = "write only keys that have no value; of duplicates in the file the first wins")
+  private boolean keepExisting;
+
+  @Option(names = "--json", description = "print the result as JSON")
+  private boolean json;
+
+  @Parameters(paramLabel = "FILE", description = "the file; - for standard input")
+  private String file = "";
+
+  @Spec private @Nullable CommandSpec spec;
+
+  @Override
+  public Integer call() {
+    Terminal terminal = Terminal.of(spec);
+    int maxValueBytes = keySpace.maxValueBytes();
+    try (Source source = input.open(file);
+        KeySpace to = keySpace.toWrite()) {
+      RecordsGuard guard = new RecordsGuard(to);
+      byte[] prefix = check(source, guard, maxValueBytes, terminal);
+      guard.finish(
+          visitor -> source.read("checking tables", maxValueBytes, new Notices(), visitor));
+      write(source, to, guard, prefix, maxValueBytes);
+    }
+    return 0;
+  }
+
+  /* Returns the prefix of all keys. */
+  private byte[] check(Source source, RecordsGuard guard, int maxValueBytes, Terminal terminal) {
+    Notices notices = new Notices();
+    SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST, keepExisting);
+    long[] entries = {0};
+    byte[][] prefix = {{}};
+    source.read(
+        "checking",
+        maxValueBytes,
+        notices,
+        (entry, place) -> {
+          prefix[0] =
+              entries[0]++ == 0
+                  ? entry.key()
+                  : AuditedWrites.commonPrefix(List.of(prefix[0], entry.key()));
+          seen.add(entry.key(), place);
+          guard.add(entry, place);
+        });
+    notices.sentences(source.name()).forEach(terminal::say);
+    if (entries[0] == 0 && source.isFile()) {
+      throw new InvalidInputException(source.name() + " holds no entry");
+    }
+    return prefix[0];
+  }
+
+  private void write(
+      Source source, KeySpace to, RecordsGuard guard, byte[] prefix, int maxValueBytes) {
+    Terminal terminal = Terminal.of(spec);
+    Loading loading = new Loading(to, keepExisting, guard::reservationOf);
+    long before = to.timestamp(KeyRange.prefix(prefix));
+    boolean mayOverwrite =
+        !keepExisting && before != 0 && !to.kv().scan(KeyRange.prefix(prefix), 1).isEmpty();
+    AuditEvent event =
+        AuditEvent.of("import", Origin.here()).with("file", source.name()).with("prefix", prefix);
+    try (AuditedRun audit = new AuditedRun(to, event, before)) {
+      guard.write(
+          visitor -> source.read("importing", maxValueBytes, new Notices(), visitor), loading);
+      audit.done(loading.written(), loading.lastCommitTs());
+    } catch (InvalidInputException | InvalidArgumentException | KvException e) {
+      throw new KvException(
+          e.getMessage() + " (" + loading.settle() + " entries were written before the failure)",
+          e);
+    }
+    if (loading.expired() > 0) {
+      terminal.say(loading.expired() + " entries were left out, because they have expired");
+    }
+    if (loading.kept() > 0) {
+      terminal.say(loading.kept() + " entries were left out, because their keys have values");
+    }
+    if (mayOverwrite && loading.written() > 0) {
+      terminal.say(
+          "existing values may have been overwritten; to see or revert that, run kv undo with "
+              + undoOptions(prefix, before, loading.lastCommitTs()));
+    }
+    if (json) {
+      terminal.print(new JsonObject().put("entries", loading.written()).toString());
+    } else {
+      terminal.say("imported " + loading.written() + " entries");
+    }
+  }
+
+  /** The options of {@code kv undo} that revert an import, in a form that any shell passes on. */
+  public static String undoOptions(byte[] prefix, long before, long last) {
+    String text = new String(prefix, UTF_8);
+    return "--timestamp "
+        + before
+        + " --until "
+        + last
+        + (text.matches("[\\w/.:-]*")
+            ? " --prefix=" + text
+            : " --keys=hex --prefix=" + HexFormat.of().formatHex(prefix));
+  }
+}

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.entries;
+
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvException;
+import io.kvorum.api.internal.LockKeys;
+import io.kvorum.cli.data.KeySpace;
+import io.kvorum.cli.text.Progress;
+import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.transfer.format.EntryOutput;
+import io.kvorum.fsm.interpret.AnnouncedKeys;
+import io.kvorum.fsm.interpret.LogTime;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Lays out the entries of one export, and counts them. One thread. */
+final class Unloading implements KeySpace.Visitor {
+
+  private final EntryOutput out;
+  private final boolean withoutLarge;
+  private final boolean withExpiries;
+  private final Progress progress;
+  private long written;
+  private long left;
+  private long ofLibrary;
+  private long announced;
+  private long madeLasting;
+  private boolean lacksExpiries;
+
+  /**
+   * @param withoutLarge whether large values are left out; they are refused otherwise
+   */
+  Unloading(EntryOutput out, boolean withoutLarge, boolean withExpiries, Progress progress) {
+    this.out = out;
+    this.withoutLarge = withoutLarge;
+    this.withExpiries = withExpiries;
+    this.progress = progress;
+  }
+
+  @Override
+  public boolean visit(KeyValue entry, long expireAt) {
+    if (LockKeys.contains(entry.key())) {
+      ofLibrary++;
+    } else if (expireAt == AnnouncedKeys.WITH_LEASE) {
+      announced++;
+    } else if (entry.isLarge()) {
+      leaveOut(entry);
+    } else {
+      try {
+        out.add(entry, expiry(expireAt));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      progress.reached(++written);
+    }
+    return true;
+  }
+
+  /* Null if none is to be written. */
+  private @Nullable Instant expiry(long expireAt) {
+    if (!withExpiries) {
+      madeLasting += expireAt > 0 ? 1 : 0;
+      lacksExpiries |= expireAt < 0;
+      return null;
+    }
+    if (expireAt < 0) {
+      throw new KvException(
+          "cannot export expiry times: the member runs version 0.2.0, which does not"
+              + " report them; upgrade the member, or stop it and use --dir");
+    }
+    return expireAt == 0 ? null : Instant.ofEpochMilli(LogTime.millisOf(expireAt));
+  }
+
+  private void leaveOut(KeyValue entry) {
+    if (!withoutLarge) {
+      throw new KvException(
+          "the value of "
+              + Shown.bytes(entry.key())
+              + " is a large value of "
+              + entry.valueLength()
+              + " bytes, which cannot be exported; add --without-large to skip large values,"
+              + " or use kv backup",
+          null);
+    }
+    left++;
+  }
+
+  /** What the file lacks or may lose, apart from large values. */
+  List<String> warnings() {
+    List<String> all = new ArrayList<>(out.warnings());
+    if (ofLibrary > 0) {
+      all.add(
+          ofLibrary + " entries were left out, because keys below " + LockKeys.NAME + " are locks");
+    }
+    if (announced > 0) {
+      all.add(
+          announced + " entries were left out, because they are announced and end with a lease");
+    }
+    if (madeLasting > 0) {
+      all.add(
+          madeLasting
+              + " entries expire, but will not once they are imported; --with-expiries keeps"
+              + " their times");
+    }
+    if (lacksExpiries) {
+      all.add("the member runs version 0.2.0 and tells no expiries; no imported entry will expire");
+    }
+    return all;
+  }
+
+  /** How many entries it has laid out. */
+  long written() {
+    return written;
+  }
+
+  /** How many with large values it has left out. */
+  long left() {
+    return left;
+  }
+}

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.format;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.KeyValue;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.ByteForm;
+import io.kvorum.cli.text.Field;
+import io.kvorum.cli.text.JsonEntry;
+import io.kvorum.cli.text.Shown;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.Writer;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.IntPredicate;
+import org.apache.commons.csv.CSVFormat;
+import org.apache.commons.csv.CSVPrinter;
+import org.apache.commons.csv.QuoteMode;
+import org.jspecify.annotations.Nullable;
+
+/** Entries as the rows of a spreadsheet. One thread. */
+public final class CsvFile {
+
+  /** Characters of a row beside its value: the key and other columns. */
+  private static final int ROOM_BESIDE = 1 << 20;
+
+  private static final String MARK = "\uFEFF";
+
+  /** The rows below a header. */
+  interface Rows {
+    /** Null at the end. */
+    CsvRows.@Nullable Row next() throws IOException;
+  }
+
+  private final CsvHeader header;
+  private final Reading reading;
+  private byte[] lastKey = {};
+
+  private CsvFile(CsvHeader header, Reading reading) {
+    this.header = header;
+    this.reading = reading;
+  }
+
+  /**
+   * Reads all entries.
+   *
+   * @throws InvalidInputException naming the line that is wrong
+   */
+  public static void read(BufferedReader in, Reading reading) throws IOException {
+    CsvHeader header = CsvHeader.read(in, reading);
+    boolean isText = header.value().field().form() == ByteForm.TEXT;
+    int longest = reading.maxValueBytes() * (isText ? 1 : 2) + ROOM_BESIDE;
+    CsvRows.Limit limit = new CsvRows.Limit(longest, reading.limit());
+    read(
+        header, new CsvRows(in, header.separator(), reading.at(header.line() + 1), limit), reading);
+  }
+
+  /** The same for the rows below a header that was read, of a text or of a workbook. */
+  public static void read(CsvHeader header, Rows rows, Reading reading) throws IOException {
+    for (int i = 0; i < header.names().size(); i++) {
+      String name = header.names().get(i);
+      if (!header.reads(i) && !name.isBlank()) {
+        reading.notices().drop(name.strip().replace('\n', ' '));
+      }
+    }
+    new CsvFile(header, reading).read(rows);
+  }
+
+  private void read(Rows rows) throws IOException {
+    CsvRows.Row row = filled(rows);
+    while (row != null) {
+      List<String> names = names(row);
+      if (CsvHeader.isOne(names)) {
+        CsvRows.Row next = filled(rows);
+        headerAgain(row, names, next);
+        row = next;
+      } else {
+        entry(row);
+        row = filled(rows);
+      }
+    }
+  }
+
+  private static CsvRows.@Nullable Row filled(Rows rows) throws IOException {
+    CsvRows.Row row = rows.next();
+    while (row != null && row.cells().stream().allMatch(cell -> cell.text().isEmpty())) {
+      row = rows.next();
+    }
+    return row;
+  }
+
+  /* The row as a header. That of a file that was appended may follow a byte-order mark. */
+  public static List<String> names(CsvRows.Row row) {
+    return row.cells().stream()
+        .map(CsvRows.Cell::text)
+        .map(text -> text.startsWith(MARK) ? text.substring(1).replace("\"", "") : text)
+        .toList();
+  }
+
+  /* Files were joined, or this is an entry that looks so. An export shows which: it is sorted. */
+  private void headerAgain(CsvRows.Row row, List<String> names, CsvRows.@Nullable Row next) {
+    if (isOfExport(row, next)) {
+      reading.notices().add(row.place(), "looks like a header, and is taken as an entry");
+      entry(row);
+    } else if (header.isLike(names)) {
+      reading.notices().add(row.place(), "skipped, because it repeats the header");
+    } else {
+      throw row.place()
+          .refused("a second header names different columns; import the files one by one");
+    }
+  }
+
+  private boolean isOfExport(CsvRows.Row row, CsvRows.@Nullable Row next) {
+    String key = text(row, header.key().index());
+    boolean mayBeEntry =
+        header.isQuoted()
+            && header.key().field().form() == ByteForm.TEXT
+            && header.value().field().form() == ByteForm.TEXT
+            && !Field.isExpiry(text(row, header.expiry()))
+            && row.cells().size() == header.names().size()
+            && row.cells().stream().allMatch(CsvRows.Cell::isQuoted);
+    return mayBeEntry
+        && Arrays.compareUnsigned(lastKey, key.getBytes(UTF_8)) < 0
+        && (next == null || key.compareTo(unguarded(text(next, header.key().index()))) < 0);
+  }
+
+  /* A workbook tells text from formulas, so an apostrophe in it is a part of the text. */
+  private String unguarded(String cell) {
+    return header.isOfSheet() ? cell : SpreadsheetCell.unguarded(cell);
+  }
+
+  private static String text(CsvRows.Row row, int column) {
+    return column < 0 || column >= row.cells().size() ? "" : row.cells().get(column).text();
+  }
+
+  private void entry(CsvRows.Row row) {
+    for (int i = 0; i < row.cells().size(); i++) {
+      if (header.reads(i) || text(row, i).isEmpty()) {
+        continue;
+      }
+      boolean isBeyond = i >= header.names().size();
+      if (isBeyond && !header.isOfSheet()) {
+        throw row.place()
+            .refused(
+                "there are more cells than columns; put a cell with the separator '"
+                    + header.separator()
+                    + "' in it between double quotes");
+      } else if (isBeyond || header.names().get(i).isBlank()) {
+        reading.notices().drop("column " + (i + 1));
+      }
+    }
+    byte[] key = bytes(row, header.key());
+    byte[] value = bytes(row, header.value());
+    reading.entry(row.place(), key, value, row.place().expiry(text(row, header.expiry())));
+    lastKey = key == null ? lastKey : key;
+  }
+
+  private byte @Nullable [] bytes(CsvRows.Row row, CsvHeader.Column column) {
+    if (column.index() >= row.cells().size()) {
+      return null;
+    }
+    CsvRows.Cell cell = row.cells().get(column.index());
+    boolean isText = column.field().form() == ByteForm.TEXT;
+    // As in '--verbose': a pair of apostrophes that a person has typed.
+    boolean isPair = !(header.isQuoted() && cell.isQuoted()) && cell.text().endsWith("'");
+    String text = isPair ? cell.text() : unguarded(cell.text());
+    if (isText && text.length() < cell.text().length()) {
+      reading
+          .notices()
+          .add(
+              row.place(),
+              "removed the apostrophe that an export puts before = + - @; a second one would stay");
+    }
+    if (isText && cell.isTrimmed()) {
+      reading
+          .notices()
+          .add(row.place(), "trimmed the spaces around a cell; between double quotes they stay");
+    }
+    return row.place().bytes(column.field(), text);
+  }
+
+  /** Quotes every cell, so that no spreadsheet trims or splits one. */
+  public static CSVPrinter printer(Writer out, char separator) throws IOException {
+    return new CSVPrinter(
+        out,
+        CSVFormat.DEFAULT
+            .builder()
+            .setDelimiter(separator)
+            .setQuoteMode(QuoteMode.ALL)
+            .setRecordSeparator('\n')
+            .get());
+  }
+
+  /** Writes entries. */
+  public static final class Output implements EntryOutput {
+
+    private final CSVPrinter out;
+    private final Field key;
+    private final Field value;
+    private final boolean withExpiries;
+
+    public Output(Writer out, char separator, ByteForm keys, ByteForm values, boolean withExpiries)
+        throws IOException {
+      this.out = printer(out, separator);
+      this.key = new Field(true, keys);
+      this.value = new Field(false, values);
+      this.withExpiries = withExpiries;
+      row(key.name(), value.name(), JsonEntry.EXPIRY);
+    }
+
+    @Override
+    public void add(KeyValue entry, @Nullable Instant expiry) throws IOException {
+      row(cell(key, entry), cell(value, entry), Objects.toString(expiry, ""));
+    }
+
+    @Override
+    public void finish() throws IOException {
+      out.flush();
+    }
+
+    private void row(String first, String second, String expiry) throws IOException {
+      out.printRecord(withExpiries ? List.of(first, second, expiry) : List.of(first, second));
+    }
+
+    private static String cell(Field field, KeyValue entry) {
+      return SpreadsheetCell.guarded(
+          text(field, entry, Output::isControl)); // Base64 may begin with +
+    }
+
+    /** The key or the value for a cell; refused if it is not text, or has such a character. */
+    static String text(Field field, KeyValue entry, IntPredicate isControl) {
+      String text = field.form().write(field.isKey() ? entry.key() : entry.value());
+      if (text == null || text.chars().anyMatch(isControl)) {
+        String what = field.isKey() ? "key" : "value";
+        throw new InvalidInputException(
+            "cannot export the entry: the "
+                + what
+                + " of "
+                + Shown.bytes(entry.key())
+                + (text == null ? " is not text" : " has control characters")
+                + "; add --"
+                + what
+                + "s base64, or export JSON lines, which can hold any bytes");
+      }
+      return text;
+    }
+
+    /* CSV has no way to write them that a terminal or a spreadsheet does not obey or drop. */
+    private static boolean isControl(int each) {
+      return Character.isISOControl(each) && each != '\t' && each != '\r' && each != '\n';
+    }
+  }
+}

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.format;
+
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.Field;
+import io.kvorum.cli.text.InputText;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.StringReader;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * The row of a CSV file that names its columns. People put titles and empty lines above it, and
+ * spreadsheets separate cells as their country does, so the names tell where it is and what the
+ * separator is.
+ *
+ * @param line the number of its last line in the file
+ * @param separator {@link #NO_SEPARATOR} in a sheet of a workbook
+ * @param names of all columns
+ * @param isQuoted whether each name stands between quotes, as in an export
+ * @param expiry the column of expiries; -1 if there is none
+ */
+public record CsvHeader(
+    long line,
+    char separator,
+    List<String> names,
+    boolean isQuoted,
+    Column key,
+    Column value,
+    int expiry) {
+
+  /** How far down it is looked for. */
+  static final int MAX_LINES = 50;
+
+  /** The notice for a line above it. */
+  static final String TITLE = "skipped, because the header comes later";
+
+  private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
+  private static final char NO_SEPARATOR = 0;
+  private static final int LOOK_CHARS = 1 << 20;
+
+  /** The column of the keys, or that of the values. */
+  record Column(int index, Field field) {}
+
+  /** A line that names columns, whatever they mean. */
+  public record Line(Place place, char separator, List<String> names, boolean isQuoted) {}
+
+  /** Reads up to the end of the header. */
+  public static CsvHeader read(BufferedReader in, Reading reading) throws IOException {
+    return locate(in, reading.file(), reading.notices(), CsvHeader::isOne)
+        .map(line -> of(line.place(), line.separator(), line.names(), line.isQuoted()))
+        .orElseThrow(() -> missing(reading));
+  }
+
+  /** Reads up to the end of the first line whose cells pass a test. */
+  public static Optional<Line> locate(
+      BufferedReader in, String file, Notices notices, Predicate<List<String>> isHeader)
+      throws IOException {
+    List<String> lines = firstLines(in);
+    String begun = ""; // lines above, if they end within a cell
+    for (int number = 1; number <= lines.size(); number++) {
+      String line = lines.get(number - 1);
+      String text = begun + line;
+      Optional<Line> header = find(new Place(file, number), text, isHeader);
+      if (header.isEmpty() && !begun.isEmpty()) {
+        text = line; // a title may have a single quotation mark
+        header = find(new Place(file, number), text, isHeader);
+      }
+      if (header.isPresent()) {
+        long titles = number - text.lines().count();
+        for (int i = 1; i <= number; i++) {
+          if (in.readLine().chars().anyMatch(Character::isLetterOrDigit) && i <= titles) {
+            notices.add(new Place(file, i), TITLE);
+          }
+        }
+        return header;
+      }
+      if (number == 1 && InputText.isUndecoded(line)) {
+        break;
+      }
+      begun = endsWithinCell(begun + line) ? begun + line + '\n' : "";
+    }
+    return Optional.empty();
+  }
+
+  /** That of a sheet, whose cells are as exact as quoted ones. */
+  public static CsvHeader ofSheet(Place place, List<String> names) {
+    return of(place, NO_SEPARATOR, names, true);
+  }
+
+  private static CsvHeader of(Place place, char separator, List<String> names, boolean isQuoted) {
+    return new CsvHeader(
+        place.line(),
+        separator,
+        names,
+        isQuoted,
+        column(place, names, true),
+        column(place, names, false),
+        only(place, names, Field::isExpiry, "expiry"));
+  }
+
+  static InvalidInputException missing(Reading reading) {
+    return new InvalidInputException(
+        reading.file()
+            + ": the header is missing (no line names the columns). Add the line key,value"
+            + " above the entries; for binary data, use key_hex, key_base64, value_hex or"
+            + " value_base64");
+  }
+
+  /* Whole ones, which stay to be read. */
+  private static List<String> firstLines(BufferedReader in) throws IOException {
+    char[] start = new char[LOOK_CHARS];
+    in.mark(LOOK_CHARS);
+    int filled = 0;
+    for (int read = 0; read >= 0 && filled < start.length; ) {
+      read = in.read(start, filled, start.length - filled);
+      filled += Math.max(0, read);
+    }
+    in.reset();
+    String text = new String(start, 0, filled);
+    if (filled == start.length) {
+      text = text.substring(0, Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1);
+    }
+    return text.lines().limit(MAX_LINES).toList();
+  }
+
+  private static boolean endsWithinCell(String text) {
+    return text.chars().filter(each -> each == '"').count() % 2 == 1;
+  }
+
+  private static Optional<Line> find(Place place, String text, Predicate<List<String>> isHeader)
+      throws IOException {
+    for (char separator : SEPARATORS) {
+      List<CsvRows.Cell> cells = cells(place, text, separator);
+      List<String> names = cells.stream().map(CsvRows.Cell::text).toList();
+      if (isHeader.test(names)) {
+        return Optional.of(
+            new Line(place, separator, names, cells.stream().allMatch(CsvRows.Cell::isQuoted)));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /* None if the text is not one row. */
+  private static List<CsvRows.Cell> cells(Place place, String text, char separator)
+      throws IOException {
+    CsvRows rows =
+        new CsvRows(new StringReader(text), separator, place, new CsvRows.Limit(LOOK_CHARS, ""));
+    try {
+      CsvRows.Row row = rows.next();
+      return row != null && rows.next() == null ? row.cells() : List.of();
+    } catch (InvalidInputException e) {
+      return List.of(); // a title, with quotation marks as people set them
+    }
+  }
+
+  /** Whether these cells name a column of keys and one of values. */
+  static boolean isOne(List<String> names) {
+    return names.stream().anyMatch(name -> holds(name, true))
+        && names.stream().anyMatch(name -> holds(name, false));
+  }
+
+  private static boolean holds(String name, boolean key) {
+    return Field.named(name).filter(field -> field.isKey() == key).isPresent();
+  }
+
+  private static Column column(Place place, List<String> names, boolean key) {
+    int index = only(place, names, name -> holds(name, key), key ? "key" : "value");
+    return new Column(index, Field.named(names.get(index)).orElseThrow());
+  }
+
+  private static int only(Place place, List<String> names, Predicate<String> fits, String what) {
+    int[] found = IntStream.range(0, names.size()).filter(i -> fits.test(names.get(i))).toArray();
+    if (found.length > 1) {
+      throw place.refused("two columns hold the " + what + "; remove one");
+    }
+    return found.length == 0 ? -1 : found[0];
+  }
+
+  /** Whether another header has keys, values and expiries where this one has them. */
+  boolean isLike(List<String> other) {
+    return IntStream.range(0, Math.max(names.size(), other.size()))
+        .allMatch(
+            i -> {
+              String own = i < names.size() ? names.get(i) : "";
+              String its = i < other.size() ? other.get(i) : "";
+              return Field.named(own).equals(Field.named(its))
+                  && Field.isExpiry(own) == Field.isExpiry(its);
+            });
+  }
+
+  boolean isOfSheet() {
+    return separator == NO_SEPARATOR;
+  }
+
+  /** Whether the column has a meaning here. */
+  boolean reads(int column) {
+    return column == key.index() || column == value.index() || column == expiry;
+  }
+}

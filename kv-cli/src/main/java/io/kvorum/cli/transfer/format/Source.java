@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.format;
+
+import io.kvorum.api.DiskError;
+import io.kvorum.api.KvException;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.InputText;
+import io.kvorum.cli.text.Progress;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file with entries or rows, which can be read again and again. Standard input and pipes are
+ * copied into a temporary file for that. One thread.
+ */
+public final class Source implements AutoCloseable {
+
+  private static final int LOOK_CHARS = 1 << 14;
+
+  /** Reads a file in the format that was found. */
+  public interface Content {
+    void readCsv(BufferedReader text) throws IOException;
+
+    void readJson(Text text) throws IOException;
+
+    void readWorkbook(XlsxArchive archive, Progress progress) throws IOException;
+  }
+
+  /** Opens the text at its start. */
+  public interface Text {
+    BufferedReader open() throws IOException;
+  }
+
+  private final String name;
+  private final FileChannel content;
+  private final boolean isFile;
+  private final @Nullable Charset charset;
+  private final @Nullable FileFormat format;
+
+  private Source(
+      String name,
+      FileChannel content,
+      boolean isFile,
+      @Nullable Charset charset,
+      @Nullable FileFormat format) {
+    this.name = name;
+    this.content = content;
+    this.isFile = isFile;
+    this.charset = charset;
+    this.format = format;
+  }
+
+  /**
+   * Opens a file or standard input.
+   *
+   * @param path null for standard input
+   * @param charset null to find out
+   * @param format null to find out
+   * @throws InvalidInputException if it cannot be read
+   */
+  public static Source open(
+      @Nullable Path path, @Nullable Charset charset, @Nullable FileFormat format) {
+    String name = path == null ? "standard input" : path.toString();
+    if (path != null && (!Files.exists(path) || Files.isDirectory(path))) {
+      throw new InvalidInputException("there is no file " + path);
+    }
+    try {
+      if (path != null && Files.isRegularFile(path)) {
+        return new Source(name, FileChannel.open(path), true, charset, format);
+      }
+    } catch (IOException e) {
+      throw unreadable(name, e);
+    }
+    try (InputStream in = path == null ? System.in : Files.newInputStream(path)) {
+      return new Source(name, copy(in), false, charset, format);
+    } catch (IOException e) {
+      throw new InvalidInputException(
+          name + " cannot be copied into a temporary file: " + DiskError.reason(e));
+    }
+  }
+
+  /** An empty one, which is deleted when it is closed. */
+  public static FileChannel temporaryFile() throws IOException {
+    return FileChannel.open(
+        Files.createTempFile("kv-import", ""),
+        StandardOpenOption.READ,
+        StandardOpenOption.WRITE,
+        StandardOpenOption.DELETE_ON_CLOSE);
+  }
+
+  public static KvException noTemporaryFile(IOException e) {
+    return new KvException(
+        "a temporary file in "
+            + System.getProperty("java.io.tmpdir")
+            + " cannot be used: "
+            + DiskError.reason(e),
+        e);
+  }
+
+  private static FileChannel copy(InputStream in) throws IOException {
+    FileChannel copy = temporaryFile();
+    try {
+      long unused = in.transferTo(Channels.newOutputStream(copy));
+      return copy;
+    } catch (IOException | RuntimeException e) {
+      copy.close();
+      throw e;
+    }
+  }
+
+  private static InvalidInputException unreadable(String name, IOException e) {
+    return new InvalidInputException(name + " cannot be read: " + DiskError.reason(e));
+  }
+
+  /** For messages. */
+  public String name() {
+    return name;
+  }
+
+  /** False for standard input and pipes. */
+  public boolean isFile() {
+    return isFile;
+  }
+
+  /**
+   * Reads all entries.
+   *
+   * @param task what is done with them, for the progress
+   * @throws InvalidInputException if it cannot be read, or naming the line that is wrong
+   */
+  public void read(String task, int maxValueBytes, Notices notices, EntryVisitor visitor) {
+    read(task, new Reading(name, maxValueBytes, notices, visitor));
+  }
+
+  public void read(String task, Content reading) {
+    try {
+      if (format == null ? XlsxFile.isOne(new FromStart(count -> {})) : format == FileFormat.XLSX) {
+        readWorkbook(task, reading);
+      } else {
+        readText(task, reading);
+      }
+    } catch (IOException e) {
+      throw unreadable(name, e);
+    }
+  }
+
+  private void readWorkbook(String task, Content reading) throws IOException {
+    XlsxFile.checkKind(name, new FromStart(count -> {}));
+    try (Progress progress = new Progress(task, "rows", -1);
+        XlsxArchive archive = XlsxArchive.open(name, new FromStart(count -> {}))) {
+      reading.readWorkbook(archive, progress);
+    }
+  }
+
+  private void readText(String task, Content reading) throws IOException {
+    try (Progress progress = new Progress(task, "bytes", content.size())) {
+      BufferedReader text = text(progress);
+      if (isJson(text)) {
+        reading.readJson(() -> text(progress));
+      } else {
+        reading.readCsv(text);
+      }
+    }
+  }
+
+  private BufferedReader text(Progress progress) throws IOException {
+    return InputText.open(new FromStart(progress::reached), charset);
+  }
+
+  private boolean isJson(BufferedReader text) throws IOException {
+    if (format != null) {
+      return format == FileFormat.JSON;
+    }
+    text.mark(LOOK_CHARS);
+    int first = afterSpaces(text);
+    int second = first == '[' ? afterSpaces(text) : ' ';
+    text.reset();
+    if (first < 0) {
+      throw new InvalidInputException(name + " is empty");
+    }
+    return first == '{' || second == '{' || second == ']' || FileFormat.isJson(name);
+  }
+
+  private static int afterSpaces(BufferedReader text) throws IOException {
+    int next = text.read();
+    for (int i = 2; i < LOOK_CHARS / 2 && Character.isWhitespace(next); i++) {
+      next = text.read();
+    }
+    return next;
+  }
+
+  @Override
+  public void close() {
+    try {
+      content.close();
+    } catch (IOException e) {
+      throw unreadable(name, e);
+    }
+  }
+
+  /** The content once more; it tells how much was read. Closing it leaves the file open. */
+  private final class FromStart extends InputStream {
+
+    private final LongConsumer progress;
+    private long count;
+
+    FromStart(LongConsumer progress) {
+      this.progress = progress;
+    }
+
+    @Override
+    public int read() throws IOException {
+      byte[] one = new byte[1];
+      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
+    }
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) throws IOException {
+      int read = content.read(ByteBuffer.wrap(bytes, offset, length), count);
+      if (read > 0) {
+        count += read;
+        progress.accept(count);
+      }
+      return read;
+    }
+  }
+}

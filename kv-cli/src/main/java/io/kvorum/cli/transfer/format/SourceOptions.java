@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.format;
+
+import java.nio.charset.Charset;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that say how the file of an import is read. */
+public final class SourceOptions {
+
+  @Option(
+      names = "--format",
+      paramLabel = "FORMAT",
+      description = "json, csv, tsv or xlsx; detected from the content by default")
+  private @Nullable FileFormat format;
+
+  @Option(
+      names = "--charset",
+      paramLabel = "NAME",
+      description = "how the file is encoded, if it is neither UTF-8 nor UTF-16")
+  private @Nullable Charset charset;
+
+  /** Opens a file, or standard input for {@code -}. */
+  public Source open(String file) {
+    return Source.open(file.equals("-") ? null : Path.of(file), charset, format);
+  }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.format;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.DiskError;
+import io.kvorum.api.KvException;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.OutputFailedException;
+import io.kvorum.cli.text.StandardOutput;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** The file of an export, which gets its name only when it is whole; or standard output. */
+public final class Target {
+
+  public interface Writing<T> {
+    T writeTo(OutputStream out) throws IOException;
+  }
+
+  private final String file;
+  private final boolean isStdout;
+
+  /**
+   * Chooses where an export goes.
+   *
+   * @param printsJson whether the command's result needs standard output
+   */
+  public Target(String file, boolean printsJson) {
+    this.file = file;
+    this.isStdout = file.equals("-");
+    if (isStdout && printsJson) {
+      throw new InvalidInputException(
+          "--json cannot be used while the entries are written to standard output;"
+              + " export to a file");
+    }
+  }
+
+  public static Writer text(OutputStream out) {
+    return new BufferedWriter(new OutputStreamWriter(out, UTF_8), 1 << 16);
+  }
+
+  public <T> T write(Writing<T> writing) {
+    try {
+      return isStdout ? writing.writeTo(new StandardOutput()) : toFile(writing, Path.of(file));
+    } catch (UncheckedIOException e) {
+      throw notWritten(requireNonNull(e.getCause()));
+    } catch (IOException e) {
+      throw notWritten(e);
+    }
+  }
+
+  private RuntimeException notWritten(IOException e) {
+    return isStdout
+        ? new OutputFailedException(e)
+        : new KvException(file + " was not written: " + DiskError.reason(e), e);
+  }
+
+  private static <T> T toFile(Writing<T> writing, Path target) throws IOException {
+    if (Files.exists(target)) {
+      throw new InvalidInputException(target + " already exists; name a new file");
+    }
+    Path unfinished = target.resolveSibling(target.getFileName() + ".unfinished");
+    try {
+      T done;
+      try (OutputStream out = Files.newOutputStream(unfinished)) {
+        done = writing.writeTo(out);
+      }
+      Files.move(unfinished, target);
+      return done;
+    } finally {
+      Files.deleteIfExists(unfinished);
+    }
+  }
+}

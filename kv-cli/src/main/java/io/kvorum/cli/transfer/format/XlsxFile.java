@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.format;
+
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.ByteForm;
+import io.kvorum.cli.text.Progress;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HexFormat;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the entries of a workbook: it finds the sheet with the header, and hands its rows to {@link
+ * CsvFile} as text. A cell whose text is in doubt is refused. One thread.
+ */
+final class XlsxFile implements CsvFile.Rows {
+
+  static final int MAX_COLUMNS = 16_384;
+
+  private static final String ZIP = "504b0304";
+
+  /** The container of an encrypted workbook, and of the format before .xlsx. */
+  private static final String COMPOUND_FILE = "d0cf11e0";
+
+  private final SheetBody rows;
+  private final CsvHeader header;
+  private final Reading reading;
+  private final Progress progress;
+
+  private XlsxFile(SheetBody rows, CsvHeader header, Reading reading, Progress progress) {
+    this.rows = rows;
+    this.header = header;
+    this.reading = reading;
+    this.progress = progress;
+  }
+
+  /** Whether a file begins as a workbook does, which no text does. */
+  static boolean isOne(InputStream file) throws IOException {
+    return List.of(ZIP, COMPOUND_FILE).contains(start(file));
+  }
+
+  /** Refuses a workbook of a kind that cannot be read. */
+  static void checkKind(String name, InputStream file) throws IOException {
+    if (start(file).equals(COMPOUND_FILE)) {
+      throw new InvalidInputException(
+          name
+              + " is protected by a password or uses the older .xls format; save it as .xlsx"
+              + " without a password");
+    }
+  }
+
+  private static String start(InputStream file) throws IOException {
+    return HexFormat.of().formatHex(file.readNBytes(4));
+  }
+
+  /**
+   * Reads all entries.
+   *
+   * @throws InvalidInputException naming the line that is wrong
+   */
+  static void read(XlsxArchive archive, Reading reading, Progress progress) throws IOException {
+    SheetBody.Visitor entries =
+        body -> {
+          CsvHeader header = CsvHeader.ofSheet(body.header(), body.names());
+          CsvFile.read(header, new XlsxFile(body, header, reading, progress), reading);
+        };
+    if (!SheetBody.find(
+        archive, reading.notices(), CsvHeader::isOne, "the columns key and value", entries)) {
+      throw CsvHeader.missing(reading);
+    }
+  }
+
+  @Override
+  public CsvRows.@Nullable Row next() throws IOException {
+    SheetRows.Row row = rows.next(header::reads);
+    if (row == null) {
+      return null;
+    }
+    progress.reached(row.number());
+    Place place = reading.at(row.number());
+    for (SheetRows.Cell cell : row.cells()) {
+      if (header.reads(cell.column()) && cell.kind() != SheetRows.Kind.TEXT) {
+        checkTyped(cell, place);
+      }
+    }
+
+    rows.noteIfHidden(row);
+    return new CsvRows.Row(
+        place,
+        row.texts(header.names().size()).stream()
+            .map(text -> new CsvRows.Cell(text, true, false))
+            .toList());
+  }
+
+  /* The file does not tell whether 4.5 was typed as 4.50 or 4,5, nor how a date was spelled. */
+  private void checkTyped(SheetRows.Cell cell, Place place) {
+    boolean takesText =
+        List.of(header.key(), header.value()).stream()
+            .anyMatch(own -> own.index() == cell.column() && own.field().form() == ByteForm.TEXT);
+    if (cell.kind() != SheetRows.Kind.WHOLE_NUMBER || !takesText) {
+      throw place.refused(
+          "the cell "
+              + SheetRows.letters(cell.column())
+              + place.line()
+              + " holds "
+              + cell.kind().words
+              + ", not text; format the cell as Text, and type its value again");
+    }
+    reading
+        .notices()
+        .add(place, "took the digits of a number; only a cell of the format Text keeps 007 or +1");
+  }
+}

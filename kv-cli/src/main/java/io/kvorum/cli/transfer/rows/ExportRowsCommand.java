@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.rows;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.cli.data.MomentOptions;
+import io.kvorum.cli.data.TableOptions;
+import io.kvorum.cli.text.JsonObject;
+import io.kvorum.cli.text.Progress;
+import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.cli.transfer.format.FileFormat;
+import io.kvorum.cli.transfer.format.Target;
+import io.kvorum.records.internal.tools.Rows;
+import io.kvorum.records.internal.tools.Schemas;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code kv tables export}: writes the rows of a table to a file. */
+@Command(
+    name = "export",
+    mixinStandardHelpOptions = true,
+    description = "Exports a snapshot of the rows as CSV, JSON lines or a workbook.",
+    footer = {
+      "",
+      "Each field is a column. For a spreadsheet, export .xlsx, whose cells stay text.",
+      "Exit code: 0 written, 1 it failed and there is no file, 2 the options cannot be used."
+    })
+public final class ExportRowsCommand implements Callable<Integer> {
+
+  @Mixin private TableOptions common = new TableOptions();
+  @Mixin private MomentOptions moment = new MomentOptions();
+
+  @Option(
+      names = "--format",
+      paramLabel = "FORMAT",
+      description = "json, csv, tsv or xlsx (default: by the file's extension)")
+  private @Nullable FileFormat format;
+
+  @Parameters(index = "1", paramLabel = "FILE", description = "the new file; - for standard output")
+  private String file = "";
+
+  private record Result(long rows, long expiring, List<String> warnings) {}
+
+  @Override
+  public Integer call() {
+    Target target = new Target(file, common.json);
+    OptionalLong past = moment.timestamp();
+    return common.run(
+        past,
+        (from, table) -> {
+          KeyRange keys = table.description().keys();
+          ReadOptions snapshot =
+              ReadOptions.at(
+                  past.isPresent()
+                      ? from.timestampOf(keys, past.getAsLong())
+                      : from.timestamp(keys));
+          Rows rows = Schemas.of(from.kv()).with(snapshot).rows(common.name);
+          TableOptions.checkOpen(rows);
+          try (MvccCursor cursor = from.kv().openCursor(rows.range(), snapshot)) {
+            summarize(target.write(out -> write(rows, cursor, out)));
+          }
+          return 0;
+        });
+  }
+
+  private void summarize(Result result) {
+    Terminal terminal = common.terminal();
+    result.warnings().forEach(warning -> terminal.say(Shown.sentence(warning)));
+    if (result.expiring() > 0) {
+      terminal.say(
+          Shown.count(result.expiring(), "row")
+              + " will expire; the file does not include expiry times");
+    }
+    if (common.json) {
+      terminal.print(new JsonObject().put("rows", result.rows()).toString());
+    } else {
+      terminal.say("exported " + Shown.count(result.rows(), "row"));
+    }
+  }
+
+  private Result write(Rows table, MvccCursor cursor, OutputStream out) throws IOException {
+    RowOutput output =
+        RowOutput.of(format == null ? FileFormat.of(file) : format, table.description(), out);
+    long rows = 0;
+    long expiring = 0;
+    try (Progress progress = new Progress("exporting", "rows", -1)) {
+      while (cursor.next()) {
+        output.add(table.row(cursor.entry()));
+        expiring += cursor.expireAt() > 0 ? 1 : 0;
+        progress.reached(++rows);
+      }
+      return new Result(rows, expiring, output.finish());
+    }
+  }
+}

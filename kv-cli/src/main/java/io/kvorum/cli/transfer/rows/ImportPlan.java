@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.rows;
+
+import io.kvorum.cli.transfer.entries.HashFile;
+import io.kvorum.cli.transfer.format.Place;
+import io.kvorum.records.internal.tools.Rows;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows that an import changes, in an order that keeps every unique index valid after each
+ * commit. So an interrupted import leaves a sound table, and its repetition plans the rest.
+ *
+ * <p>A row is <em>blocked</em> if another stored row has one of its unique values. That is valid
+ * only if the file has the other row too, with another value. Only blocked rows take heap, about
+ * 100 bytes each. One thread.
+ */
+final class ImportPlan implements Closeable {
+
+  private static final int CHECKED_ROWS = 500;
+  private static final int CHECKED_CHARS = 1 << 20;
+
+  private final Rows table;
+  private final String file;
+  private final RowDrafts drafts;
+  private final Consumer<String> errors;
+
+  // The line of each primary key, and of each unique value.
+  private final HashFile keys = new HashFile();
+  private final HashFile values = new HashFile();
+
+  private final RowSpool free = new RowSpool();
+  private final RowSpool blocked = new RowSpool();
+
+  /** For each blocked row, the keys of the rows that have its values, by index. */
+  private final RowSpool holders = new RowSpool();
+
+  /** The number of each blocked row, by its key. */
+  private final HashFile blockedKeys = new HashFile();
+
+  private final List<Long> blockedOffsets = new ArrayList<>();
+  private List<int[]> groups = List.of();
+
+  private final List<InputRow> unchecked = new ArrayList<>();
+  private long uncheckedChars;
+  private int rowsAtOnce = 8;
+  private long added;
+  private long changed;
+  private long unchanged;
+
+  /**
+   * @param errors takes each error, with its line; a plan with errors must not be written
+   */
+  ImportPlan(Rows table, String file, RowDrafts drafts, Consumer<String> errors)
+      throws IOException {
+    this.table = table;
+    this.file = file;
+    this.drafts = drafts;
+    this.errors = errors;
+  }
+
+  void add(InputRow row) {
+    unchecked.add(row);
+    uncheckedChars +=
+        row.fields.values().stream().mapToLong(value -> String.valueOf(value).length()).sum();
+    if (unchecked.size() == rowsAtOnce || uncheckedChars > CHECKED_CHARS) {
+      try {
+        check();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private void check() throws IOException {
+    List<RowDrafts.Draft> valid = drafts.check(unchecked);
+    List<List<Rows.UniqueValue>> wanted = new ArrayList<>();
+    for (RowDrafts.Draft draft : valid) {
+      wanted.add(claim(draft));
+    }
+    Iterator<Rows.@Nullable Row> found =
+        table.holders(wanted.stream().flatMap(List::stream).toList()).iterator();
+    for (int i = 0; i < valid.size(); i++) {
+      RowDrafts.Draft draft = valid.get(i);
+      Map<String, Object> others = new LinkedHashMap<>();
+      for (Rows.UniqueValue value : wanted.get(i)) {
+        Rows.Row holder = found.next();
+        if (holder != null && !Arrays.equals(holder.key(), draft.row().key())) {
+          others.put(value.index(), holder.keyText());
+        }
+      }
+      if (draft.input().errors().isEmpty()) {
+        plan(draft, others);
+      }
+    }
+    unchecked.forEach(row -> row.errors().forEach(errors));
+    unchecked.clear();
+    uncheckedChars = 0;
+    // A short line may change a long row, so reads grow only while the stored rows are short.
+    int longest = valid.stream().mapToInt(RowDrafts.Draft::bytes).max().orElse(1);
+    rowsAtOnce = Math.min(Math.min(2 * rowsAtOnce, CHECKED_ROWS), 1 + CHECKED_CHARS / longest);
+  }
+
+  /* Compares a row with the earlier lines, and returns the unique values that are new to it. */
+  private List<Rows.UniqueValue> claim(RowDrafts.Draft draft) throws IOException {
+    InputRow input = draft.input();
+    long twin = keys.putIfAbsent(draft.row().key(), input.place.line());
+    if (twin != HashFile.ABSENT) {
+      input.refuse(
+          "",
+          "field "
+              + table.description().keyField()
+              + " repeats the primary key "
+              + InputRow.quoted(draft.row().keyText())
+              + " of line "
+              + twin);
+      return List.of();
+    }
+    List<Rows.UniqueValue> own = new ArrayList<>(draft.row().uniqueValues());
+    for (Rows.UniqueValue value : own) {
+      twin = values.putIfAbsent(value.bytes(), input.place.line());
+      if (twin != HashFile.ABSENT) {
+        input.refuse("index " + value.index(), duplicate(value.index(), "line " + twin));
+      }
+    }
+    if (draft.stored() != null) {
+      draft
+          .stored()
+          .uniqueValues()
+          .forEach(old -> own.removeIf(value -> Arrays.equals(value.bytes(), old.bytes())));
+    }
+    return own;
+  }
+
+  private String duplicate(String index, String other) {
+    List<String> fields =
+        table.description().indexes().stream()
+            .filter(each -> each.name().equals(index))
+            .findFirst()
+            .orElseThrow()
+            .fields();
+    return (fields.size() == 1 ? "field " : "fields ")
+        + String.join(", ", fields)
+        + " must be unique (index "
+        + index
+        + "), but "
+        + other
+        + " has the same value";
+  }
+
+  private void plan(RowDrafts.Draft draft, Map<String, Object> others) throws IOException {
+    if (!draft.isChange()) {
+      unchanged++;
+      return;
+    } else if (draft.stored() == null) {
+      added++;
+    } else {
+      changed++;
+    }
+    RowSpool.Change change =
+        new RowSpool.Change(draft.input().place.line(), draft.bytes(), draft.input().fields);
+    if (others.isEmpty()) {
+      free.add(change);
+    } else {
+      blockedKeys.putIfAbsent(draft.row().key(), blockedOffsets.size());
+      blockedOffsets.add(blocked.add(change));
+      holders.add(new RowSpool.Change(change.line(), change.bytes(), others));
+    }
+  }
+
+  /** Follows the last row, and orders the blocked rows. */
+  void finish() throws IOException {
+    check();
+    int[][] givers = new int[blockedOffsets.size()][];
+    int[] bytes = new int[givers.length];
+    long offset = 0;
+    for (int i = 0; i < givers.length; i++, offset = holders.next(offset)) {
+      RowSpool.Change row = holders.get(offset);
+      givers[i] = blockedGivers(row);
+      bytes[i] = row.bytes();
+    }
+    groups = WriteOrder.groups(givers);
+    for (int[] group : groups) {
+      if (group.length > 1
+          && !RowLoading.fitsTransaction(
+              table.description(),
+              group.length,
+              Arrays.stream(group).mapToLong(row -> bytes[row]).sum())) {
+        errors.accept(
+            new Place(file, blocked.get(blockedOffsets.get(group[0])).line())
+                .describe(
+                    group.length
+                        + " rows exchange unique values, which is too much for one transaction;"
+                        + " first import them with values that no row has"));
+      }
+    }
+  }
+
+  private int[] blockedGivers(RowSpool.Change row) {
+    IntStream.Builder givers = IntStream.builder();
+    row.fields()
+        .forEach(
+            (index, holder) -> {
+              byte[] key = table.key(holder);
+              long giver = blockedKeys.get(key);
+              if (giver != HashFile.ABSENT) {
+                givers.add((int) giver);
+              } else if (keys.get(key) == HashFile.ABSENT) {
+                errors.accept(
+                    new Place(file, row.line())
+                        .describe(duplicate(index, "the stored row " + InputRow.quoted(holder))));
+              }
+            });
+    return givers.build().toArray();
+  }
+
+  /** Hands over the changes in their order. The rows of one list need one transaction. */
+  void forEach(Consumer<List<RowSpool.Change>> writer) throws IOException {
+    for (long offset = 0; offset < free.end(); offset = free.next(offset)) {
+      writer.accept(List.of(free.get(offset)));
+    }
+    for (int[] group : groups) {
+      List<RowSpool.Change> rows = new ArrayList<>();
+      for (int row : group) {
+        rows.add(blocked.get(blockedOffsets.get(row)));
+      }
+      writer.accept(rows);
+    }
+  }
+
+  long added() {
+    return added;
+  }
+
+  long changed() {
+    return changed;
+  }
+
+  long unchanged() {
+    return unchanged;
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (keys;
+        values;
+        blockedKeys;
+        free;
+        blocked) {
+      holders.close();
+    }
+  }
+}

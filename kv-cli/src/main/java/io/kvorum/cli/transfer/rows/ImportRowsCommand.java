@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.rows;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.cli.data.AuditedRun;
+import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.data.TableOptions;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.JsonObject;
+import io.kvorum.cli.text.Progress;
+import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.transfer.entries.ImportCommand;
+import io.kvorum.cli.transfer.format.Notices;
+import io.kvorum.cli.transfer.format.Source;
+import io.kvorum.cli.transfer.format.SourceOptions;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.records.internal.tools.Rows;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code kv tables import}: adds and updates rows from a file. */
+@Command(
+    name = "import",
+    mixinStandardHelpOptions = true,
+    description = "Adds and updates rows from CSV, JSON lines or a workbook.",
+    footer = {
+      "",
+      "Each column is a field. An empty cell is null, and a field without a column keeps its"
+          + " value. No row is deleted.",
+      "All types and unique values are checked before the first write. After an interruption,"
+          + " run the command again.",
+      "Exit code: 0 done, 1 it failed, 2 the file has errors and nothing was written."
+    })
+public final class ImportRowsCommand implements Callable<Integer> {
+
+  private static final int MAX_ERRORS_SHOWN = 100;
+
+  @Mixin private TableOptions common = new TableOptions();
+  @Mixin private SourceOptions input = new SourceOptions();
+  @Mixin private RowOptions options = new RowOptions();
+
+  @Option(
+      names = "--dry-run",
+      description = "list all errors and count the changes, but write nothing")
+  private boolean isDryRun;
+
+  @Parameters(index = "1", paramLabel = "FILE", description = "the file; - for standard input")
+  private String file = "";
+
+  private long errors;
+
+  @Override
+  public Integer call() {
+    errors = 0;
+    return common.run(this::load);
+  }
+
+  private int load(RunningMember to, Rows table) {
+    TableOptions.checkOpen(table);
+    try (Source source = input.open(file)) {
+      Notices notices = new Notices();
+      try (ImportPlan plan =
+          new ImportPlan(
+              table,
+              source.name(),
+              new RowDrafts(table, to.maxValueBytes(), notices),
+              this::report)) {
+        source.read(
+            "checking",
+            new RowReader(
+                table.description(),
+                source.name(),
+                options,
+                to.maxValueBytes(),
+                notices,
+                plan::add));
+        plan.finish();
+        notices.sentences(source.name(), "the table's fields").forEach(this::say);
+        if (errors == 0 && !isDryRun && plan.added() + plan.changed() > 0) {
+          write(to, table, source.name(), plan);
+        }
+        summarize(plan);
+      }
+    } catch (UncheckedIOException e) {
+      throw Source.noTemporaryFile(requireNonNull(e.getCause()));
+    } catch (IOException e) {
+      throw Source.noTemporaryFile(e);
+    }
+    return 0;
+  }
+
+  private void report(String error) {
+    if (++errors <= MAX_ERRORS_SHOWN || isDryRun) {
+      say(error);
+    }
+  }
+
+  private void say(String sentence) {
+    common.terminal().say(Shown.sentence(sentence));
+  }
+
+  private void write(RunningMember to, Rows table, String source, ImportPlan plan)
+      throws IOException {
+    KeyRange keys = table.description().keys();
+    long before = to.timestamp(keys);
+    long after;
+    AuditEvent event = TableOptions.event("import-rows", table).with("file", source);
+    try (AuditedRun audit = new AuditedRun(to, event, before);
+        Progress progress = new Progress("importing", "rows", plan.added() + plan.changed())) {
+      RowLoading loading = new RowLoading(to.kv(), table, source, progress);
+      try {
+        plan.forEach(loading::add);
+        loading.flush();
+      } catch (KvException e) {
+        throw new KvException(
+            e.getMessage()
+                + " ("
+                + Shown.count(loading.written(), "row")
+                + " written; run the command again for the rest)",
+            e);
+      }
+      after = to.timestamp(keys);
+      audit.done(loading.written(), after);
+    }
+    say(
+        "to revert the table to its state before the import, run kv undo with "
+            + ImportCommand.undoOptions(requireNonNull(keys.start()), before, after));
+  }
+
+  private void summarize(ImportPlan plan) {
+    if (common.json) {
+      common
+          .terminal()
+          .print(
+              new JsonObject()
+                  .put("added", plan.added())
+                  .put("changed", plan.changed())
+                  .put("unchanged", plan.unchanged())
+                  .put("errors", errors)
+                  .put("written", errors == 0 && !isDryRun)
+                  .toString());
+    }
+    if (errors > 0) {
+      throw new InvalidInputException(
+          "nothing was written, because the file has "
+              + (errors == 1 ? "an error" : errors + " errors")
+              + (errors > MAX_ERRORS_SHOWN && !isDryRun ? "; --dry-run lists them all" : ""));
+    } else if (!common.json) {
+      say(
+          (isDryRun ? "dry run, nothing was written: " : "imported: ")
+              + plan.added()
+              + " new, "
+              + plan.changed()
+              + " changed and "
+              + plan.unchanged()
+              + " unchanged rows");
+    }
+  }
+}

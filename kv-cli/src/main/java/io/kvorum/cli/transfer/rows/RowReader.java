@@ -1,0 +1,326 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.rows;
+
+import static java.util.Objects.requireNonNull;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.InputText;
+import io.kvorum.cli.text.Progress;
+import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.transfer.format.Column;
+import io.kvorum.cli.transfer.format.CsvFile;
+import io.kvorum.cli.transfer.format.CsvHeader;
+import io.kvorum.cli.transfer.format.CsvRows;
+import io.kvorum.cli.transfer.format.JsonLines;
+import io.kvorum.cli.transfer.format.Notices;
+import io.kvorum.cli.transfer.format.Place;
+import io.kvorum.cli.transfer.format.Reading;
+import io.kvorum.cli.transfer.format.SheetBody;
+import io.kvorum.cli.transfer.format.SheetRows;
+import io.kvorum.cli.transfer.format.Source;
+import io.kvorum.cli.transfer.format.SpreadsheetCell;
+import io.kvorum.cli.transfer.format.XlsxArchive;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.tools.FieldException;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the rows of a table from a file. An error in a cell is noted in its row; an error in the
+ * structure of the file causes an {@link InvalidInputException}. One thread.
+ */
+final class RowReader implements Source.Content {
+
+  /** Characters of a row beside its fields, such as those of ignored columns. */
+  private static final int ROOM_BESIDE = 1 << 20;
+
+  private final Description table;
+  private final String file;
+  private final RowOptions options;
+  private final int maxValueBytes;
+  private final Notices notices;
+  private final Consumer<InputRow> visitor;
+
+  // Of the header, or of the last JSON object.
+  private List<String> names = List.of();
+  private final Map<Integer, Column> columns = new TreeMap<>();
+  private List<Column> splitRecords = List.of();
+
+  RowReader(
+      Description table,
+      String file,
+      RowOptions options,
+      int maxValueBytes,
+      Notices notices,
+      Consumer<InputRow> visitor) {
+    this.table = table;
+    this.file = file;
+    this.options = options;
+    this.maxValueBytes = maxValueBytes;
+    this.notices = notices;
+    this.visitor = visitor;
+  }
+
+  @Override
+  public void readCsv(BufferedReader text) throws IOException {
+    CsvHeader.Line header =
+        CsvHeader.locate(text, file, notices, this::isHeader).orElseThrow(this::noHeader);
+    useHeader(header.place(), header.names());
+    CellValues values =
+        values(header.separator() == ',' || (header.separator() == '\t' && header.isQuoted()));
+    CsvRows rows =
+        new CsvRows(
+            text,
+            header.separator(),
+            new Place(file, header.place().line() + 1),
+            new CsvRows.Limit(2 * maxValueBytes + ROOM_BESIDE, Reading.limit(maxValueBytes)));
+    int needed = Collections.max(columns.keySet()) + 1;
+    for (CsvRows.Row line = rows.next(); line != null; line = rows.next()) {
+      List<CsvRows.Cell> cells = line.cells();
+      InputRow row = begin(line.place(), CsvFile.names(line));
+      if (row == null) {
+        continue;
+      }
+      if (cells.size() < needed
+          || cells.stream().skip(names.size()).anyMatch(cell -> !cell.text().isEmpty())) {
+        throw row.place.refused(
+            "the line has "
+                + cells.size()
+                + " cells, but the header has "
+                + names.size()
+                + (cells.size() < needed
+                    ? "; complete or delete the line"
+                    : "; put a cell that contains the separator in double quotes"));
+      }
+      columns.forEach((index, column) -> setText(row, column, cells.get(index), values));
+      end(row);
+    }
+  }
+
+  private void setText(InputRow row, Column column, CsvRows.Cell cell, CellValues values) {
+    if (!cell.isQuoted()) {
+      row.retypable.add(column);
+    }
+    if (cell.isTrimmed() && column.isText()) {
+      notices.add(row.place, "trimmed the spaces around a cell; between double quotes they stay");
+    }
+    String text = SpreadsheetCell.unguarded(cell.text());
+    set(row, column, text, () -> values.ofText(column, text, cell.isQuoted()));
+  }
+
+  @Override
+  public void readWorkbook(XlsxArchive archive, Progress progress) throws IOException {
+    if (!SheetBody.find(
+        archive,
+        notices,
+        this::isHeader,
+        "the column " + table.keyField(),
+        body -> readSheet(body, archive.epoch(), progress))) {
+      throw noHeader();
+    }
+  }
+
+  private void readSheet(SheetBody body, LocalDate epoch, Progress progress) throws IOException {
+    useHeader(body.header(), body.names());
+    CellValues values = values(true);
+    for (SheetRows.Row line = body.next(columns::containsKey);
+        line != null;
+        line = body.next(columns::containsKey)) {
+      progress.reached(line.number());
+      InputRow row = begin(new Place(file, line.number()), line.texts(names.size()));
+      if (row == null) {
+        continue;
+      }
+      body.noteIfHidden(line);
+      columns.values().forEach(column -> column.set(row.fields, null));
+      for (SheetRows.Cell cell : line.cells()) {
+        Column column = columns.get(cell.column());
+        if (column != null) {
+          if (cell.kind() != SheetRows.Kind.TEXT) {
+            row.retypable.add(column);
+          }
+          set(row, column, cell.text(), () -> values.ofSheet(column, cell, epoch));
+        }
+      }
+      end(row);
+    }
+  }
+
+  @Override
+  public void readJson(Source.Text text) throws IOException {
+    JsonLines.parse(
+        text.open(),
+        file,
+        maxValueBytes,
+        parser -> {
+          parser.enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
+          CellValues values = values(true);
+          for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+            Place place = JsonLines.place(file, parser);
+            if (token == JsonToken.START_OBJECT) {
+              readObject(place, Json.object(Json.read(parser)), values);
+            } else if (token.isScalarValue()) {
+              throw place.refused("a row must be a JSON object with the field " + table.keyField());
+            }
+          }
+        });
+  }
+
+  private void readObject(Place place, Map<String, Object> object, CellValues values) {
+    List<String> given = List.copyOf(object.keySet());
+    if (!given.equals(names)) {
+      useNames(place, given);
+    }
+    InputRow row = new InputRow(place);
+    columns.forEach(
+        (index, column) -> {
+          Object value = object.get(given.get(index));
+          set(row, column, String.valueOf(value), () -> values.ofJson(column, value));
+        });
+    end(row);
+  }
+
+  private CellValues values(boolean expectsPoint) {
+    return new CellValues(
+        requireNonNull(table.keyField()),
+        new NumberText(options.decimal, expectsPoint),
+        new TimeText(options.dateOrder, options.zone));
+  }
+
+  /* A title may be the name of the key, so one column alone is no header of a wider table. */
+  private boolean isHeader(List<String> cells) {
+    return cells.stream().filter(cell -> !cell.isBlank()).count()
+            >= Math.min(2, table.fields().size())
+        && cells.stream()
+            .map(cell -> Column.named(cell, table))
+            .anyMatch(
+                column -> column != null && column.path().get(0).name().equals(table.keyField()));
+  }
+
+  private InvalidInputException noHeader() {
+    return new InvalidInputException(
+        Shown.sentence(
+            file
+                + ": the header is missing: add a first line that names the primary key "
+                + table.keyField()
+                + " and the other columns; "
+                + fieldList()));
+  }
+
+  private String fieldList() {
+    return "the fields of "
+        + table
+        + " are "
+        + table.fields().stream().map(Description.Field::name).collect(Collectors.joining(", "));
+  }
+
+  private void useHeader(Place place, List<String> header) {
+    useNames(place, header);
+    List<Description.Field> missing = new ArrayList<>(table.fields());
+    columns.values().forEach(column -> missing.remove(column.path().get(0)));
+    if (!missing.isEmpty()) {
+      notices.add(
+          place,
+          "there is no column for "
+              + missing.stream().map(Description.Field::name).collect(Collectors.joining(", "))
+              + "; stored rows keep their values, and new rows get the default or null");
+    }
+  }
+
+  private void useNames(Place place, List<String> given) {
+    names = given;
+    columns.clear();
+    for (int i = 0; i < given.size(); i++) {
+      String name = given.get(i);
+      Column column = Column.named(name, table);
+      if (column != null) {
+        if (columns.values().stream().anyMatch(column::overlaps)) {
+          throw place.refused(Shown.sentence("field " + column + " is given twice; keep one"));
+        }
+        columns.put(i, column);
+      } else if (!name.isBlank()) {
+        if (!options.ignoresUnknown) {
+          throw place.refused(
+              Shown.sentence(
+                  "there is no field "
+                      + InputRow.quoted(name)
+                      + "; "
+                      + fieldList()
+                      + ". Correct the name, or add --ignore-unknown"));
+        }
+        notices.drop(name);
+      }
+    }
+    splitRecords =
+        columns.values().stream()
+            .flatMap(
+                column ->
+                    IntStream.range(1, column.path().size())
+                        .mapToObj(depth -> new Column(column.path().subList(0, depth))))
+            .distinct()
+            .sorted(Comparator.comparingInt(outer -> -outer.path().size()))
+            .toList();
+  }
+
+  /* Null for a line that holds no row. */
+  private @Nullable InputRow begin(Place place, List<String> cells) {
+    if (cells.stream().allMatch(String::isBlank)) {
+      return null;
+    } else if (cells.equals(names)) {
+      notices.add(place, "skipped, because it repeats the header");
+      return null;
+    } else if (cells.containsAll(names)) {
+      throw place.refused(
+          "this line is a second header that differs from the first; if you joined several files,"
+              + " import the files one by one");
+    }
+    for (int i = 0; i < cells.size(); i++) {
+      if ((i >= names.size() || names.get(i).isBlank()) && !cells.get(i).isBlank()) {
+        notices.drop("column " + (i + 1));
+      } else if (columns.containsKey(i)
+          && columns.get(i).isText()
+          && !cells.get(i).strip().equals(cells.get(i))) {
+        notices.add(place, "kept the spaces around the text of field " + columns.get(i));
+      }
+    }
+    return new InputRow(place);
+  }
+
+  private static void set(
+      InputRow row, Column column, String cell, Supplier<@Nullable Object> value) {
+    if (InputText.isUndecoded(cell)) {
+      row.refuse(new FieldException(column.toString(), Place.UNDECODED));
+    }
+    try {
+      column.set(row.fields, value.get());
+    } catch (IllegalArgumentException e) {
+      row.refuse(column, cell, e.getMessage());
+    }
+  }
+
+  private void end(InputRow row) {
+    for (Column outer : splitRecords) {
+      if (columns.values().stream()
+          .filter(outer::overlaps)
+          .allMatch(column -> column.get(row.fields) == null)) {
+        row.blankRecords.add(outer);
+      }
+    }
+    visitor.accept(row);
+  }
+}

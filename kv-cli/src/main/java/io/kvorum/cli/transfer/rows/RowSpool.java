@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.rows;
+
+import io.kvorum.cli.transfer.format.SharedStrings;
+import io.kvorum.cli.transfer.format.Source;
+import io.kvorum.records.internal.Json;
+import java.io.BufferedOutputStream;
+import java.io.Closeable;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.util.Map;
+
+/** Checked rows in a temporary file, so that exactly these are written. One thread. */
+final class RowSpool implements Closeable {
+
+  /**
+   * A row that is new or different.
+   *
+   * @param bytes about how long its stored and its new value are
+   */
+  record Change(long line, int bytes, Map<String, Object> fields) {}
+
+  private static final int HEAD_BYTES = Long.BYTES + 2 * Integer.BYTES;
+
+  private final FileChannel file = Source.temporaryFile();
+  private final DataOutputStream out =
+      new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(file), 1 << 16));
+  private long end;
+
+  RowSpool() throws IOException {}
+
+  /** Returns the row's offset. */
+  long add(Change change) throws IOException {
+    byte[] json = Json.bytes(change.fields());
+    out.writeInt(json.length);
+    out.writeLong(change.line());
+    out.writeInt(change.bytes());
+    out.write(json);
+    long offset = end;
+    end += HEAD_BYTES + json.length;
+    return offset;
+  }
+
+  Change get(long offset) throws IOException {
+    ByteBuffer head = head(offset);
+    byte[] json = SharedStrings.read(file, offset + HEAD_BYTES, head.getInt()).array();
+    return new Change(head.getLong(), head.getInt(), Json.parse(json));
+  }
+
+  /** The offset of the following row, or {@link #end}. The first row is at 0. */
+  long next(long offset) throws IOException {
+    return offset + HEAD_BYTES + head(offset).getInt();
+  }
+
+  long end() {
+    return end;
+  }
+
+  private ByteBuffer head(long offset) throws IOException {
+    out.flush();
+    return SharedStrings.read(file, offset, HEAD_BYTES);
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
+  }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.rows;
+
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
+import java.time.format.ResolverStyle;
+import java.time.temporal.ChronoField;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns dates and times, as spreadsheets write them, into ISO 8601. Other text is returned
+ * unchanged. A value in doubt causes an {@link IllegalArgumentException} with the reason.
+ *
+ * @param order null if the user has not named one; likewise the zone
+ */
+record TimeText(@Nullable Order order, @Nullable ZoneId zone) {
+
+  /** The order of day and month in 01/02/2030. */
+  enum Order {
+    DMY,
+    MDY
+  }
+
+  private static final Pattern SERIAL = Pattern.compile("-?\\d{1,7}(\\.\\d+)?([eE]-\\d+)?");
+  private static final Pattern PARTS =
+      Pattern.compile(
+          "(?i)(?:(.{6,20}?),?(?:T|\\h+))?(\\d{1,2}):(\\d\\d(?::\\d\\d(?:[.,]\\d{1,9})?)?)"
+              + "\\h*([AP]M)?\\h*(Z|UTC|[-+]\\d\\d(?::?\\d\\d)?)?");
+  private static final Pattern DATE = Pattern.compile("(\\d{1,4})([-./])(\\d{1,2})\\2(\\d{1,4})");
+  private static final DateTimeFormatter NAMED_MONTH =
+      new DateTimeFormatterBuilder()
+          .parseCaseInsensitive()
+          .appendPattern("[d MMMM uuuu][d MMM uuuu][MMMM d uuuu][MMM d uuuu]")
+          .toFormatter(Locale.ENGLISH)
+          .withResolverStyle(ResolverStyle.STRICT);
+
+  /** Excel counts a 29 February 1900, and other spreadsheets do not. */
+  private static final LocalDate FIRST_CERTAIN_DAY = LocalDate.of(1900, 3, 1);
+
+  /** The text of a workbook's date cell, which counts days. Less than a day is a time of day. */
+  static String ofSerial(String days, LocalDate epoch) {
+    if (!SERIAL.matcher(days).matches()) {
+      return days;
+    }
+    LocalDateTime time =
+        epoch
+            .atStartOfDay()
+            .plus(Duration.ofMillis(Math.round(Double.parseDouble(days) * 86_400_000)));
+    if (time.toLocalDate().equals(epoch)) {
+      return time.toLocalTime().toString();
+    } else if (time.toLocalDate().isBefore(FIRST_CERTAIN_DAY)) {
+      throw new IllegalArgumentException(
+          "is a date before March 1900, which spreadsheets do not store reliably; write it as"
+              + " text");
+    }
+    return time.toString();
+  }
+
+  /**
+   * @param type the simple name of the field's class
+   */
+  String read(String text, String type) {
+    Matcher parts = PARTS.matcher(text);
+    boolean hasTime = parts.matches();
+    try {
+      String day = hasTime ? parts.group(1) : text;
+      LocalTime time = hasTime ? time(parts) : LocalTime.MIDNIGHT;
+      String offset = hasTime ? parts.group(5) : null;
+      if (day == null) {
+        return type.equals("LocalTime") && offset == null ? time.toString() : text;
+      }
+      LocalDateTime local = date(day).atTime(time);
+      return switch (type) {
+        case "LocalDate" ->
+            offset == null && time.equals(LocalTime.MIDNIGHT)
+                ? local.toLocalDate().toString()
+                : text;
+        case "LocalDateTime" -> offset == null ? local.toString() : text;
+        case "Instant" -> zoned(local, offset).toInstant().toString();
+        case "OffsetDateTime" -> zoned(local, offset).toOffsetDateTime().toString();
+        case "ZonedDateTime" -> zoned(local, offset).toString();
+        default -> text;
+      };
+    } catch (DateTimeException e) {
+      return text; // the field's own parser accepts or refuses it
+    }
+  }
+
+  private static LocalTime time(Matcher parts) {
+    int hour = Integer.parseInt(parts.group(2));
+    if (parts.group(4) != null) {
+      hour =
+          ChronoField.CLOCK_HOUR_OF_AMPM.checkValidIntValue(hour) % 12
+              + (parts.group(4).equalsIgnoreCase("PM") ? 12 : 0);
+    }
+    return LocalTime.parse("00:" + parts.group(3).replace(',', '.')).withHour(hour);
+  }
+
+  private LocalDate date(String text) {
+    Matcher parts = DATE.matcher(text);
+    if (!parts.matches()) {
+      return LocalDate.parse(text.replaceAll("[-,\\h]+", " "), NAMED_MONTH);
+    }
+    int first = Integer.parseInt(parts.group(1));
+    int second = Integer.parseInt(parts.group(3));
+    int third = Integer.parseInt(parts.group(4));
+    if (parts.group(1).length() == 4) {
+      return LocalDate.of(first, second, third);
+    } else if (parts.group(4).length() < 4) {
+      throw new IllegalArgumentException("lacks the century; write the year with four digits");
+    }
+    boolean isDayFirst =
+        order == null ? first > 12 || parts.group(2).equals(".") : order == Order.DMY;
+    if (order == null && !isDayFirst && second <= 12 && first != second) {
+      throw new IllegalArgumentException(
+          "is ambiguous: it can begin with the day or the month; add --date-order dmy"
+              + " or --date-order mdy");
+    }
+    return isDayFirst ? LocalDate.of(third, second, first) : LocalDate.of(third, first, second);
+  }
+
+  private ZonedDateTime zoned(LocalDateTime local, @Nullable String offset) {
+    if (offset != null) {
+      return local.atZone(ZoneId.of(offset.toUpperCase(Locale.ROOT)));
+    } else if (zone == null) {
+      throw new IllegalArgumentException("has no time zone; add --zone, such as --zone UTC");
+    } else if (zone.getRules().getValidOffsets(local).size() != 1) {
+      throw new IllegalArgumentException(
+          "falls into a clock change in " + zone + "; add its offset, such as +01:00");
+    }
+    return local.atZone(zone);
+  }
+}

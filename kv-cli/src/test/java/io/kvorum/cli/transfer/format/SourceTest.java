@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.format;
+
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.transfer.entries.SeenKeys;
+import io.kvorum.fsm.interpret.LogTime;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Files come as people save them. */
+@Tag("locales")
+class SourceTest {
+
+  private static final Charset WINDOWS = Charset.forName("windows-1252");
+  private static final int MAX_BYTES = 1_000;
+
+  @TempDir Path folder;
+  private List<String> said = List.of();
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "key,value\na,1\nb,\u00fc\n",
+        "key,value\r\na,1\r\nb,\u00fc\r\n",
+        "key;value\na;1\nb;\u00fc",
+        "key\tvalue\na\t1\nb\t\u00fc\n",
+        "sep=;\nkey;value\na;1\nb;\u00fc\n",
+        "Our customers,\n\nkey,value,\na,1,\n,,\nb,\u00fc,\n,,\n\n",
+        "\"Key\" , \"VALUE\"\n\"a\" , \"1\"\n b , \u00fc ",
+        "value,comment,key\n1,x,a\n\u00fc,,b\n",
+        "\"Last, First\",key,value,notes\n\"Doe, Jane\",a,1,hello\n,b,\u00fc,\n",
+        "\"Name\n(last, first)\",key,value\n\"Doe, Jane\",a,1\n,b,\u00fc\n",
+        "Tubes of 5\"\nkey,value\na,1\nb,\u00fc\n",
+        "key_hex,Value (Base64)\n61,MQ==\n0x62,w7w\n",
+        "{\"key\":\"a\",\"value\":\"1\"}\n\n{\"value\":\"\u00fc\",\"key\":\"b\"}",
+        "[\n {\"key\": \"a\",\n  \"value\": \"1\"},\r\n {\"key\": \"b\", \"value\": \"\\u00fc\"}]"
+      })
+  void aFileIsReadHoweverItWasSaved(String text) throws IOException {
+    for (String mark : List.of("", "\uFEFF")) {
+      for (Charset charset : List.of(UTF_8, UTF_16LE)) {
+        assertThat(read((mark + text).getBytes(charset), null))
+            .as("%s in %s", text, charset)
+            .containsExactly(entry("a", "1"), entry("b", "\u00fc"));
+      }
+    }
+    assertThat(read(text.getBytes(WINDOWS), WINDOWS))
+        .containsExactly(entry("a", "1"), entry("b", "\u00fc"));
+  }
+
+  @Test
+  void aFileThatCannotBeUsedIsRefusedByItsLine() {
+    refused("a,1\nb,2\n", "no line names the columns");
+    refused("", "is empty");
+    refused("key,value\na,1\nb,2,3\n", "line 3: there are more cells than columns");
+    refused("title\nkey,value\n\"a\nb\",1\n,2\n", "line 5: the key is empty");
+    refused("key,value\na,1\nb\n", "line 3: there is no value");
+    refused("key,value\na,\"1\nb,2\n", "line 2: a quoted cell is malformed");
+    refused("key,value_hex\n\na,0g\n", "line 3: the value_hex cannot be used: the text is not hex");
+    refused("key,key_hex,value\na,00,1\n", "line 1: two columns hold the key");
+    refused("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\"}", "line 2: there is no value");
+    refused("{\"key\":\"a\",\"value\":1}\n", "line 1: the value is not a string");
+    refused("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":", "line 2: invalid JSON");
+    assertThatThrownBy(() -> read("{".getBytes(UTF_8), null))
+        .hasMessageEndingWith("expected close marker for Object");
+    assertThatThrownBy(() -> read("{\"key\":NaN}")).hasMessageEndingWith("token 'NaN'");
+    refused("{\"key\":\"a\",\"value\":\"\\ud800\"}", "a lone surrogate");
+    assertThatThrownBy(() -> read("key,value\na,1\nb,\u00fc\n".getBytes(WINDOWS), null))
+        .isInstanceOf(InvalidInputException.class)
+        .hasMessageContaining("line 3: the value has bytes that are not UTF-8");
+  }
+
+  @Test
+  void whatIsTrimmedMergedOrDroppedIsReported() throws IOException {
+    assertThat(
+            read("key,value\nprompt,Name: \nindent,  two\nid,first\nid ,second\n\" q\", \" \"\n"))
+        .containsExactly("prompt=Name:", "indent=two", "id=first", "id=second", " q= ");
+    assertThat(said)
+        .containsExactly(
+            "file, lines 2, 3, 5: trimmed the spaces around a cell; between double quotes they stay",
+            "file, line 5: the key is repeated, and its last value stays");
+
+    assertThat(read("My list\n\nkey,,value,owner\na,x,1,me\nkvorum.lock/seat/a,,1,\n"))
+        .containsExactly("a=1");
+    assertThat(said)
+        .containsExactly(
+            "file: only keys and values are read, not owner, column 2",
+            "file, line 1: skipped, because the header comes later",
+            "file, line 5: left out, because keys below kvorum.lock/ are locks");
+
+    assertThat(
+            read(
+                "{\"key\":\"a\",\"value\":\"1\",\"ttl\":5,\"owner\":\"x\"}\n"
+                    + "{\"key\":\"b\",\"tags\":[1,{}],\"value\":\"2\"}"))
+        .containsExactly("a=1", "b=2");
+    assertThat(said).containsExactly("file: only keys and values are read, not ttl, owner, tags");
+
+    assertThat(read("key,value\n" + "a,1\n".repeat(9))).hasSize(9);
+    assertThat(said).singleElement().asString().contains("lines 3, 4, 5, 6, 7 and 3 more: ");
+    assertThat(read("key,value\nb,1\na,2\n")).hasSize(2);
+    assertThat(said).isEmpty();
+  }
+
+  @Test
+  void aPairOfApostrophesStaysAndAGuardGoes() throws IOException {
+    assertThat(read("key,value\nopt,'--verbose'\nmail,'@home'\n"))
+        .containsExactly("opt='--verbose'", "mail='@home'");
+    assertThat(said).isEmpty();
+    assertThat(read("key,value\n'+49,''=x\n")).containsExactly("+49='=x");
+    assertThat(said).singleElement().asString().contains("line 2: removed the apostrophe");
+    assertThat(read("\"key\",\"value\"\n\"a\",\"'-x'\"\n")).containsExactly("a=-x'");
+  }
+
+  @Test
+  void filesMayBeJoined() throws IOException {
+    String header = "\"key\",\"value\"\n";
+    for (String mark : List.of("", "\uFEFF")) {
+      assertThat(read(header + "\"a\",\"1\"\n" + mark + header + "\"b\",\"2\"\n"))
+          .containsExactly("a=1", "b=2");
+      assertThat(said).containsExactly("file, line 3: skipped, because it repeats the header");
+    }
+    assertThat(read(header + "\"a\",\"1\"\n" + header + "\"z\",\"2\"\n"))
+        .as("an export with such an entry")
+        .containsExactly("a=1", "key=value", "z=2");
+    assertThat(said).singleElement().asString().contains("line 3: looks like a header");
+    refused("key,value\na,1\nvalue,key\n2,b\n", "line 3: a second header names different columns");
+    refused("key,value\na,1\nkey_hex,value\n62,2\n", "line 3: a second header");
+  }
+
+  @Test
+  void theOutputOfEtcdctlAndAMapAreKnown() throws IOException {
+    String list =
+        """
+        [{"key":"L2E=","create_revision":2,"mod_revision":2,"version":1,"value":"OA==","lease":0},
+         {"key":"L2I=","create_revision":3,"mod_revision":3,"version":1},
+         {"key":"L2M=","create_revision":4,"mod_revision":4,"version":1,"lease":7587869389411}]""";
+    assertThat(read(list)).containsExactly("/a=8", "/b=");
+    assertThat(
+            read(
+                "{\"header\":{\"cluster_id\":12047918965583209921},\"kvs\":"
+                    + list
+                    + ",\"more\":true,\"count\":3}"))
+        .containsExactly("/a=8", "/b=");
+    assertThat(said)
+        .containsExactly(
+            "file: only keys and values are read, not create_revision, mod_revision, version, lease",
+            "file, line 2: an entry without a value gets an empty one",
+            "file, line 3: left out, because it ends with a lease of etcd; without the field lease"
+                + " it is imported, and never expires",
+            "file, line 3: etcd says that it has more entries than this file");
+    assertThat(read("{\"key\":\"flat\",\"value\":\"1\",\"lease\":12}")).containsExactly("flat=1");
+    assertThat(read("{\"header\":{\"revision\":1}}")).isEmpty();
+
+    assertThat(read("{\"a\":\"1\",\"kvs\":\"2\"}")).containsExactly("a=1", "kvs=2");
+    assertThat(said).containsExactly("file, line 1: the names of this object are taken as keys");
+    refused("{\"a\":\"1\",\n\"b\":{}}", "line 2: the value is not a string");
+    refused(
+        "{\"id\":\"1\",\"name\":\"x\"}\n{\"id\":\"2\",\"name\":\"y\"}", "line 1: there is no key");
+    refused("{\"name\":\"a\",\"value\":\"1\"}", "line 1: there is no key");
+  }
+
+  @Test
+  void everyCharacterIsText() throws IOException {
+    assertThat(read("{\"key\":\"k\",\"value\":\"\\uFFFF\"}")).containsExactly("k=\uFFFF");
+    assertThat(read("key,value\n\uFFFF,\ud83c\udfff")).containsExactly("\uFFFF=\ud83c\udfff");
+  }
+
+  @Test
+  void anExpiryIsATimeWithAZone() throws IOException {
+    String expected = "a=1 until 2030-01-31T12:00:00.250Z";
+    assertThat(read("key,value,Expire At\na,1,2030-01-31 14:00:00.25+02:00\nb,2,\nc,3\n"))
+        .containsExactly(expected, "b=2", "c=3");
+    assertThat(
+            read(
+                """
+                {"key":"a","value":"1","expire_at":"2030-01-31T12:00:00.250Z"}
+                {"key":"b","value":"2","expire_at":null}
+                {"key":"c","value":"3","expire_at":"1970-01-01T00:00:00Z"}"""))
+        .containsExactly(expected, "b=2", "c=3 until 1970-01-01T00:00:00.001Z");
+    for (String time : List.of("17:30:00.25+0530", "10:00:00.25-02", "17:30:00.25+05:30")) {
+      assertThat(read("key,value,expire_at\na,1,2030-01-31T" + time)).containsExactly(expected);
+    }
+    refused("key,value,expire_at\na,1,2030-02-30T12:00Z\n", "line 2: the expire_at is not a time");
+    refused("key,value,expire_at\na,1,2030-01-31 12:00\n", "line 2: the expire_at is not a time");
+    refused(
+        "{\"key\":\"a\",\"value\":\"1\",\"expire_at\":1900000000}", "the expire_at is not a time");
+    refused("{\"key\":\"a\",\"value\":\"1\",\"expire_at\":{}}", "the expire_at is not a time");
+  }
+
+  @Test
+  void limitsAreCheckedWithTheLine() throws IOException {
+    String most = "x".repeat(MAX_BYTES);
+    assertThat(read("key,value\na," + most)).hasSize(1);
+    assertThat(read("key,value_hex\na," + "78".repeat(MAX_BYTES))).containsExactly("a=" + most);
+    refused(
+        "key,value\na,1\nb,x" + most, "line 3: the value has 1001 bytes; a value may have 1000");
+    refused("\n{\"key\":\"a\",\"value\":\"x" + most + "\"}", "line 2: the value has 1001 bytes");
+    refused("key,value\n" + "k".repeat(65_537) + ",1", "line 2: the key has 65537 bytes");
+    String endless = most.repeat(2_000);
+    refused("key,value\na,1\nb,\"" + endless, "line 3: the row is too long");
+    refused("key,value\na,1" + ",".repeat(200_000), "line 2: the row has more than 100000 cells");
+    refused("\n{\"key\":\"a\",\"value\":\"" + endless + "\"}", "line 2: the JSON is too long");
+    refused(endless, "no line names the columns");
+  }
+
+  @Test
+  void aSearchForRepeatedKeysSaysWhereItEnds() {
+    Notices notices = new Notices();
+    SeenKeys seen = new SeenKeys(notices, 2_000, false);
+    for (int i = 1; i <= 3_000; i++) {
+      seen.add(("k" + (10_000 + i)).getBytes(UTF_8), new Place("file", i));
+    }
+    assertThat(notices.sentences("file")).as("sorted").isEmpty();
+    seen.add("k10001".getBytes(UTF_8), new Place("file", 3_001));
+    seen.add("k12500".getBytes(UTF_8), new Place("file", 3_002));
+    assertThat(notices.sentences("file"))
+        .containsExactly(
+            "file, line 3001: the key is repeated, and its last value stays",
+            "file, line 3002: only the first 2000 keys were searched for a repetition");
+  }
+
+  private void refused(String content, String why) {
+    assertThatThrownBy(() -> read(content.getBytes(UTF_8), null))
+        .isInstanceOf(InvalidInputException.class)
+        .hasMessageContaining(why);
+  }
+
+  private List<String> read(String content) throws IOException {
+    return read(content.getBytes(UTF_8), null);
+  }
+
+  private List<String> read(byte[] content, @Nullable Charset charset) throws IOException {
+    List<String> entries = new ArrayList<>();
+    Notices notices = new Notices();
+    SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST, false);
+    try (Source source = Source.open(Files.write(folder.resolve("file"), content), charset, null)) {
+      source.read(
+          "reading",
+          MAX_BYTES,
+          notices,
+          (put, place) -> {
+            seen.add(put.key(), place);
+            Instant end = Instant.ofEpochMilli(LogTime.millisOf(put.expireAt()));
+            entries.add(
+                entry(new String(put.key(), UTF_8), new String(put.value(), UTF_8))
+                    + (put.expireAt() == 0 ? "" : " until " + end));
+          });
+    }
+    said = notices.sentences("file");
+    return entries;
+  }
+
+  private static String entry(String key, String value) {
+    return key + '=' + value;
+  }
+}

@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.queue;
+
+import static io.kvorum.records.internal.queue.QueueStore.CLAIM;
+import static io.kvorum.records.internal.queue.QueueStore.DEAD;
+import static io.kvorum.records.internal.queue.QueueStore.DETAILS;
+import static io.kvorum.records.internal.queue.QueueStore.JOB;
+import static io.kvorum.records.internal.queue.QueueStore.LATER;
+import static io.kvorum.records.internal.queue.QueueStore.NEXT;
+import static io.kvorum.records.internal.queue.QueueStore.READY;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvPage;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.records.JobState;
+import io.kvorum.records.internal.Arguments;
+import io.kvorum.records.internal.JobEntry;
+import io.kvorum.records.internal.ValuesByKey;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Finds and lists the jobs of a queue, in a transaction or in one snapshot. */
+public final class JobReader {
+
+  private static final int MAX_PAGE = 10_000;
+  private static final int SCAN_KEYS = 512;
+
+  /** A ticket, and the path of the key that holds it. */
+  public record Located(String path, JobTicket ticket, @Nullable StoredDeadLetter letter) {
+    boolean isPending() {
+      return letter == null && !path.startsWith(CLAIM);
+    }
+  }
+
+  private final QueueStore queue;
+  private final Function<List<byte[]>, List<KeyValue>> getAll;
+  private final BiFunction<KeyRange, Integer, List<KeyValue>> scan;
+  private final boolean isChecked;
+
+  private JobReader(
+      QueueStore queue,
+      Function<List<byte[]>, List<KeyValue>> getAll,
+      BiFunction<KeyRange, Integer, List<KeyValue>> scan,
+      boolean isChecked) {
+    this.queue = queue;
+    this.getAll = getAll;
+    this.scan = scan;
+    this.isChecked = isChecked;
+  }
+
+  /** Reads through a transaction or, without one, the newest state. */
+  public static JobReader of(QueueStore queue, @Nullable Transaction tx) {
+    return tx == null
+        ? snapshot(queue, DefaultRead.OPTIONS)
+        : new JobReader(queue, tx::getAll, tx::scan, true);
+  }
+
+  public static JobReader snapshot(QueueStore queue, ReadOptions options) {
+    ReadOptions at = ReadOptions.at(queue.kv.readTimestamp(queue.range(""), options));
+    return new JobReader(
+        queue,
+        keys -> queue.kv.getAll(keys, at),
+        (range, limit) -> queue.kv.scan(range, limit, at),
+        false);
+  }
+
+  public Optional<JobEntry> find(String jobId) {
+    return Optional.ofNullable(locate(JobIds.encode(jobId)))
+        .map(job -> describe(List.of(job), queue.nowMillis()).get(0));
+  }
+
+  public KvPage<JobEntry> page(JobState state, @Nullable String token, int limit) {
+    Arguments.notNull(state, "state");
+    Arguments.between(limit, 1, MAX_PAGE, "limit");
+    String scope = state + " " + queue.name + " ";
+    KeyRange rest =
+        token == null || token.isEmpty() ? KeyRange.all() : after(queue.key(pathOf(token, scope)));
+    long now = queue.nowMillis();
+    List<Located> found = new ArrayList<>();
+    for (KeyRange range : ranges(state, now)) {
+      scan(range.intersection(rest), limit + 1 - found.size())
+          .forEach(entry -> found.add(located(entry)));
+    }
+    if (found.size() <= limit) {
+      return new KvPage<>(describe(found, now), null);
+    }
+    byte[] next = (scope + found.get(limit - 1).path() + " ").getBytes(UTF_8);
+    return new KvPage<>(
+        describe(found.subList(0, limit), now),
+        Base64.getUrlEncoder().withoutPadding().encodeToString(next));
+  }
+
+  private static String pathOf(String token, String scope) {
+    String text;
+    try {
+      text = new String(Base64.getUrlDecoder().decode(token), UTF_8);
+    } catch (IllegalArgumentException notBase64) {
+      text = "";
+    }
+    if (!text.matches(Pattern.quote(scope) + "[!-~]{1,1024} ")) {
+      throw new InvalidArgumentException(
+          "the page token is damaged, or belongs to another queue or state");
+    }
+    return text.substring(scope.length(), text.length() - 1);
+  }
+
+  /** The keys of the tickets in a state, in ascending order. */
+  private List<KeyRange> ranges(JobState state, long nowMillis) {
+    byte[] future = queue.key(LATER + JobTicket.position(nowMillis + 1, ""));
+    return switch (state) {
+      case WAITING -> List.of(KeyRange.of(queue.key(LATER), future), queue.range(READY));
+      case DELAYED -> List.of(KeyRange.of(future, queue.range(LATER).end()));
+      case BLOCKED -> List.of(queue.range(NEXT));
+      case RUNNING -> List.of(queue.range(CLAIM));
+      case DEAD -> List.of(queue.range(DEAD));
+    };
+  }
+
+  private List<JobEntry> describe(List<Located> jobs, long nowMillis) {
+    List<JobTicket> tickets = jobs.stream().map(Located::ticket).toList();
+    ValuesByKey found =
+        new ValuesByKey(
+            getAll(
+                Stream.concat(
+                    tickets.stream().map(queue::payloadKey), queue.detailsKeys(tickets))));
+    return jobs.stream().map(job -> describe(job, found, nowMillis)).toList();
+  }
+
+  private JobEntry describe(Located job, ValuesByKey found, long nowMillis) {
+    JobTicket ticket = job.ticket();
+    String path = job.path();
+    StoredDeadLetter letter = job.letter();
+    JobDetails details = queue.detailsOf(ticket, found);
+    JobState state =
+        Stream.of(JobState.values())
+            .filter(
+                each ->
+                    ranges(each, nowMillis).stream()
+                        .anyMatch(range -> range.contains(queue.key(path))))
+            .findFirst()
+            .orElseThrow();
+    String error = letter == null ? details.error() : letter.error();
+    byte[] payload = letter == null ? found.get(queue.payloadKey(ticket)) : letter.payload();
+    return new JobEntry(
+        ticket.jobId(),
+        state,
+        Instant.ofEpochMilli(path.startsWith(LATER) ? millisOf(path) : ticket.dueMillis()),
+        ticket.failures(),
+        ticket.orderingKey(),
+        details.headers(),
+        error.isEmpty() ? null : error,
+        letter == null ? null : letter.failedAt(),
+        state == JobState.RUNNING ? workerOf(path) : null,
+        new String(QueueStore.orEmpty(payload), UTF_8));
+  }
+
+  /** The time in a path that ends with a position. */
+  public static long millisOf(String path) {
+    return JobTicket.millisOf(path.substring(path.lastIndexOf('/') + 1));
+  }
+
+  public static String workerOf(String claimPath) {
+    return claimPath.substring(CLAIM.length(), claimPath.lastIndexOf('/'));
+  }
+
+  /**
+   * What point reads reveal about an id.
+   *
+   * @param job null if its ticket is in none of the expected places
+   */
+  private record Probe(@Nullable Located job, boolean exists, boolean hasDetails) {}
+
+  /* Details without a payload are left by 0.5, which has either finished the job or retried it. */
+  public boolean exists(String id) {
+    Probe probe = probe(id);
+    return probe.exists() || (probe.hasDetails() && search(id, false) != null);
+  }
+
+  @Nullable Located locate(String id) {
+    Probe probe = probe(id);
+    boolean mayExist = probe.exists() || probe.hasDetails() || JobIds.isLegacy(id);
+    return probe.job() == null && mayExist ? search(id, probe.exists()) : probe.job();
+  }
+
+  private Probe probe(String id) {
+    ValuesByKey byId = new ValuesByKey(getAll(Stream.of(DEAD + id, DETAILS + id).map(queue::key)));
+    byte[] letter = byId.get(queue.key(DEAD + id));
+    byte[] stored = byId.get(queue.key(DETAILS + id));
+    if (letter != null) {
+      return new Probe(located(new KeyValue(queue.key(DEAD + id), letter)), true, stored != null);
+    } else if (stored == null && !JobIds.isPlain(id)) {
+      return new Probe(null, false, false);
+    }
+    JobDetails details = JobDetails.parse(stored);
+    String position =
+        JobTicket.position(stored == null ? JobTicket.millisOf(id) : details.dueMillis(), id);
+    Located job = ticketAt(id, READY + position, LATER + position, details.path());
+    boolean exists = job != null || !getAll(Stream.of(queue.key(JOB + position))).isEmpty();
+    return new Probe(job, exists, stored != null);
+  }
+
+  public @Nullable Located ticketAt(String id, String... paths) {
+    Stream<byte[]> keys =
+        Stream.of(paths).filter(path -> !path.isEmpty()).distinct().map(queue::key);
+    return withId(id, getAll(keys).stream().map(this::located));
+  }
+
+  /*
+   * A scan in a transaction conflicts with every change of the queue. So a snapshot is scanned, and
+   * the transaction reads only the key found there, unless the two disagree.
+   */
+  private @Nullable Located search(String id, boolean exists) {
+    if (isChecked) {
+      Located hint = snapshot(queue, ReadOptions.linearizable()).search(id, exists);
+      Located job = hint == null ? null : ticketAt(id, hint.path());
+      if (job != null || (hint == null && !exists)) {
+        return job;
+      }
+    }
+    return withId(id, tickets());
+  }
+
+  private static @Nullable Located withId(String id, Stream<Located> jobs) {
+    return jobs.filter(job -> job.ticket().id().equals(id)).findFirst().orElse(null);
+  }
+
+  /** All tickets except the dead ones, beginning with those that point reads cannot find. */
+  public Stream<Located> tickets() {
+    return Stream.of(CLAIM, NEXT, LATER, READY).flatMap(this::entries).map(this::located);
+  }
+
+  /** The entries below a path, read in pages as the stream is consumed. */
+  public Stream<KeyValue> entries(String prefix) {
+    KeyRange range = queue.range(prefix);
+    return Stream.iterate(
+            scan(range, SCAN_KEYS),
+            page -> !page.isEmpty(),
+            page ->
+                page.size() < SCAN_KEYS
+                    ? List.of()
+                    : scan(range.intersection(after(page.get(SCAN_KEYS - 1).key())), SCAN_KEYS))
+        .flatMap(List::stream);
+  }
+
+  public List<KeyValue> scan(KeyRange range, int limit) {
+    return range.isEmpty() || limit == 0 ? List.of() : scan.apply(range, limit);
+  }
+
+  List<KeyValue> getAll(Stream<byte[]> keys) {
+    List<byte[]> all = keys.toList();
+    return all.isEmpty() ? List.of() : getAll.apply(all);
+  }
+
+  public Located located(KeyValue entry) {
+    String path = queue.path(entry.key());
+    if (path.startsWith(DEAD)) {
+      StoredDeadLetter letter = StoredDeadLetter.parse(entry.value());
+      return new Located(path, letter.ticket(), letter);
+    }
+    byte[] value = entry.value();
+    return new Located(
+        path,
+        path.startsWith(CLAIM) ? QueueStore.ticketOfClaim(value) : JobTicket.parse(value),
+        null);
+  }
+
+  private static KeyRange after(byte[] key) {
+    return KeyRange.from(Arrays.copyOf(key, key.length + 1));
+  }
+}

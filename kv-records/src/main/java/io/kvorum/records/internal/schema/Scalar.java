@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.schema;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.Codec;
+import io.kvorum.records.internal.Json;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.MonthDay;
+import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.Period;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A type whose values are one JSON string, number or boolean.
+ *
+ * @param name the type's name in the stored schema
+ * @param order makes bytes that sort as the values do; null if the type cannot be indexed
+ */
+public record Scalar<T>(
+    String name,
+    Class<T> type,
+    Function<String, T> parser,
+    Function<T, String> printer,
+    @Nullable Function<T, byte[]> order) {
+
+  private static final String ENUM = "enum";
+  private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
+  private static final DateTimeFormatter MONTH =
+      DateTimeFormatter.ofPattern("uuuu-MM", Locale.ROOT);
+  private static final Map<Class<?>, Scalar<?>> BY_CLASS = new HashMap<>();
+  private static final Map<String, Scalar<?>> BY_NAME = new HashMap<>();
+
+  static {
+    add(String.class, text -> text, Codec.utf8()::encode);
+    add(UUID.class, UUID::fromString, Codec.uuid()::encode);
+    add(BigDecimal.class, BigDecimal::new, Codec.decimal()::encode);
+    add(BigInteger.class, BigInteger::new, n -> Codec.decimal().encode(new BigDecimal(n)));
+    primitive(boolean.class, Boolean.class, Boolean::valueOf, b -> new byte[] {(byte) (b ? 2 : 1)});
+    primitive(byte.class, Byte.class, Byte::valueOf, n -> int64(n));
+    primitive(short.class, Short.class, Short::valueOf, n -> int64(n));
+    primitive(int.class, Integer.class, Integer::valueOf, n -> int64(n));
+    primitive(long.class, Long.class, Long::valueOf, n -> int64(n));
+    primitive(float.class, Float.class, Float::valueOf, n -> Codec.float64().encode((double) n));
+    primitive(double.class, Double.class, Double::valueOf, Codec.float64()::encode);
+    add(Instant.class, Instant::parse, Scalar::instant);
+    add(OffsetDateTime.class, OffsetDateTime::parse, time -> instant(time.toInstant()));
+    add(ZonedDateTime.class, ZonedDateTime::parse, time -> instant(time.toInstant()));
+    add(LocalDateTime.class, LocalDateTime::parse, time -> instant(time.toInstant(ZoneOffset.UTC)));
+    add(LocalDate.class, LocalDate::parse, Codec.date()::encode);
+    add(LocalTime.class, LocalTime::parse, time -> int64(time.toNanoOfDay()));
+    add(Duration.class, Duration::parse, Codec.duration()::encode);
+    add(Year.class, text -> Year.of(Integer.parseInt(text)), year -> int64(year.getValue()));
+    add(MonthDay.class, MonthDay::parse, day -> Codec.utf8().encode(day.toString()));
+    add(OffsetTime.class, OffsetTime::parse, null);
+    add(Period.class, Period::parse, null);
+    add(ZoneId.class, ZoneId::of, null);
+    add(ZoneOffset.class, ZoneOffset::of, null);
+    register(
+        YearMonth.class,
+        YearMonth.class,
+        YearMonth::parse,
+        MONTH::format,
+        month -> Codec.date().encode(month.atDay(1)));
+    register(
+        byte[].class,
+        byte[].class,
+        Base64.getDecoder()::decode,
+        Base64.getEncoder()::encodeToString,
+        bytes -> bytes);
+    BY_NAME.put(ENUM, BY_CLASS.get(String.class));
+  }
+
+  /** The scalar for a Java type; null if the type is not scalar. */
+  public static @Nullable Scalar<?> of(Class<?> type) {
+    return type.isEnum() ? ofEnum(type) : BY_CLASS.get(type);
+  }
+
+  /** The scalar for the type of a value; null if the type is not scalar. */
+  static @Nullable Scalar<?> ofValue(Object value) {
+    return value instanceof Enum<?> constant
+        ? of(constant.getDeclaringClass())
+        : of(value instanceof ZoneId ? ZoneId.class : value.getClass());
+  }
+
+  /** The scalar for a type in the stored schema. Enum constants are treated as strings. */
+  public static @Nullable Scalar<?> named(String name) {
+    return BY_NAME.get(name);
+  }
+
+  public boolean isPrimitive() {
+    return !name.equals(ENUM) && !name.equals(type.getSimpleName());
+  }
+
+  public String print(Object value) {
+    return printer.apply(type.cast(value));
+  }
+
+  public Object toJson(Object value) {
+    String text = print(value);
+    if (value instanceof Number && !NOT_FINITE.contains(text)) {
+      return new Json.Numeral(text);
+    }
+    return value instanceof Boolean ? value : text;
+  }
+
+  public T fromJson(@Nullable Object node) {
+    boolean fits =
+        Number.class.isAssignableFrom(type)
+            ? node instanceof Json.Numeral || NOT_FINITE.contains(String.valueOf(node))
+            : type == Boolean.class ? node instanceof Boolean : node instanceof String;
+    if (!fits) {
+      throw new IllegalArgumentException("expected a value of type " + name);
+    }
+    return parser.apply(String.valueOf(node));
+  }
+
+  public byte[] sortKey(Object node) {
+    return requireNonNull(order).apply(fromJson(node));
+  }
+
+  private static <E> Scalar<E> ofEnum(Class<E> type) {
+    Function<E, String> printer = constant -> ((Enum<?>) constant).name();
+    Map<String, E> constants = new HashMap<>();
+    for (E constant : type.getEnumConstants()) {
+      constants.put(printer.apply(constant), constant);
+    }
+    Function<String, E> parser =
+        name -> {
+          E constant = constants.get(name);
+          if (constant == null) {
+            throw new IllegalArgumentException(type.getSimpleName() + " has no constant " + name);
+          }
+          return constant;
+        };
+    return new Scalar<>(ENUM, type, parser, printer, printer.andThen(Codec.utf8()::encode));
+  }
+
+  private static <T> void primitive(
+      Class<T> primitive, Class<T> boxed, Function<String, T> parser, Function<T, byte[]> order) {
+    add(boxed, parser, order);
+    register(primitive, boxed, parser, Object::toString, order);
+  }
+
+  private static <T> void add(
+      Class<T> type, Function<String, T> parser, @Nullable Function<T, byte[]> order) {
+    register(type, type, parser, Object::toString, order);
+  }
+
+  private static <T> void register(
+      Class<T> declared,
+      Class<T> type,
+      Function<String, T> parser,
+      Function<T, String> printer,
+      @Nullable Function<T, byte[]> order) {
+    Scalar<T> scalar = new Scalar<>(declared.getSimpleName(), type, parser, printer, order);
+    BY_CLASS.put(declared, scalar);
+    BY_NAME.put(scalar.name(), scalar);
+  }
+
+  private static byte[] int64(long number) {
+    return Codec.int64().encode(number);
+  }
+
+  private static byte[] instant(Instant time) {
+    return Codec.instant().encode(time);
+  }
+}

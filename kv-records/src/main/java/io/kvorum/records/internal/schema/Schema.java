@@ -1,0 +1,373 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.schema;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.CodecException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.Transaction;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored schema of a table or queue. Each read makes a copy, which is changed only by the
+ * transaction that writes it back.
+ */
+public final class Schema {
+
+  /** As long as a node waits for its cluster: applications open their tables while they start. */
+  public static final Duration OPEN_WAIT = Duration.ofMinutes(5);
+
+  private static final Json.Numeral FORMAT = new Json.Numeral("1");
+
+  public final String name;
+
+  /** Tells this table from one that was deleted, or created later, under the same name. */
+  public final String id;
+
+  public final Shape row;
+  public final Map<String, Index> indexes = new LinkedHashMap<>();
+
+  /** The ids of dropped indexes whose entries may still exist. */
+  public final List<String> dropped = new ArrayList<>();
+
+  private final Map<String, Object> json;
+  private final byte @Nullable [] stored;
+
+  private Schema(String name, Map<String, Object> json, byte @Nullable [] stored) {
+    this.name = name;
+    this.json = json;
+    this.stored = stored;
+    id = Json.string(json.get("id"));
+    row = Shape.fromJson(json.get("row"));
+    dropped.addAll(Json.strings(json.getOrDefault("dropped", List.of())));
+    Json.object(json.getOrDefault("indexes", Map.of()))
+        .forEach((index, node) -> indexes.put(index, Index.fromJson(name, index, node)));
+  }
+
+  public static byte[] key(String name) {
+    return (name + "/schema").getBytes(UTF_8);
+  }
+
+  public static KeyRange allKeys(String name) {
+    return KeyRange.prefix((name + "/").getBytes(UTF_8));
+  }
+
+  /**
+   * Reads the schema in a transaction, or begins a new one.
+   *
+   * @param ownsKeys whether the keys that exist without a schema may be taken over
+   */
+  public static Schema readOrCreate(
+      Transaction tx, String name, String kind, BooleanSupplier ownsKeys) {
+    byte[] stored = tx.get(key(name));
+    Schema schema;
+    if (stored != null) {
+      schema = parse(name, stored).checkOpen();
+    } else if (tx.scan(allKeys(name), 1).isEmpty() || ownsKeys.getAsBoolean()) {
+      Map<String, Object> json = new LinkedHashMap<>();
+      json.put("format", FORMAT);
+      json.put("id", UUID.randomUUID().toString());
+      json.put("row", Map.of());
+      schema = new Schema(name, json, null);
+    } else {
+      throw new SchemaException(
+          name, "the prefix " + name + "/ is already used by other keys; choose another name");
+    }
+    schema.fix("kind", kind, "choose another name");
+    return schema;
+  }
+
+  /** Parses a schema, even a closed one. */
+  public static Schema parse(String name, byte[] stored) {
+    try {
+      Map<String, Object> json = Json.parse(stored);
+      if (!FORMAT.equals(json.get("format"))) {
+        throw new SchemaException(
+            name,
+            "cannot read the stored schema: it has format "
+                + json.get("format")
+                + ", but this release reads format "
+                + FORMAT);
+      }
+
+      return new Schema(name, json, stored);
+    } catch (IllegalArgumentException e) {
+      throw new CodecException("value", key(name), e);
+    }
+  }
+
+  /** Describes a stored value; empty if it is not a schema. */
+  public static Optional<Description> describe(String name, byte[] stored) {
+    try {
+      Map<String, Object> json = Json.parse(stored);
+      String kind = Json.string(json.get("kind"));
+      if (!json.keySet().containsAll(List.of("format", "id", "row"))
+          || !kind.matches("table|queue")) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          FORMAT.equals(json.get("format"))
+              ? new Schema(name, json, stored).describe()
+              : new Description(
+                  name,
+                  kind.equals("queue"),
+                  allKeys(name),
+                  closure(json),
+                  null,
+                  List.of(),
+                  List.of()));
+    } catch (IllegalArgumentException otherValue) {
+      return Optional.empty();
+    }
+  }
+
+  public Description describe() {
+    boolean isQueue = Objects.equals(json.get("kind"), "queue");
+    return new Description(
+        name,
+        isQueue,
+        allKeys(name),
+        closure(json),
+        isQueue ? null : row.newestName(List.of(keyField())),
+        row.describeFields(),
+        indexes.values().stream()
+            .map(
+                index ->
+                    new Description.Index(
+                        index.name(),
+                        index.paths().stream().map(row::newestName).toList(),
+                        index.isUnique(),
+                        index.isReady()))
+            .toList());
+  }
+
+  public boolean isOrderedQueue() {
+    return Objects.equals(json.get("order"), "by key");
+  }
+
+  /** The stored name of a table's primary key. */
+  public String keyField() {
+    return Json.string(json.get("key")).split("\\(", 2)[0];
+  }
+
+  private static Description.Closure closure(Map<String, Object> json) {
+    if (!json.containsKey("undo")) {
+      return Description.Closure.OPEN;
+    }
+    return switch (String.valueOf(json.get("undo"))) {
+      case "reset" -> Description.Closure.RESET;
+      case "import" -> Description.Closure.IMPORT;
+      default -> Description.Closure.MERGE;
+    };
+  }
+
+  public Schema checkOpen() {
+    if (closure(json) != Description.Closure.OPEN) {
+      throw new SchemaException(
+          name,
+          "temporarily closed, because "
+              + describe().closedBy()
+              + " is writing to it. If that command was interrupted, run it again. To keep the"
+              + " data as it is instead, run "
+              + describe().reopenCommand());
+    }
+    return this;
+  }
+
+  /**
+   * A field or index that this schema lacks because it is older than another; empty if there is
+   * none. An index that was dropped does not count.
+   */
+  public Optional<String> lostSince(Schema newer) {
+    return row.lostSince(newer.row)
+        .map(field -> "field " + field)
+        .or(
+            () ->
+                newer.indexes.values().stream()
+                    .filter(index -> id.equals(newer.id) && hasLost(index))
+                    .map(index -> "index \"" + index.name() + "\"")
+                    .findFirst());
+  }
+
+  private boolean hasLost(Index index) {
+    return !indexes.containsKey(index.name())
+        && (Long.parseLong(index.id()) > lastIndexId()
+            || indexes.values().stream().anyMatch(other -> other.id().equals(index.id())));
+  }
+
+  private long lastIndexId() {
+    return Long.parseLong(Json.string(json.getOrDefault("lastIndex", "0")));
+  }
+
+  /** A new copy of the schema of the same table. */
+  public Schema reread(byte @Nullable [] bytes) {
+    Schema current = bytes == null ? null : parse(name, bytes).checkOpen();
+    if (current == null || !current.continues(this)) {
+      throw new SchemaException(
+          name,
+          "the table or queue was deleted or replaced after this instance opened it; open"
+              + " it again, or restart this instance");
+    }
+    return current;
+  }
+
+  /** Whether this is the same table, or a new one into which an undo has merged the other. */
+  public boolean continues(Schema other) {
+    return id.equals(other.id) || formerIds().contains(other.id);
+  }
+
+  private List<String> formerIds() {
+    return Json.strings(json.getOrDefault("formerIds", List.of()));
+  }
+
+  /** Why the data of an older schema cannot join that of this one; empty if it can. */
+  public Optional<String> mismatchWith(Schema old) {
+    for (String property : List.of("kind", "key", "order")) {
+      if (!Objects.equals(json.get(property), old.json.get(property))) {
+        return Optional.of("its " + property + " has changed");
+      }
+    }
+    for (Index index : old.indexes.values()) {
+      Index own = indexes.getOrDefault(index.name(), index);
+      if (!continues(old)
+          && (own.isUnique() != index.isUnique() || !own.paths().equals(index.paths()))) {
+        return Optional.of("its index " + index.name() + " has changed");
+      }
+    }
+    return row.mismatchWith(old.row, "").map(field -> "its field " + field + " has changed");
+  }
+
+  /** Adds the identity and the fields of an older schema, see {@link Shape#absorb}. */
+  public boolean absorb(Schema old) {
+    if (!continues(old)) {
+      json.put(
+          "formerIds",
+          Stream.of(formerIds(), old.formerIds(), List.of(old.id))
+              .flatMap(List::stream)
+              .distinct()
+              .toList());
+    }
+    return row.absorb(old.row);
+  }
+
+  public boolean isClosedBy(String owner) {
+    return owner.equals(json.get("undoOwner"));
+  }
+
+  /* Release 0.5 would open a "merge" without repairing the indexes, so that word is not used. */
+  public byte[] closedBytes(Description.Closure kind, String owner) {
+    Map<String, Object> closed = new LinkedHashMap<>();
+    closed.put(
+        "undo",
+        switch (kind) {
+          case RESET -> "reset";
+          case IMPORT -> "import";
+          default -> "revert";
+        });
+    closed.put("undoOwner", owner);
+    toJson().forEach(closed::putIfAbsent);
+    return Json.bytes(closed);
+  }
+
+  public byte[] openBytes() {
+    Map<String, Object> open = toJson();
+    open.keySet().removeAll(Set.of("undo", "undoOwner"));
+    return Json.bytes(open);
+  }
+
+  public boolean wasReadFrom(byte @Nullable [] bytes) {
+    return bytes != null && Arrays.equals(stored, bytes);
+  }
+
+  /** Sets a property that must never change. */
+  public void fix(String property, String value, String advice) {
+    Object present = json.putIfAbsent(property, value);
+    if (present != null && !present.equals(value)) {
+      throw new SchemaException(
+          name,
+          "the " + property + " is " + present + " and cannot become " + value + "; " + advice);
+    }
+  }
+
+  /**
+   * Refuses a new default with which the rows of one version could collide in a unique index. A
+   * default can never be corrected, so this must come before the write.
+   */
+  public void checkDefaultsOfUnique(Collection<DeclaredIndex> declared) {
+    if (stored == null) {
+      return;
+    }
+    Shape before = parse(name, stored).row;
+    Map<String, List<List<String>>> unique = new LinkedHashMap<>();
+    declared.stream()
+        .filter(DeclaredIndex::isUnique)
+        .forEach(index -> unique.put(index.name(), index.paths()));
+    indexes.values().stream()
+        .filter(Index::isUnique)
+        .forEach(index -> unique.put(index.name(), index.paths()));
+    unique.forEach(
+        (index, paths) -> {
+          List<List<String>> constant =
+              paths.stream()
+                  .filter(path -> row.defaultsToValue(path) && !before.defaultsToValue(path))
+                  .toList();
+          List<List<String>> others =
+              paths.stream().filter(path -> !constant.contains(path)).toList();
+          boolean isSafe =
+              unique.values().stream().anyMatch(others::containsAll)
+                  || others.containsAll(row.leaves(List.of(keyField())))
+                  || others.stream()
+                      .anyMatch(path -> row.hasDefault(path) && !before.hasDefault(path)); // null
+          if (!constant.isEmpty() && !isSafe) {
+            throw new SchemaException(
+                name,
+                "the default of field "
+                    + String.join(".", constant.get(0))
+                    + " would give many rows the same value in the unique index \""
+                    + index
+                    + "\"; use null as the default, or drop the index");
+          }
+        });
+  }
+
+  public String nextIndexId() {
+    String next = Long.toString(lastIndexId() + 1);
+    json.put("lastIndex", next);
+    return next;
+  }
+
+  /** Returns the bytes of the schema. */
+  public byte[] writeIfChanged(Transaction tx) {
+    byte[] bytes = Json.bytes(toJson());
+    if (!wasReadFrom(bytes)) {
+      tx.put(key(name), bytes);
+    }
+    return bytes;
+  }
+
+  private Map<String, Object> toJson() {
+    Map<String, Object> all = new LinkedHashMap<>();
+    indexes.forEach((index, definition) -> all.put(index, definition.toJson()));
+    Map<String, Object> tree = new LinkedHashMap<>(json);
+    tree.put("row", row.toJson());
+    tree.put("indexes", all);
+    tree.put("dropped", dropped);
+    return tree;
+  }
+}

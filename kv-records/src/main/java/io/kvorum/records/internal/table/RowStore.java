@@ -1,0 +1,536 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.table;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.CodecException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.Prefetching;
+import io.kvorum.api.internal.StaleSnapshotException;
+import io.kvorum.records.DuplicateKeyException;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.Arguments;
+import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.ValuesByKey;
+import io.kvorum.records.internal.schema.DeclaredIndex;
+import io.kvorum.records.internal.schema.Index;
+import io.kvorum.records.internal.schema.RowCodec;
+import io.kvorum.records.internal.schema.Schema;
+import io.kvorum.records.internal.schema.Shape;
+import java.nio.ByteBuffer;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows of a table and their index entries. Thread-safe.
+ *
+ * <p>Invariants: (1) every write reads the schema in its transaction, so it maintains each index
+ * that exists at its commit; (2) in a ready index, every row has its entry, with the row's expiry;
+ * (3) an entry counts only if its row confirms it. An entry can outlive its row for a moment if the
+ * two expire in different groups.
+ */
+public final class RowStore {
+
+  /** Computes the tree to store from the current shape and the stored tree, if there is one. */
+  public interface Edit {
+    Map<String, Object> apply(Shape shape, @Nullable Map<String, Object> old);
+  }
+
+  /** See {@link ListingIndex#encode}. */
+  public interface ValueEncoder {
+    byte[] encode(int first, List<@Nullable Object> values);
+  }
+
+  /** What a write does to the expiry of a row. A null time to live means never. */
+  public record Expiry(boolean isKept, @Nullable Duration timeToLive) {
+    public static final Expiry KEPT = new Expiry(true, null);
+    public static final Expiry NEVER = new Expiry(false, null);
+
+    public static Expiry after(Duration timeToLive) {
+      return new Expiry(false, Arguments.notNull(timeToLive, "timeToLive"));
+    }
+  }
+
+  /** A row to write, with only the fields that its writer knows. */
+  public record Encoded(byte[] primaryKey, Map<String, Object> tree) {}
+
+  public final ReplicatedKv kv;
+  public final String name;
+  public final KvMap<byte[], byte[]> rawRows;
+  public final byte[] rowPrefix;
+  public final byte[] schemaKey;
+
+  private final Function<byte[], String> showKey;
+
+  /** The schema that the table was opened with. Writes need all its fields and indexes. */
+  private final Schema opened;
+
+  /** The last schema that was found to have them. */
+  private volatile Schema lastWritable;
+
+  /** Saves parsing the schema. It is used only if its bytes are the ones that a call has read. */
+  private volatile Schema lastSeen;
+
+  public RowStore(ReplicatedKv kv, Schema schema, Function<byte[], String> showKey) {
+    this.kv = kv;
+    this.showKey = showKey;
+    name = schema.name;
+    opened = schema;
+    lastWritable = schema;
+    rawRows = kv.map(name + "/row/", Codec.bytes(), Codec.bytes());
+    rowPrefix = rawRows.prefix().getBytes(UTF_8);
+    schemaKey = Schema.key(name);
+    lastSeen = schema;
+  }
+
+  /** The schema with these bytes. The caller must not change it. */
+  public Schema schema(byte @Nullable [] stored) {
+    Schema schema = lastSeen;
+    if (!schema.wasReadFrom(stored)) {
+      schema = schema.reread(stored);
+      lastSeen = schema;
+    }
+    return schema.checkOpen();
+  }
+
+  /** This store for a table whose indexes have now been built. */
+  public RowStore reopened() {
+    return new RowStore(kv, lastSeen, showKey);
+  }
+
+  /** Makes a transaction run again if its snapshot may lack the table or its new indexes. */
+  public void requireCurrentSchema(Transaction tx) {
+    byte[] seen = tx.get(schemaKey);
+    if (!opened.wasReadFrom(seen)
+        && !Arrays.equals(seen, kv.get(schemaKey, ReadOptions.linearizable()))) {
+      throw StaleSnapshotException.failure(
+          "the transaction must be retried, because it began before table \""
+              + name
+              + "\" was opened");
+    }
+  }
+
+  /** As {@link #schema}, but refuses a schema that was put back to before the table was opened. */
+  private Schema schemaToWrite(byte @Nullable [] stored) {
+    Schema schema = schema(stored);
+    if (schema.equals(lastWritable)) {
+      return schema;
+    }
+    if (schema.lostSince(opened).isEmpty()) {
+      lastWritable = schema;
+      return schema;
+    }
+    // If the transaction has merely begun before the open, it will conflict and run again.
+    Schema newest = schema(kv.get(schemaKey, ReadOptions.linearizable()));
+    Optional<String> lost = newest.lostSince(opened);
+    if (lost.isPresent()) {
+      throw new SchemaException(
+          name,
+          "cannot write: the schema was reverted to an older version without "
+              + lost.get()
+              + ", which this instance needs; restart this instance, or open the table again");
+    }
+    return newest;
+  }
+
+  Schema changeSchema(Transaction tx, Consumer<Schema> change) {
+    Schema schema = lastSeen.reread(tx.get(schemaKey));
+    change.accept(schema);
+    schema.writeIfChanged(tx);
+    return schema;
+  }
+
+  /** At a client, fetches rows together with the schema, which a later write needs. */
+  public void prefetchRows(Transaction tx, Supplier<Stream<byte[]>> primaryKeys) {
+    prefetch(tx, () -> primaryKeys.get().map(this::rowKey));
+  }
+
+  /**
+   * At a client, fetches the keys that the writes of these rows will read, in one or two round
+   * trips.
+   */
+  public void prefetchWrites(Transaction tx, List<Encoded> rows) {
+    prefetch(
+        tx,
+        () -> {
+          Stream.Builder<byte[]> keys = Stream.builder();
+          for (Encoded row : rows) {
+            keys.add(rowKey(row.primaryKey()));
+            exclusiveKeys(row.primaryKey(), row::tree).forEach(keys);
+          }
+          return keys.build();
+        });
+    if (rows.size() > 1) { // the entries of the replaced rows
+      prefetch(
+          tx,
+          () ->
+              rows.stream()
+                  .map(Encoded::primaryKey)
+                  .flatMap(
+                      primaryKey -> {
+                        byte[] old = tx.get(rowKey(primaryKey));
+                        return old == null
+                            ? Stream.empty()
+                            : exclusiveKeys(primaryKey, () -> Json.parse(old));
+                      }));
+    }
+  }
+
+  /* A guess, by the last schema seen. The write itself reports a row that does not fit. */
+  private Stream<byte[]> exclusiveKeys(byte[] primaryKey, Supplier<Map<String, Object>> row) {
+    Schema schema = lastSeen;
+    return schema.indexes.values().stream()
+        .filter(Index::isUnique)
+        .map(index -> entryOf(schema, index, primaryKey, row))
+        .filter(Objects::nonNull)
+        .filter(Index.Entry::isExclusive)
+        .map(Index.Entry::key);
+  }
+
+  private void prefetch(Transaction tx, Supplier<Stream<byte[]>> keys) {
+    if (tx instanceof Prefetching ahead) {
+      ahead.prefetch(
+          () -> keys.get().filter(key -> key.length <= MvccStore.MAX_KEY_BYTES).toList(),
+          List.of(schemaKey));
+    }
+  }
+
+  public Row read(Transaction tx, byte[] primaryKey) {
+    return new Row(tx, primaryKey);
+  }
+
+  /**
+   * Changes a row, which is parsed once, and keeps its expiry. Returns null if there is no such
+   * row.
+   */
+  public <R> @Nullable R update(
+      Transaction tx, byte[] primaryKey, RowCodec<R> codec, UnaryOperator<R> change) {
+    prefetchRows(tx, () -> Stream.of(primaryKey));
+    byte[] stored = tx.get(rowKey(primaryKey));
+    if (stored == null) {
+      return null;
+    }
+    R old;
+    try {
+      old = codec.decode(stored);
+    } catch (RuntimeException e) {
+      throw new CodecException("value", rowKey(primaryKey), e);
+    }
+    R changed = change.apply(old); // may itself write the row
+    read(tx, primaryKey).write(codec, codec.tree(changed), Expiry.KEPT);
+
+    return changed;
+  }
+
+  /** Acts on a row if it exists, and returns whether it does. */
+  public boolean ifPresent(Transaction tx, byte[] primaryKey, Consumer<Row> action) {
+    Row row = read(tx, primaryKey);
+    if (row.exists()) {
+      action.accept(row);
+    }
+    return row.exists();
+  }
+
+  /** Refuses an exclusive entry that belongs to another row. */
+  void checkUnique(
+      Transaction tx,
+      Schema schema,
+      Index index,
+      Index.Entry entry,
+      byte[] primaryKey,
+      byte @Nullable [] owner) {
+    if (owner != null
+        && !Arrays.equals(owner, primaryKey)
+        && confirms(schema, index, entry.key(), owner, tx.get(rowKey(owner)))) {
+      throw new DuplicateKeyException(
+          name, index.name(), showKey.apply(primaryKey), showKey.apply(owner));
+    }
+  }
+
+  void checkLength(Index index, Index.Entry entry) {
+    if (entry.key().length > MvccStore.MAX_KEY_BYTES) {
+      throw new InvalidArgumentException(
+          "the indexed values are too long: the row needs "
+              + entry.key().length
+              + " bytes in index \""
+              + index.name()
+              + "\"; the limit is "
+              + MvccStore.MAX_KEY_BYTES);
+    }
+  }
+
+  /** The entry of a stored row; null if a write from outside the table has damaged the row. */
+  public static Index.@Nullable Entry entryOf(
+      Schema schema, Index index, byte[] primaryKey, byte[] row) {
+    return entryOf(schema, index, primaryKey, () -> Json.parse(row));
+  }
+
+  private static Index.@Nullable Entry entryOf(
+      Schema schema, Index index, byte[] primaryKey, Supplier<Map<String, Object>> row) {
+    try {
+      return index.entryOf(schema.row, row.get(), primaryKey);
+    } catch (IllegalArgumentException | DateTimeException damaged) {
+      return null;
+    }
+  }
+
+  public static boolean confirms(
+      Schema schema, Index index, byte[] entryKey, byte[] primaryKey, byte @Nullable [] row) {
+    return row != null && confirms(entryOf(schema, index, primaryKey, row), entryKey);
+  }
+
+  /* A damaged row keeps its entries, so that a lookup reports it. */
+  private static boolean confirms(Index.@Nullable Entry entry, byte[] entryKey) {
+    return entry == null || Arrays.equals(entry.key(), entryKey);
+  }
+
+  public ListingIndex lookup(DeclaredIndex declared, RowCodec<?> codec, @Nullable Transaction tx) {
+    Index index =
+        declared
+            .readyIn(lastSeen)
+            .or(() -> declared.readyIn(schema(tx == null ? kv.get(schemaKey) : tx.get(schemaKey))))
+            .orElseThrow(() -> dropped(declared.name()));
+    return new Lookup(declared::encode, codec::parse, index);
+  }
+
+  public ListingIndex lookup(Index index, ValueEncoder encoder) {
+    return new Lookup(encoder, Json::parse, index);
+  }
+
+  private SchemaException dropped(String index) {
+    return new SchemaException(
+        name, "index \"" + index + "\" was dropped, or was not yet built at the read timestamp");
+  }
+
+  public byte[] primaryKey(byte[] rowKey) {
+    return Arrays.copyOfRange(rowKey, rowPrefix.length, rowKey.length);
+  }
+
+  public byte[] rowKey(byte[] primaryKey) {
+    return ByteBuffer.allocate(rowPrefix.length + primaryKey.length)
+        .put(rowPrefix)
+        .put(primaryKey)
+        .array();
+  }
+
+  /** One row, present or absent, that a transaction has read in order to write it once. */
+  public final class Row {
+    private final Transaction tx;
+    private final byte[] primaryKey;
+    private final byte[] key;
+    private final Schema schema;
+    private final byte @Nullable [] stored;
+
+    private Row(Transaction tx, byte[] primaryKey) {
+      this.tx = tx;
+      this.primaryKey = primaryKey;
+      key = rowKey(primaryKey);
+      prefetch(tx, () -> Stream.of(key));
+      schema = schemaToWrite(tx.get(schemaKey));
+      stored = tx.get(key);
+    }
+
+    public boolean exists() {
+      return stored != null;
+    }
+
+    /** Writes the fields that a version of the application knows, and keeps the others. */
+    public void write(RowCodec<?> codec, Map<String, Object> known, Expiry expiry) {
+      write((shape, old) -> codec.rewrite(known, shape, old), codec::parse, expiry);
+    }
+
+    /** Returns false if the row needs no write. */
+    public boolean write(Edit edit, Expiry expiry) {
+      return write(edit, Json::parse, expiry);
+    }
+
+    private boolean write(Edit edit, Function<byte[], Map<String, Object>> parser, Expiry expiry) {
+      Map<String, Object> old =
+          stored == null ? null : fromStored(() -> parser.apply(requireNonNull(stored)));
+      Map<String, Object> tree = fromStored(() -> edit.apply(schema.row, old));
+      if (expiry.isKept() && tree.equals(old)) {
+        return false;
+      }
+      write(old, tree, Json.bytes(tree), expiry);
+      return true;
+    }
+
+    /*
+     * A body may catch an exception and commit. So the checks come first, and entries are added
+     * before the row is written and deleted after it.
+     */
+    private void write(
+        @Nullable Map<String, Object> old, Map<String, Object> tree, byte[] value, Expiry expiry) {
+      boolean isExpiryChanged =
+          old != null
+              && !expiry.isKept()
+              && !schema.indexes.isEmpty()
+              && (expiry.timeToLive() != null || tx.expireAt(key) != 0);
+      prefetch(
+          tx,
+          () -> {
+            if (old == null) {
+              return exclusiveKeys(primaryKey, () -> tree);
+            }
+            byte[][] before = exclusiveKeys(primaryKey, () -> old).toArray(byte[][]::new);
+            byte[][] after = exclusiveKeys(primaryKey, () -> tree).toArray(byte[][]::new);
+            return isExpiryChanged || !Arrays.deepEquals(before, after)
+                ? Stream.concat(Stream.of(before), Stream.of(after))
+                : Stream.empty();
+          });
+      List<Index.Entry> added = new ArrayList<>();
+      List<Index.Entry> renewed = new ArrayList<>();
+      List<Index.Entry> outdated = new ArrayList<>();
+      for (Index index : schema.indexes.values()) {
+        Index.Entry before =
+            old == null ? null : fromStored(() -> index.entryOf(schema.row, old, primaryKey));
+        Index.Entry after = index.entryOf(schema.row, tree, primaryKey);
+        boolean isSame = after.isSame(before);
+        if (!isSame || isExpiryChanged) {
+          checkLength(index, after);
+          if (after.isExclusive()) {
+            checkUnique(tx, schema, index, after, primaryKey, tx.get(after.key()));
+          }
+          (isSame ? renewed : added).add(after);
+        }
+        if (!isSame && before != null) {
+          outdated.add(before);
+        }
+      }
+      added.forEach(entry -> put(entry, expiry));
+      renewed.forEach(entry -> put(entry, Expiry.KEPT)); // takes its room in the transaction
+      putRow(value, expiry);
+      renewed.forEach(entry -> put(entry, expiry));
+      outdated.forEach(this::delete);
+    }
+
+    public void expire(Expiry expiry) {
+      Map<String, Object> tree = fromStored(() -> Json.parse(requireNonNull(stored)));
+      write(tree, tree, requireNonNull(stored), expiry);
+    }
+
+    public void remove() {
+      prefetch(tx, () -> exclusiveKeys(primaryKey, () -> Json.parse(requireNonNull(stored))));
+      rawRows.in(tx).remove(primaryKey);
+      for (Index index : schema.indexes.values()) {
+        Index.Entry entry = entryOf(schema, index, primaryKey, requireNonNull(stored));
+        if (entry != null) {
+          delete(entry);
+        }
+      }
+    }
+
+    /* Through the map, which checks the guard of a guarded store. */
+    private void putRow(byte[] value, Expiry expiry) {
+      if (expiry.isKept()) {
+        rawRows.in(tx).compute(primaryKey, (same, old) -> value);
+      } else if (expiry.timeToLive() == null) {
+        rawRows.in(tx).put(primaryKey, value);
+      } else {
+        rawRows.in(tx).put(primaryKey, value, expiry.timeToLive());
+      }
+    }
+
+    private void put(Index.Entry entry, Expiry expiry) {
+      if (expiry.isKept()) {
+        tx.putWithExpiryOf(entry.key(), primaryKey, key);
+      } else if (expiry.timeToLive() == null) {
+        tx.put(entry.key(), primaryKey);
+      } else {
+        tx.put(entry.key(), primaryKey, expiry.timeToLive());
+      }
+    }
+
+    /* While an index is being built, a row's entry may be too long, or belong to a duplicate. */
+    private void delete(Index.Entry entry) {
+      if (entry.key().length <= MvccStore.MAX_KEY_BYTES
+          && (!entry.isExclusive() || Arrays.equals(tx.get(entry.key()), primaryKey))) {
+        tx.delete(entry.key());
+      }
+    }
+
+    /** Runs a step that fails if a write from outside the table has damaged the row. */
+    private <T> T fromStored(Supplier<T> step) {
+      try {
+        return step.get();
+      } catch (IllegalArgumentException | DateTimeException e) {
+        throw new CodecException("value", key, e);
+      }
+    }
+  }
+
+  /** Reads the entries, their rows and the state of the index in one snapshot. */
+  private final class Lookup implements ListingIndex {
+    private final ValueEncoder encoder;
+    private final Function<byte[], Map<String, Object>> parser;
+    private final Index index;
+
+    Lookup(ValueEncoder encoder, Function<byte[], Map<String, Object>> parser, Index index) {
+      this.parser = parser;
+      this.encoder = encoder;
+      this.index = index;
+    }
+
+    @Override
+    public byte[] prefix() {
+      return index.prefix();
+    }
+
+    @Override
+    public KeyRange scope() {
+      return Schema.allKeys(name);
+    }
+
+    @Override
+    public byte[] encode(int first, List<@Nullable Object> values) {
+      return encoder.encode(first, values);
+    }
+
+    @Override
+    public List<@Nullable KeyValue> resolve(
+        List<KeyValue> entries, Function<List<byte[]>, List<KeyValue>> getAll) {
+      List<byte[]> wanted = new ArrayList<>();
+      entries.forEach(entry -> wanted.add(rowKey(entry.value())));
+      wanted.add(schemaKey);
+      ValuesByKey found = new ValuesByKey(getAll.apply(wanted));
+      Schema schema = schema(found.get(schemaKey));
+      if (!index.equals(schema.indexes.get(index.name()))) {
+        throw dropped(index.name());
+      }
+      List<@Nullable KeyValue> confirmed = new ArrayList<>();
+      for (KeyValue entry : entries) {
+        byte[] key = rowKey(entry.value());
+        byte[] row = found.get(key);
+        boolean counts =
+            row != null
+                && confirms(
+                    entryOf(schema, index, entry.value(), () -> parser.apply(requireNonNull(row))),
+                    entry.key());
+        confirmed.add(counts ? new KeyValue(key, requireNonNull(row)) : null);
+      }
+      return confirmed;
+    }
+  }
+}

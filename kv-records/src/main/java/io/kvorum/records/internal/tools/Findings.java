@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.tools;
+
+import io.kvorum.records.internal.Description;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * The problems of tables and queues, for {@code kv status}, Actuator and the metrics. Each call
+ * reads the store, and fails as a read does. Thread-safe.
+ */
+public final class Findings {
+
+  /** Bounds the cost in a store with very many keys that share no prefix. */
+  private static final int MAX_SCANS = 300;
+
+  private static final Duration OVERDUE = Duration.ofMinutes(15);
+
+  /** The kinds of problems, the most urgent first. */
+  public enum Kind {
+    CLOSED,
+    NO_WORKERS,
+    OVERDUE_JOBS,
+    DEAD_LETTERS,
+    STALLED_INDEX
+  }
+
+  /**
+   * One problem.
+   *
+   * @param name of the table or queue
+   * @param text the problem and the next step; not escaped for a terminal
+   */
+  public record Finding(Kind kind, String name, String text) {}
+
+  private final Schemas schemas;
+
+  public Findings(Schemas schemas) {
+    this.schemas = schemas;
+  }
+
+  /** The problems of the tables and queues that {@link #search} finds. */
+  public List<Finding> find() {
+    return find(search().found(), Instant.now());
+  }
+
+  /** The problems of these tables and queues, the most urgent first. */
+  public List<Finding> find(List<Description> all, Instant now) {
+    List<Finding> found = new ArrayList<>();
+    for (Description each : all) {
+      if (each.isClosed()) {
+        found.add(
+            finding(
+                Kind.CLOSED,
+                each,
+                "is closed by %2$s. If that command is no longer running, repeat it with the same %3$s, or keep the present data with %4$s.",
+                each.closedBy(),
+                inputToRepeat(each),
+                each.reopenCommand()));
+      } else if (each.isQueue()) {
+        addQueue(each, found);
+      } else {
+        for (String index : schemas.stoppedBuilds(each, now)) {
+          found.add(
+              finding(
+                  Kind.STALLED_INDEX,
+                  each,
+                  "has the index \"%2$s\", whose build has stopped. Start a version of the service that declares it, or run kv tables repair %1$s.",
+                  index));
+        }
+      }
+    }
+    found.sort(Comparator.comparing(Finding::kind));
+    return found;
+  }
+
+  /** Searches for tables and queues with a bounded effort. */
+  public Schemas.Search search() {
+    return schemas.search(MAX_SCANS);
+  }
+
+  private static String inputToRepeat(Description closed) {
+    if (closed.closure() == Description.Closure.IMPORT) {
+      return "file";
+    }
+    String overwrite = closed.closure() == Description.Closure.RESET ? " --overwrite" : "";
+    return "moment (kv undo --prefix " + closed.name() + "/" + overwrite + " --timestamp TS)";
+  }
+
+  private void addQueue(Description queue, List<Finding> found) {
+    Jobs.Status status = schemas.queue(queue.name()).status();
+    if (status.isUnattended()) {
+      found.add(
+          finding(
+              Kind.NO_WORKERS,
+              queue,
+              "has jobs that are due, but no workers. Start the service that runs them, or read its log."));
+    } else if (status.age().compareTo(OVERDUE) >= 0 && status.depth() > status.running()) {
+      found.add(
+          finding(
+              Kind.OVERDUE_JOBS,
+              queue,
+              "has a job that was due %2$d minutes ago, and a depth of %3$d. Look for failing or blocked jobs with kv queues jobs %1$s, or add workers.",
+              status.age().toMinutes(),
+              status.depth()));
+    }
+    if (status.deadLetters() > 0) {
+      found.add(
+          finding(
+              Kind.DEAD_LETTERS,
+              queue,
+              "has %2$s. See the causes with kv queues jobs %1$s --state dead, then use kv queues retry or discard.",
+              status.deadLetters() == 1
+                  ? "a dead letter"
+                  : status.deadLetters() + " dead letters"));
+    }
+  }
+
+  /* The pattern's first argument is the subject's name. */
+  private static Finding finding(Kind kind, Description subject, String pattern, Object... more) {
+    Object[] arguments = Stream.concat(Stream.of(subject.name()), Stream.of(more)).toArray();
+    return new Finding(
+        kind,
+        subject.name(),
+        "The " + subject + " " + String.format(Locale.ROOT, pattern, arguments));
+  }
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.tools;
+
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.schema.Schema;
+
+/** Keeps a table or queue closed while an import writes its keys. Writing its schema opens it. */
+public final class ImportMark {
+
+  private static final Description.Closure KIND = Description.Closure.IMPORT;
+
+  private final Schema schema;
+  private final ClosingMark mark;
+
+  ImportMark(ReplicatedKv kv, Schema schema) {
+    this.schema = schema;
+    mark = new ClosingMark(kv, schema.name, KIND);
+  }
+
+  /** Stores a closed schema. Throws if a schema exists, unless another import has closed it. */
+  public void acquire(Transaction tx) {
+    byte[] key = Schema.key(schema.name);
+    byte[] stored = tx.get(key);
+    if (stored != null
+        && Schema.describe(schema.name, stored)
+            .filter(found -> found.closure() == KIND)
+            .isEmpty()) {
+      throw new SchemaException(
+          schema.name,
+          "cannot import: a table or queue with this name was created after the import started");
+    }
+    tx.put(key, mark.on(schema));
+  }
+
+  /** Throws if another command has taken over. */
+  public void checkOwner(Transaction tx) {
+    mark.check(tx.get(Schema.key(schema.name)));
+  }
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.internal.KeyText;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.schema.Scalar;
+import io.kvorum.records.internal.schema.Shape;
+import java.time.DateTimeException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Converts between stored trees and those of tools, by a {@link Shape} alone; see {@link Rows}. */
+final class RowConversion {
+
+  private RowConversion() {}
+
+  /**
+   * The tree to store for some input, spelled as the application would write it.
+   *
+   * @param stored the value that it replaces, for the fields that the input leaves out
+   * @param path names the value in errors; empty for a row
+   * @throws FieldException if the input does not fit the shape
+   */
+  static @Nullable Object toStored(
+      Shape shape, @Nullable Object input, @Nullable Object stored, String path) {
+    String type = requireNonNull(shape.type);
+    Scalar<?> scalar = Scalar.named(type);
+    if (input == null) {
+      if (scalar != null && scalar.isPrimitive()) {
+        throw new FieldException(path, "needs a value of type " + type);
+      }
+      return null;
+    }
+    try {
+      if (scalar != null) {
+        return scalar.toJson(parse(type, shape, input, path));
+      }
+      Object tree = input instanceof String text ? Json.parse(text) : input;
+      if (tree == null) {
+        return null;
+      }
+      Map<String, Object> old = stored instanceof Map ? Json.object(stored) : Map.of();
+      if (shape.element == null) {
+        return toStoredRecord(shape, Json.object(tree), old, path.isEmpty() ? "" : path + ".");
+      }
+      return shape.keyType() == null
+          ? toStoredArray(shape, Json.array(tree), path)
+          : toStoredMap(shape, Json.object(tree), old, path);
+    } catch (IllegalArgumentException | DateTimeException | ArithmeticException e) {
+      throw new FieldException(
+          path,
+          "is "
+              + quoted(input)
+              + ", which is not a valid "
+              + shape.javaType()
+              + (scalar == null ? " in JSON" : ""));
+    }
+  }
+
+  private static Object toStoredRecord(
+      Shape shape, Map<String, Object> input, Map<String, Object> old, String prefix) {
+    Map<String, String> givenNames = new HashMap<>();
+    for (String name : input.keySet()) {
+      String stored =
+          shape
+              .storedName(name)
+              .orElseThrow(
+                  () ->
+                      new FieldException(
+                          prefix + name,
+                          "does not exist; the fields are "
+                              + shape.describeFields().stream()
+                                  .map(Description.Field::name)
+                                  .collect(Collectors.joining(", "))));
+      String twin = givenNames.put(stored, name);
+      if (twin != null) {
+        throw new FieldException(
+            prefix + name, "refers to the same field as " + twin + "; give only one");
+      }
+    }
+    Map<String, Object> record = new LinkedHashMap<>(old);
+    shape.fields.forEach(
+        (stored, field) -> {
+          String given = givenNames.get(stored);
+          if (given != null && field.type != null) {
+            record.put(
+                stored,
+                toStored(
+                    field,
+                    input.get(given),
+                    old.getOrDefault(stored, field.defaultValue),
+                    prefix + given));
+          } else if (!old.containsKey(stored)) {
+            record.put(
+                stored,
+                field.hasDefault
+                    ? field.defaultValue
+                    : toStored(field, null, null, prefix + shape.newestName(List.of(stored))));
+          }
+        });
+    return record;
+  }
+
+  private static Object toStoredArray(Shape shape, List<?> input, String path) {
+    Stream<Object> elements =
+        input.stream().map(each -> toStored(requireNonNull(shape.element), each, null, path));
+    return Objects.equals(shape.type, "Set")
+        ? elements
+            .distinct()
+            .sorted(Comparator.nullsFirst(Comparator.comparing(Object::toString)))
+            .toList()
+        : elements.toList();
+  }
+
+  private static Object toStoredMap(
+      Shape shape, Map<String, Object> input, Map<String, Object> old, String path) {
+    String keyType = requireNonNull(shape.keyType());
+    Map<String, Object> map = new LinkedHashMap<>();
+    input.forEach(
+        (given, value) -> {
+          String key =
+              requireNonNull(Scalar.named(keyType)).print(parse(keyType, shape, given, path));
+          if (map.containsKey(key)) {
+            throw new FieldException(path, "has the key " + quoted(key) + " twice");
+          }
+          map.put(key, toStored(requireNonNull(shape.element), value, old.get(key), path));
+        });
+    return map;
+  }
+
+  /* The JDK's parsers read "yes" as false, "1-1-1-1-1" as a UUID, and "1e999" as infinity. */
+  private static Object parse(String type, Shape shape, Object input, String path) {
+    if (input instanceof Map || input instanceof List) {
+      throw new IllegalArgumentException("expected a single value, not a list or an object");
+    }
+    String text = input.toString();
+    if (type.equals("enum") && !shape.constants.contains(text)) {
+      throw new FieldException(
+          path, "is " + quoted(text) + "; it must be one of " + String.join(", ", shape.constants));
+    }
+    Object value = requireNonNull(Scalar.named(type)).parser().apply(text);
+    boolean isExact = true;
+    if (value instanceof Boolean || value instanceof UUID) {
+      isExact = value.toString().equalsIgnoreCase(text);
+    } else if (value instanceof Double || value instanceof Float) {
+      isExact =
+          value.toString().equals(text)
+              || (Double.isFinite(((Number) value).doubleValue()) && text.matches("[-+.0-9eE]+"));
+    } else if (value instanceof String) {
+      isExact = UTF_8.newEncoder().canEncode(text);
+    }
+    if (!isExact) {
+      throw new IllegalArgumentException("not a " + type);
+    }
+    return value;
+  }
+
+  /**
+   * A stored tree with the newest names and all defaults.
+   *
+   * @throws IllegalArgumentException if it does not fit the shape
+   */
+  static @Nullable Object fromStored(Shape shape, @Nullable Object stored) {
+    Scalar<?> scalar = Scalar.named(requireNonNull(shape.type));
+    if (scalar != null && (stored != null || scalar.isPrimitive())) {
+      scalar.fromJson(stored); // checks the value
+      return stored;
+    } else if (stored == null) {
+      return null;
+    }
+    Shape element = shape.element;
+    if (element != null && shape.keyType() == null) {
+      return Json.array(stored).stream().map(each -> fromStored(element, each)).toList();
+    }
+    Map<String, Object> object = Json.object(stored);
+    Map<String, Object> shown = new LinkedHashMap<>();
+    if (element != null) {
+      object.forEach((key, value) -> shown.put(key, fromStored(element, value)));
+    }
+    for (String field : shape.typedFields()) {
+      String name = shape.newestName(List.of(field));
+      try {
+        shown.put(name, fromStored(shape.field(field), shape.valueOf(field, object)));
+      } catch (IllegalArgumentException | DateTimeException e) {
+        throw new IllegalArgumentException("field " + name + ": " + e.getMessage(), e);
+      }
+    }
+    return shown;
+  }
+
+  private static String quoted(Object input) {
+    return KeyText.of(
+        (input instanceof Map || input instanceof List ? Json.text(input) : input.toString())
+            .getBytes(UTF_8));
+  }
+}

@@ -1,0 +1,403 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.tools;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.CodecException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvListing;
+import io.kvorum.api.LargeValueException;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.ValuesByKey;
+import io.kvorum.records.internal.schema.Index;
+import io.kvorum.records.internal.schema.Scalar;
+import io.kvorum.records.internal.schema.Schema;
+import io.kvorum.records.internal.schema.Shape;
+import io.kvorum.records.internal.table.RowStore;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows of one table as {@link Json} trees. Writes maintain the indexes as the application's
+ * writes do. Thread-safe.
+ *
+ * <p><b>Input</b> is checked against the schema, and refused with a {@link FieldException}. Any
+ * value may be given as a string: a scalar as its text, and a record or collection as JSON. A field
+ * that is left out keeps its stored value. In a new row it gets its default, or else null.
+ *
+ * <p>A <b>key</b> is an encoded primary key, from {@link #key} or {@link Row#key}.
+ */
+public final class Rows {
+
+  private final ReadOptions options;
+  private final Schema schema;
+  private final Description description;
+  private final String keyField;
+  private final String keyName;
+  private final StoredKey keys;
+  final RowStore store;
+
+  Rows(ReplicatedKv kv, ReadOptions options, Schema schema) {
+    this.options = options;
+    this.schema = schema;
+    description = schema.describe();
+    keyField = schema.keyField();
+    keyName = requireNonNull(description.keyField());
+    keys = new StoredKey(schema.row.field(keyField));
+    store = new RowStore(kv, schema, keys::show);
+  }
+
+  /** The table as it was when this object was created. */
+  public Description description() {
+    return description;
+  }
+
+  /** The store keys that hold the rows, without the indexes and the schema. */
+  public KeyRange range() {
+    return KeyRange.prefix(store.rowPrefix);
+  }
+
+  /** Encodes a value of the key field. */
+  public byte[] key(@Nullable Object value) {
+    Object node = RowConversion.toStored(schema.row.field(keyField), value, null, keyName);
+    if (node == null) {
+      throw new FieldException(keyName, "is the primary key, and needs a value");
+    }
+    byte[] key = keys.encode(node);
+    if (store.rowPrefix.length + key.length > MvccStore.MAX_KEY_BYTES) {
+      throw new FieldException(keyName, "is too long for a primary key");
+    }
+    return key;
+  }
+
+  /** The key of the row with these fields. */
+  public byte[] keyOf(Map<String, ?> fields) {
+    return key(
+        Stream.concat(Stream.of(keyField), schema.row.field(keyField).aliases.stream())
+            .map(fields::get)
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElse(null));
+  }
+
+  /** For each key its row, or null, in one read. */
+  public List<@Nullable Row> getAll(List<byte[]> primaryKeys) {
+    List<byte[]> wanted = primaryKeys.stream().map(store::rowKey).toList();
+    Map<ByteBuffer, Row> found = new HashMap<>();
+    read(wanted).forEach(entry -> found.put(ByteBuffer.wrap(entry.key()), row(entry)));
+    List<@Nullable Row> rows = new ArrayList<>();
+    wanted.forEach(key -> rows.add(found.get(ByteBuffer.wrap(key))));
+    return rows;
+  }
+
+  /** The rows in the order of their primary keys. */
+  public KvListing<Row> list() {
+    return store.kv.entries(range()).with(options).map(this::row);
+  }
+
+  /** A value of the key field as {@code from} and {@code to} of {@link #list} take it. */
+  public byte[] bound(Object value) {
+    return store.rowKey(key(value));
+  }
+
+  /**
+   * The rows in the order of an index. Its values go to {@code under}, {@code from} and {@code to}.
+   */
+  public KvListing<Row> listBy(String name) {
+    Index index = schema.indexes.get(name);
+    if (index == null) {
+      throw new InvalidArgumentException(
+          description
+              + " has no index \""
+              + name
+              + "\"; its indexes are "
+              + schema.indexes.keySet());
+    } else if (!index.isReady()) {
+      throw new SchemaException(schema.name, "index \"" + name + "\" is not yet built");
+    }
+    return store
+        .rawRows
+        .entriesBy(store.lookup(index, (first, values) -> encode(index, first, values)))
+        .with(options)
+        .map(entry -> row(new KeyValue(store.rowKey(entry.getKey()), entry.getValue())));
+  }
+
+  private byte[] encode(Index index, int first, List<@Nullable Object> values) {
+    if (first + values.size() > index.paths().size()) {
+      throw new InvalidArgumentException(
+          "wrong number of values: index \""
+              + index.name()
+              + "\" has "
+              + index.paths().size()
+              + " fields, not "
+              + (first + values.size()));
+    }
+    ByteArrayOutputStream key = new ByteArrayOutputStream();
+    for (int i = 0; i < values.size(); i++) {
+      List<String> path = index.paths().get(first + i);
+      Shape field = schema.row.at(path);
+      Object value = values.get(i);
+      Index.append(
+          key,
+          requireNonNull(Scalar.named(requireNonNull(field.type))),
+          value == null
+              ? null
+              : RowConversion.toStored(field, value, null, schema.row.newestName(path)));
+    }
+    return key.toByteArray();
+  }
+
+  /** The row in an entry of {@link #range}, as from a cursor, which also has its expiry. */
+  public Row row(KeyValue entry) {
+    return new Row(entry);
+  }
+
+  /** Checks input, and returns the row that {@link #putAll} would write. Reads nothing. */
+  public Row draft(Map<String, ?> fields, @Nullable Row stored) {
+    byte[] key = keyOf(fields);
+    Map<String, Object> tree = merge(schema.row, fields, stored == null ? null : stored.tree());
+    for (Index index : schema.indexes.values()) {
+      if (index.entryOf(schema.row, tree, key).key().length > MvccStore.MAX_KEY_BYTES) {
+        throw new FieldException(
+            schema.row.newestName(index.paths().get(0)),
+            "is too long for index \"" + index.name() + "\"");
+      }
+    }
+    KeyValue entry = new KeyValue(store.rowKey(key), Json.bytes(tree));
+    return stored != null && stored.entry.equals(entry) ? stored : row(entry);
+  }
+
+  private static Map<String, Object> merge(
+      Shape shape, Map<String, ?> fields, @Nullable Map<String, Object> old) {
+    return Json.object(RowConversion.toStored(shape, fields, old, ""));
+  }
+
+  /** For each value the stored row that has it, or null, in two reads. */
+  public List<@Nullable Row> holders(List<UniqueValue> values) {
+    List<KeyValue> entries = read(values.stream().map(UniqueValue::bytes).toList());
+    ValuesByKey owners = new ValuesByKey(entries);
+    ValuesByKey rows =
+        new ValuesByKey(read(entries.stream().map(entry -> store.rowKey(entry.value())).toList()));
+    List<@Nullable Row> holders = new ArrayList<>();
+    for (UniqueValue value : values) {
+      byte[] owner = owners.get(value.bytes());
+      byte[] row = owner == null ? null : rows.get(store.rowKey(owner));
+      Index index = requireNonNull(schema.indexes.get(value.index()));
+      holders.add(
+          owner != null
+                  && row != null
+                  && RowStore.confirms(schema, index, value.bytes(), owner, row)
+              ? row(new KeyValue(store.rowKey(owner), row))
+              : null);
+    }
+    return holders;
+  }
+
+  /**
+   * Adds or changes rows in the given order, and keeps their expiries. They may exchange unique
+   * values. If it throws, the transaction must not commit.
+   *
+   * @return how many rows were new or different
+   */
+  public int putAll(Transaction tx, List<? extends Map<String, ?>> rows) {
+    List<byte[]> primaryKeys = rows.stream().map(this::keyOf).toList();
+    prepare(tx, primaryKeys, rows);
+    int changed = 0;
+    for (int i = 0; i < rows.size(); i++) {
+      Map<String, ?> fields = rows.get(i);
+      RowStore.Row row = store.read(tx, primaryKeys.get(i));
+      if (row.write(
+          (shape, old) -> merge(shape, fields, old),
+          row.exists() ? RowStore.Expiry.KEPT : RowStore.Expiry.NEVER)) {
+        changed++;
+      }
+    }
+    return changed;
+  }
+
+  /**
+   * Reads the keys that the writes will need, in two round trips. Frees the unique values that the
+   * rows give up, so that they can exchange them.
+   */
+  private void prepare(
+      Transaction tx, List<byte[]> primaryKeys, List<? extends Map<String, ?>> rows) {
+    List<byte[]> rowKeys = primaryKeys.stream().map(store::rowKey).toList();
+    ValuesByKey found =
+        new ValuesByKey(
+            tx.getAll(Stream.concat(rowKeys.stream(), Stream.of(store.schemaKey)).toList()));
+    List<byte[]> entries = new ArrayList<>();
+    Set<KeyValue> givenUp = new HashSet<>();
+    for (int i = 0; i < rows.size(); i++) {
+      byte[] value = found.get(rowKeys.get(i));
+      Row old = value == null ? null : row(new KeyValue(rowKeys.get(i), value));
+      List<byte[]> wanted =
+          draft(rows.get(i), old).uniqueValues().stream().map(UniqueValue::bytes).toList();
+      entries.addAll(wanted);
+      for (UniqueValue held : old == null ? List.<UniqueValue>of() : old.uniqueValues()) {
+        if (wanted.stream().noneMatch(each -> Arrays.equals(each, held.bytes()))) {
+          entries.add(held.bytes());
+          givenUp.add(new KeyValue(held.bytes(), primaryKeys.get(i)));
+        }
+      }
+    }
+    if (!entries.isEmpty()) {
+      tx.getAll(entries).stream()
+          .filter(givenUp::contains)
+          .forEach(entry -> tx.delete(entry.key()));
+    }
+  }
+
+  /** Makes a row expire some time after the commit. Returns false if there is none. */
+  public boolean expireAfter(Transaction tx, byte[] key, Duration timeToLive) {
+    return store.ifPresent(tx, key, row -> row.expire(RowStore.Expiry.after(timeToLive)));
+  }
+
+  /** Deletes a row, even a damaged one. Returns false if there is none. */
+  public boolean delete(Transaction tx, byte[] key) {
+    return store.ifPresent(tx, key, RowStore.Row::remove);
+  }
+
+  private List<KeyValue> read(List<byte[]> wanted) {
+    return wanted.isEmpty() ? List.of() : store.kv.getAll(wanted, options);
+  }
+
+  private record Parsed(Map<String, Object> tree, Map<String, Object> fields) {}
+
+  /** A row that is stored, or could be. */
+  public final class Row {
+    private final KeyValue entry;
+
+    // Computed at first use: an import asks several times for each row.
+    private volatile @Nullable Parsed parsed;
+    private volatile @Nullable List<UniqueValue> uniqueValues;
+
+    private Row(KeyValue entry) {
+      this.entry = entry;
+    }
+
+    public byte[] key() {
+      return store.primaryKey(entry.key());
+    }
+
+    /** The primary key as {@link Rows#key} takes it. It is not escaped for a terminal. */
+    public String keyText() {
+      try {
+        return keys.decode(key())
+            .orElseGet(
+                () ->
+                    parse(
+                        tree ->
+                            Json.text(
+                                RowConversion.fromStored(
+                                    schema.row.field(keyField), tree.get(keyField)))));
+      } catch (CodecException damaged) {
+        return keys.show(key());
+      }
+    }
+
+    /**
+     * All fields by their newest names, in the order of the description, with defaults filled in.
+     *
+     * @throws io.kvorum.api.CodecException if the stored row is damaged
+     */
+    public Map<String, Object> fields() {
+      return parsed().fields();
+    }
+
+    /** The values that no other row may have. A damaged row has none. */
+    public List<UniqueValue> uniqueValues() {
+      List<UniqueValue> known = uniqueValues;
+      if (known == null) {
+        known = List.copyOf(findUniqueValues());
+        uniqueValues = known;
+      }
+      return known;
+    }
+
+    private List<UniqueValue> findUniqueValues() {
+      List<UniqueValue> values = new ArrayList<>();
+      for (Index index : schema.indexes.values()) {
+        Index.Entry own =
+            index.isUnique() && !entry.isLarge()
+                ? RowStore.entryOf(schema, index, key(), entry.value())
+                : null;
+        if (own != null && own.isExclusive()) {
+          values.add(new UniqueValue(index.name(), own.key()));
+        }
+      }
+      return values;
+    }
+
+    /** The entries that the ready indexes must have for this row. A damaged row needs none. */
+    public List<KeyValue> indexEntries() {
+      return schema.indexes.values().stream()
+          .filter(Index::isReady)
+          .flatMap(
+              index -> Stream.ofNullable(RowStore.entryOf(schema, index, key(), entry.value())))
+          .map(own -> new KeyValue(own.key(), key()))
+          .toList();
+    }
+
+    /** The length of the stored value. */
+    public int bytes() {
+      return entry.value().length;
+    }
+
+    /** The stored tree, once it is known to fit the schema. */
+    Map<String, Object> tree() {
+      return parsed().tree();
+    }
+
+    private Parsed parsed() {
+      Parsed known = parsed;
+      if (known == null) {
+        known =
+            parse(
+                tree ->
+                    new Parsed(
+                        tree,
+                        Collections.unmodifiableMap(
+                            Json.object(RowConversion.fromStored(schema.row, tree)))));
+        parsed = known;
+      }
+      return known;
+    }
+
+    private <T> T parse(Function<Map<String, Object>, T> reader) {
+      try {
+        return reader.apply(Json.parse(entry.value()));
+      } catch (IllegalArgumentException | LargeValueException e) {
+        throw new CodecException("value", entry.key(), e);
+      }
+    }
+  }
+
+  /**
+   * The values of a row in one unique index.
+   *
+   * @param bytes equal exactly if the index and the values are
+   */
+  @SuppressWarnings("ArrayRecordComponent") // compared by its bytes
+  public record UniqueValue(String index, byte[] bytes) {}
+}

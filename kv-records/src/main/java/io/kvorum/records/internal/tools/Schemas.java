@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.CallCursor;
+import io.kvorum.records.internal.Arguments;
+import io.kvorum.records.internal.CommitTimes;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.schema.Index;
+import io.kvorum.records.internal.schema.Schema;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds the tables and queues of a store. Thread-safe, and holds no resources. */
+public record Schemas(ReplicatedKv kv, ReadOptions options) {
+
+  private static final int MAX_SCAN_KEYS = 512;
+  private static final int SCAN_BYTES = 256 << 10;
+  private static final Duration IDLE_BUILD = Duration.ofMinutes(1);
+
+  /** The tables and queues of a store, with linearizable reads. */
+  public static Schemas of(ReplicatedKv kv) {
+    return new Schemas(kv, ReadOptions.linearizable());
+  }
+
+  /** All tables and queues, see {@link #search}. */
+  public List<Description> list() {
+    return search(Integer.MAX_VALUE).found();
+  }
+
+  /** The same with other reads than linearizable ones, such as at an earlier timestamp. */
+  public Schemas with(ReadOptions other) {
+    return new Schemas(kv, other);
+  }
+
+  /**
+   * Searches for tables and queues. A scan skips all keys that share their text up to the first
+   * slash, so most stores need few scans. Many keys without a common prefix need one scan for every
+   * few hundred.
+   */
+  public Search search(int maxScans) {
+    List<Description> found = new ArrayList<>();
+    byte[] from = null;
+    int limit = 1;
+    for (int scans = 0; scans < maxScans; scans++) {
+      List<KeyValue> page = kv.scan(KeyRange.from(from), limit, options);
+      found.addAll(owners(page.stream().map(KeyValue::key).toList()));
+      from = page.size() < limit ? null : siblings(page.get(limit - 1).key()).end();
+      if (from == null) {
+        return new Search(found, true);
+      }
+      // Longer scans pay only while skipping does not, and while the values are short.
+      boolean grows =
+          (limit == 1 || !Arrays.equals(siblings(page.get(limit / 2 - 1).key()).end(), from))
+              && page.stream().mapToLong(KeyValue::valueLength).sum() < SCAN_BYTES;
+      limit = grows ? Math.min(2 * limit, MAX_SCAN_KEYS) : Math.max(1, limit / 2);
+    }
+    return new Search(found, false);
+  }
+
+  /** A range around a key in which all keys have the same owner, or none. */
+  private static KeyRange siblings(byte[] key) {
+    int length = Arguments.nameLength(key);
+    return length == key.length
+        ? KeyRange.only(key)
+        : KeyRange.prefix(Arrays.copyOf(key, length + 1));
+  }
+
+  /** The table or queue with this name. */
+  public Optional<Description> describe(String name) {
+    return schemaEntry(name).flatMap(this::describe);
+  }
+
+  /** The table or queue whose schema this entry is, as in a file or a backup. Reads nothing. */
+  public Optional<Description> describe(KeyValue entry) {
+    return nameOf(entry.key())
+        .filter(name -> !entry.isLarge() && Arrays.equals(entry.key(), Schema.key(name)))
+        .flatMap(name -> Schema.describe(name, entry.value()));
+  }
+
+  /** The name of the only table or queue that could own this key. Reads nothing. */
+  public Optional<String> nameOf(byte[] key) {
+    int length = Arguments.nameLength(key);
+    return length > 0 && length < key.length && key[length] == '/'
+        ? Optional.of(new String(key, 0, length, UTF_8))
+        : Optional.empty();
+  }
+
+  /** The key of the schema of a table or queue with this name. Reads nothing. */
+  public byte[] schemaKey(String name) {
+    return Schema.key(name);
+  }
+
+  /** The tables and queues that own any of these keys, in one read. */
+  public List<Description> owners(Collection<byte[]> keys) {
+    List<byte[]> schemas =
+        keys.stream().flatMap(key -> nameOf(key).stream()).distinct().map(Schema::key).toList();
+    return schemas.isEmpty()
+        ? List.of()
+        : kv.getAll(schemas, options).stream().flatMap(entry -> describe(entry).stream()).toList();
+  }
+
+  /** The indexes of a table that are not ready, and whose build has been idle for a minute. */
+  public List<String> stoppedBuilds(Description table, Instant now) {
+    if (table.indexes().stream().allMatch(Description.Index::isReady)) {
+      return List.of();
+    }
+    Instant since = now.minus(IDLE_BUILD);
+    return schema(table.name(), false).stream()
+        .flatMap(schema -> schema.indexes.values().stream())
+        .filter(
+            index ->
+                !index.isReady()
+                    && !wasWritten(index.progressKey(), since)
+                    && !wasWritten(Schema.key(table.name()), since))
+        .map(Index::name)
+        .toList();
+  }
+
+  private boolean wasWritten(byte[] key, Instant since) {
+    try (MvccCursor cursor = CallCursor.of(kv.openCursor(KeyRange.only(key), options))) {
+      return cursor.next() && CommitTimes.millisOf(cursor.commitTs()) > since.toEpochMilli();
+    }
+  }
+
+  /**
+   * The rows of a table. A closed table can be read, but not through an index.
+   *
+   * @throws io.kvorum.api.InvalidArgumentException if there is no such table
+   */
+  public Rows rows(String table) {
+    return new Rows(kv, options, table(table));
+  }
+
+  /** The rows of the table whose schema this entry is, as in a file. Reads nothing. */
+  public Rows rows(KeyValue schema) {
+    return new Rows(kv, options, parse(schema));
+  }
+
+  /** Prepares the import of the table or queue whose schema this entry is. Reads nothing. */
+  public ImportMark importMark(KeyValue entry) {
+    return new ImportMark(kv, parse(entry));
+  }
+
+  private Schema parse(KeyValue entry) {
+    return Schema.parse(nameOf(entry.key()).orElseThrow(), entry.value());
+  }
+
+  /**
+   * Compares the ready indexes of a table with its rows, while the application may write. Memory
+   * does not grow with the table.
+   *
+   * @return the number of rows
+   */
+  public long check(String table, Defect.Listener listener) {
+    Schema schema = table(table).checkOpen();
+    return new IndexCheck(kv, schema, schema::reread, false, listener).run();
+  }
+
+  /**
+   * As {@link #check}, but corrects the index entries, and completes unfinished builds.
+   *
+   * @param reopens whether to take a closed table over from its undo, and open it as it is
+   */
+  public long repair(String table, boolean reopens, Defect.Listener listener) {
+    Schema schema = table(table);
+    if (!reopens || !schema.describe().isClosed()) {
+      return new IndexCheck(kv, schema.checkOpen(), schema::reread, true, listener).run();
+    }
+    ClosingMark closure = new ClosingMark(kv, table, schema.describe().closure());
+    closure.take(schema::wasReadFrom, schema);
+    long rows = closure.repair(schema, listener);
+    closure.release(Schema::openBytes);
+    return rows;
+  }
+
+  /** Plans the undo of a table or queue. Reads nothing. */
+  public Reversal reversal(String name, Reversal.History schemas, boolean overwrites) {
+    return new Reversal(kv, name, schemas, overwrites);
+  }
+
+  private Schema table(String name) {
+    return schema(name, false)
+        .orElseThrow(() -> new InvalidArgumentException("there is no table " + name));
+  }
+
+  /**
+   * The jobs of a queue. A closed queue can be read.
+   *
+   * @throws io.kvorum.api.InvalidArgumentException if there is no such queue
+   */
+  public Jobs queue(String name) {
+    return new Jobs(
+        kv,
+        options,
+        schema(name, true)
+            .orElseThrow(() -> new InvalidArgumentException("there is no queue " + name)));
+  }
+
+  /** The schema of a table or queue, even of a closed one. */
+  private Optional<Schema> schema(String name, boolean isQueue) {
+    return schemaEntry(name)
+        .filter(entry -> describe(entry).filter(found -> found.isQueue() == isQueue).isPresent())
+        .map(entry -> Schema.parse(name, entry.value()));
+  }
+
+  private Optional<KeyValue> schemaEntry(String name) {
+    return kv.getAll(List.of(Schema.key(name)), options).stream().findFirst();
+  }
+
+  /**
+   * The result of a search.
+   *
+   * @param found in the order of their keys
+   * @param isComplete false if the search has stopped at its limit
+   */
+  public record Search(List<Description> found, boolean isComplete) {}
+}
