@@ -56,6 +56,18 @@ class ReadmeTest {
     }
   }
 
+  @Test
+  void theDependenciesNameEachModuleThatTheProgramImports() throws Exception {
+    List<String> imported =
+        Pattern.compile("import io[.]kvorum[.](\\w+)")
+            .matcher(code(1))
+            .results()
+            .map(found -> "<artifactId>kv-" + found.group(1) + "</artifactId>")
+            .toList();
+
+    assertThat(Files.readString(README)).contains(imported);
+  }
+
   private static String code(int block) throws Exception {
     return Files.readString(README).split("```java\n", -1)[block].split("```", -1)[0];
   }

@@ -17,6 +17,7 @@ class VersionTest {
   @ParameterizedTest
   @CsvSource({
     "README.md, kv-raft</artifactId>\\s*<version>, revision",
+    "README.md, slf4j-simple</artifactId>\\s*<version>, slf4j.version",
     "docs/reference/platforms.md, kv-raft</artifactId>\\s*<version>, revision",
     "docs/reference/platforms.md, rocksdbjni</artifactId>\\s*<version>, rocksdb.version",
     "docs/installing.md, rocksdbjni</artifactId>\\s*<version>, rocksdb.version",
