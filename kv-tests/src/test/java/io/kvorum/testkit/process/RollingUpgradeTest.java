@@ -262,12 +262,12 @@ final class RollingUpgradeTest {
   @Test
   @Tag("gate")
   void aHeldClusterGoesBackToThePreviousRelease() {
-    upgradeUnderHoldAndGoBack("0.5.0", 4);
+    upgradeUnderHoldAndGoBack("0.6.0", 4);
   }
 
   @ParameterizedTest
   @Tag("nightly")
-  @CsvSource({"0.2.0, 2", "0.3.0, 3", "0.4.0, 3"})
+  @CsvSource({"0.2.0, 2", "0.3.0, 3", "0.4.0, 3", "0.5.0, 4"})
   void aHeldClusterGoesBackToAnEarlierRelease(String version, int level) {
     upgradeUnderHoldAndGoBack(version, level);
   }
@@ -410,7 +410,7 @@ final class RollingUpgradeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0"})
+  @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
   void anOlderLeaderAnswersEachOfManyWritesOfAFollower(String version) {
     startAll(version);
     lead("n1");
