@@ -11,7 +11,7 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionState;
-import io.kvorum.raft.internal.backup.BackupBlobs;
+import io.kvorum.raft.internal.backup.format.BackupBlobs;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.Audit;
 import io.kvorum.raft.internal.group.AuditEvent;

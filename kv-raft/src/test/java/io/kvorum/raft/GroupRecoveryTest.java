@@ -19,7 +19,7 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
-import io.kvorum.raft.internal.backup.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.cluster.services.ReplicaAdmin;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.Scheduler;

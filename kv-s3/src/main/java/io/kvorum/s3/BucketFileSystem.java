@@ -3,9 +3,9 @@ package io.kvorum.s3;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.backup.BackupListing;
-import io.kvorum.raft.internal.backup.BackupListing.Mark;
-import io.kvorum.raft.internal.backup.ObjectStorage;
+import io.kvorum.raft.internal.backup.storage.BackupListing;
+import io.kvorum.raft.internal.backup.storage.BackupListing.Mark;
+import io.kvorum.raft.internal.backup.storage.ObjectStorage;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.io.InputStream;

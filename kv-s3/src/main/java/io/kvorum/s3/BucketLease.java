@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.backup.BackupStorage;
+import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
 import java.io.IOException;

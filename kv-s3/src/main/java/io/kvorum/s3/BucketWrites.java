@@ -4,7 +4,7 @@ package io.kvorum.s3;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CancelledException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.backup.ObjectStorage;
+import io.kvorum.raft.internal.backup.storage.ObjectStorage;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;

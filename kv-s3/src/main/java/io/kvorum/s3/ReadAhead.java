@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.s3;
 
-import io.kvorum.raft.internal.backup.BackupStorage;
+import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.io.InputStream;

@@ -29,7 +29,7 @@ import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.backup.BackupStorage;
+import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
 import java.io.ByteArrayInputStream;

@@ -175,7 +175,7 @@ final class ModuleRules {
           // The types for users of backups are a facade of their implementation.
           .ignoreDependency(
               resideInAPackage("io.kvorum.raft.backup"),
-              resideInAPackage("io.kvorum.raft.internal.backup"))
+              resideInAPackage("io.kvorum.raft.internal.backup.."))
           // Tables and queues are facades too, and their implementation throws their exceptions.
           .ignoreDependency(
               resideInAPackage("io.kvorum.records"),

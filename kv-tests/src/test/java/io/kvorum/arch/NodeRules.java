@@ -46,6 +46,9 @@ final class NodeRules {
           "group.watch group.blob",
           "group.disk",
           "group.health",
+          "backup.storage",
+          "backup.format",
+          "backup.folder",
           "backup",
           "client.group",
           "client.txn",
@@ -213,7 +216,7 @@ final class NodeRules {
             INTERNAL + "cluster.shard",
             INTERNAL + "cluster.placement",
             INTERNAL + "cluster",
-            INTERNAL + "backup",
+            INTERNAL + "backup..",
             INTERNAL + "cluster.services")
         .check(raft(product));
   }

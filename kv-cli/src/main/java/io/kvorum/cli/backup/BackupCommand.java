@@ -9,7 +9,7 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.backup.Backup;
-import io.kvorum.raft.internal.backup.BackupBlobs;
+import io.kvorum.raft.internal.backup.format.BackupBlobs;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

@@ -4,7 +4,7 @@ package io.kvorum.cli.backup;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.InputText;
-import io.kvorum.raft.internal.backup.Stage;
+import io.kvorum.raft.internal.backup.format.Stage;
 import io.kvorum.s3.S3Folder;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,7 +2,7 @@
 package io.kvorum.cli.backup;
 
 import io.kvorum.cli.text.Progress;
-import io.kvorum.raft.internal.backup.Stage;
+import io.kvorum.raft.internal.backup.format.Stage;
 
 /** Shows the progress of one stage of a backup, check or restore. */
 final class StageProgress extends Stage {

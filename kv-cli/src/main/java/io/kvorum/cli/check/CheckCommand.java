@@ -11,7 +11,7 @@ import io.kvorum.cli.text.Progress;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
-import io.kvorum.raft.internal.backup.BackupStorage;
+import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.store.check.StoreCheck;
 import java.io.PrintWriter;
 import java.nio.file.Path;

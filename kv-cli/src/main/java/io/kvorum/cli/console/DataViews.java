@@ -16,7 +16,7 @@ import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.cli.data.MomentOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
-import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.cluster.admin.PrefixSize;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Rows;

@@ -3,7 +3,7 @@ package io.kvorum.cli.data;
 
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.fsm.interpret.LogTime;
-import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.backup.format.CommitTimes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.OptionalLong;

@@ -13,7 +13,7 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
 import io.kvorum.raft.internal.cluster.admin.RemoteCluster;

@@ -8,7 +8,7 @@ import io.kvorum.cli.data.RangeOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.member.MemberOptions;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.cluster.admin.AdminClient;
 import java.util.Arrays;
 import java.util.List;

@@ -14,7 +14,7 @@ import io.kvorum.cli.folder.RunFolder;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.fsm.interpret.Lineage;
-import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.cluster.restore.RestoredState;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.rocks.RocksMvccStore;

@@ -21,7 +21,7 @@ import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.AuditEvent;

@@ -2,8 +2,8 @@
 package io.kvorum.raft.backup;
 
 import io.kvorum.api.Commit;
-import io.kvorum.raft.internal.backup.BackupManifest;
-import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.backup.format.BackupManifest;
+import io.kvorum.raft.internal.backup.format.CommitTimes;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.kvorum.raft.backup;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreLockedException;
-import io.kvorum.raft.internal.backup.Folders;
+import io.kvorum.raft.internal.backup.folder.Folders;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.check.StoreCheck;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.backup;
 
-import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.store.check.StoreCheck;
 import java.nio.file.Path;
 import java.time.Instant;

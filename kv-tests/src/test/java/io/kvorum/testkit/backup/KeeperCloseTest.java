@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.internal.backup.BackupStorage;
+import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

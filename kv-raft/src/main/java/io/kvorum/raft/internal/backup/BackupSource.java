@@ -15,6 +15,8 @@ import io.kvorum.fsm.checkpoint.HeldCheckpoint;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.backup.format.BackupBlobs;
+import io.kvorum.raft.internal.backup.format.BackupStream;
 import io.kvorum.raft.internal.group.blob.BlobReaders;
 import io.kvorum.raft.internal.group.blob.BlobSource;
 import io.kvorum.raft.internal.group.raft.RaftGroup;

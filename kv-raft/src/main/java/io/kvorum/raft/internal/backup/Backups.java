@@ -10,6 +10,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupStatus;
+import io.kvorum.raft.internal.backup.folder.FolderOwner;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;

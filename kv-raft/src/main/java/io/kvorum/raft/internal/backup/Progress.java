@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.nio.file.Path;
 import java.time.Duration;

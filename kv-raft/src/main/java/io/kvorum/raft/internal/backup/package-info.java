@@ -20,7 +20,7 @@
  * </pre>
  *
  * <p>A folder lies on a disk or in a bucket, see {@link
- * io.kvorum.raft.internal.backup.BackupStorage}.
+ * io.kvorum.raft.internal.backup.storage.BackupStorage}.
  *
  * <p>The notes (metadata files) are ASCII, with decimal numbers. A reader skips lines of {@code
  * BACKUP} that it does not know; 0.2 writes only the first two, and 0.3 no count of parts.

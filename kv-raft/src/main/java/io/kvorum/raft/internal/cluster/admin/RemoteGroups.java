@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.cluster.admin;
 
 import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
-import io.kvorum.raft.internal.backup.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;

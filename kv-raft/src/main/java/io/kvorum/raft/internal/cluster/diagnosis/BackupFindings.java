@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.cluster.diagnosis;
 import io.kvorum.api.DiskError;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.internal.backup.Backups;
-import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
 import java.time.Duration;

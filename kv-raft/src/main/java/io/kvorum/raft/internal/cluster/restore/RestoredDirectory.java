@@ -11,7 +11,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.backup.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
 import io.kvorum.raft.internal.group.Audit;
 import io.kvorum.raft.internal.group.AuditEvent;

@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.cluster.services;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
-import io.kvorum.raft.internal.backup.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;

@@ -5,7 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
-import io.kvorum.raft.internal.backup.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.Origin;

@@ -15,7 +15,7 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.backup.Archivable;
-import io.kvorum.raft.internal.backup.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.OneRange;
 import io.kvorum.raft.internal.client.Router;

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.node.resources;
 
 import io.kvorum.api.DiskError;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.backup.Folders;
+import io.kvorum.raft.internal.backup.folder.Folders;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup.folder;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.backup.BackupReport;
+import io.kvorum.raft.backup.BackupReport.Span;
+import io.kvorum.raft.internal.backup.format.BackupBlobs;
+import io.kvorum.raft.internal.backup.format.BackupManifest;
+import io.kvorum.raft.internal.backup.format.CommitTimes;
+import io.kvorum.raft.internal.backup.format.Histories;
+import io.kvorum.raft.internal.backup.format.HistoryName;
+import io.kvorum.raft.internal.backup.format.LogFile;
+import io.kvorum.raft.internal.backup.format.Positions;
+import io.kvorum.raft.internal.backup.format.RestorePlan;
+import io.kvorum.raft.internal.backup.format.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoints;
+import io.kvorum.raft.internal.backup.format.Stage;
+import io.kvorum.raft.internal.backup.storage.ObjectStorage;
+import io.kvorum.store.check.StoreCheck;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads everything that a restore from a folder could read. One use. */
+final class FolderCheck {
+
+  private static final long NEAR_MILLIS = TimeUnit.MINUTES.toMillis(2);
+
+  private final Map<Path, StoreCheck.Report> results = new LinkedHashMap<>();
+  private final List<String> warnings = new ArrayList<>();
+
+  BackupReport run(Path dir) throws IOException {
+    List<Span> spans;
+    if (RestorePoint.areIn(dir)) {
+      spans = new ArrayList<>(RestorePoints.hasEarlierBackups(dir) ? group(dir) : List.of());
+      spans.addAll(allGroups(dir));
+    } else if (BackupManifest.isBackup(dir)) {
+      spans = single(dir);
+    } else {
+      spans = group(dir);
+    }
+    return new BackupReport(results, spans, warnings);
+  }
+
+  private List<Span> single(Path dir) {
+    try {
+      BackupManifest backup = BackupManifest.read(dir);
+      check(backup);
+      return List.of(new Span(backup.timestamp(), backup.timestamp()));
+    } catch (StoreCorruptException e) {
+      problem(dir, String.valueOf(e.getMessage()));
+      return List.of();
+    }
+  }
+
+  private void check(BackupManifest backup) {
+    results.put(backup.path(), Folders.check(backup.path()));
+    if (!backup.lostKeys().isEmpty()) {
+      warnings.add(backup.path() + " " + BackupBlobs.lacking(backup.lostKeys()));
+    }
+  }
+
+  private List<Span> group(Path folder) throws IOException {
+    RestorePlan plan = new RestorePlan(folder);
+    List<BackupManifest> backups = new ArrayList<>();
+    try (Stage stage = Stage.begin("checking", "backups", plan.backups().size())) {
+      for (BackupManifest backup : plan.backups()) {
+        if (plan.passes(backup, this::check)) {
+          backups.add(backup);
+        }
+        stage.advance(1);
+      }
+    }
+    plan.damaged().forEach(this::problem);
+    if (backups.isEmpty() && plan.damaged().isEmpty()) {
+      problem(folder, "the backups of this group are missing");
+    }
+    List<Span> spans = new ArrayList<>();
+    boolean isJoined = false;
+    for (int i = 0; i < backups.size(); i++) {
+      BackupManifest base = backups.get(i);
+      BackupManifest next = i + 1 < backups.size() ? backups.get(i + 1) : null;
+      Commit end = commits(plan, base, next);
+      boolean reachesNext = next != null && end.position().equals(next.position());
+      long last =
+          next != null && (reachesNext || next.history().equals(base.history()))
+              ? Math.min(end.timestamp(), next.timestamp())
+              : end.timestamp();
+      add(spans, base.timestamp(), Math.max(base.timestamp(), last), isJoined);
+      isJoined = reachesNext;
+    }
+    spans.sort(Comparator.comparingLong(Span::first));
+    warnOfRival(plan);
+    return spans;
+  }
+
+  /* Releases before 0.5 let any restored copy take a folder. */
+  private void warnOfRival(RestorePlan plan) {
+    Histories histories = plan.histories();
+    HistoryName owner = histories.owner().map(Histories.Point::history).orElse(HistoryName.NONE);
+    histories.points().stream()
+        .filter(point -> point.history().beginTs() < owner.beginTs())
+        .filter(point -> point.commit().timestamp() > owner.beginTs())
+        .map(Histories.Point::history)
+        .filter(history -> !history.isNone())
+        .distinct()
+        .forEach(
+            history ->
+                warnings.add(
+                    "the newest state in "
+                        + plan.folder()
+                        + " is that of a copy from "
+                        + CommitTimes.time(owner.beginTs())
+                        + ", and lacks later commits of history "
+                        + history.id()
+                        + "; kv backups assign gives the folder back"));
+  }
+
+  /* Checks the commits from one backup to the next. A gap before that is no damage, unless its
+   * commits were archived. */
+  private Commit commits(RestorePlan plan, BackupManifest base, @Nullable BackupManifest next)
+      throws IOException {
+    RestorePlan.Walk walk;
+    try {
+      walk =
+          plan.walk(
+              base,
+              (file, entry) ->
+                  (next == null || !Positions.isBehind(next.position(), entry.position()))
+                      && hasBlobs(file, entry));
+    } catch (UnavailableException e) {
+      if (next == null || !ObjectStorage.isDenied(e)) {
+        throw e;
+      }
+      problem(plan.folder(), String.valueOf(e.getMessage())); // later times do not need that file
+      return base.backup().last();
+    }
+    boolean isLast =
+        next == null
+            || (plan.histories().isSetAside(next.position())
+                && !plan.histories().isSetAside(base.position()));
+    if (isLast && !walk.isStopped()) {
+      walk.gap().ifPresent(gap -> problem(plan.folder(), gap));
+    } else {
+      walk.damage().ifPresent(damage -> problem(plan.folder(), damage));
+    }
+    return walk.end();
+  }
+
+  private boolean hasBlobs(LogFile file, LogReplay.Entry entry) throws IOException {
+    try {
+      for (Blob blob : BackupBlobs.wanted(entry)) {
+        byte[] unused = BackupBlobs.read(blob, List.of(BackupBlobs.directory(file)));
+      }
+      return true;
+    } catch (StoreCorruptException e) {
+      problem(file.path(), String.valueOf(e.getMessage()));
+      return false;
+    }
+  }
+
+  private List<Span> allGroups(Path folder) throws IOException {
+    RestorePoints restorePoints = new RestorePoints(folder);
+    restorePoints.damage().forEach(damage -> problem(folder, damage));
+    if (restorePoints.all().isEmpty()) {
+      problem(folder, RestorePoints.file(folder) + " lists no restore point");
+    }
+    if (!restorePoints.omitted().isEmpty()) {
+      warnings.add(folder + " does not hold the groups without routes: " + restorePoints.omitted());
+    }
+    Map<Path, List<Span>> groups = new HashMap<>();
+    List<Span> spans = new ArrayList<>();
+    long joinsUpTo = -1;
+    for (int i = 0; i < restorePoints.all().size(); i++) {
+      RestorePoint point = restorePoints.all().get(i);
+      boolean restores = true;
+      for (Map.Entry<Path, Long> group : point.timestamps(folder).entrySet()) {
+        List<Span> own = groups.get(group.getKey());
+        if (own == null) {
+          own = group(group.getKey());
+          groups.put(group.getKey(), own);
+        }
+        restores &=
+            covers(group.getKey(), own, group.getValue(), i == restorePoints.all().size() - 1);
+      }
+      if (restores) {
+        add(spans, point.ts(), point.ts(), point.ts() <= joinsUpTo);
+      }
+      joinsUpTo = restores ? LogTime.after(point.ts(), NEAR_MILLIS) : -1;
+    }
+    return spans;
+  }
+
+  /* A restore point from before the oldest backup was given up with the backups that were
+   * deleted. */
+  private boolean covers(Path group, List<Span> spans, long ts, boolean isNewest) {
+    if (spans.stream().anyMatch(span -> span.first() <= ts && ts <= span.last())) {
+      return true;
+    }
+    boolean isGivenUp = !isNewest && spans.stream().allMatch(span -> ts < span.first());
+    if (!isGivenUp && !results.containsKey(group)) {
+      problem(group, "the restore point at " + CommitTimes.describe(ts) + " is missing");
+    }
+    return false;
+  }
+
+  private static void add(List<Span> spans, long first, long last, boolean isJoined) {
+    spans.add(new Span(isJoined ? spans.remove(spans.size() - 1).first() : first, last));
+  }
+
+  private void problem(Path path, String problem) {
+    results.merge(
+        path,
+        new StoreCheck.Report(0, 0, List.of(problem)),
+        (old, added) ->
+            new StoreCheck.Report(
+                0,
+                0,
+                Stream.concat(old.problems().stream(), added.problems().stream())
+                    .distinct()
+                    .toList()));
+  }
+}

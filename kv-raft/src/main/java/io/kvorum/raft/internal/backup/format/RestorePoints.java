@@ -1,0 +1,365 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup.format;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.raft.internal.backup.storage.BackupListing;
+import io.kvorum.raft.internal.backup.storage.BackupStorage;
+import io.kvorum.raft.internal.backup.storage.DiskStorage;
+import io.kvorum.raft.internal.backup.storage.FileAppender;
+import io.kvorum.raft.internal.backup.storage.FolderLocks;
+import io.kvorum.raft.internal.backup.storage.NoteFile;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The restore points that a folder of all groups records. The parent package specifies the bytes.
+ * One thread.
+ */
+public final class RestorePoints {
+
+  /** Release 0.4 knows no pages, and would prune the backups that their restore points need. */
+  public static final int PAGES_LEVEL = 4;
+
+  private static final int PAGE_LINES = 30;
+  private static final String HEAD = "kvorum-moments 1\n";
+  private static final String NO_GROUPS = "-";
+  private static final int STEP_BYTES = 4096;
+  private static final Pattern LINE =
+      Pattern.compile("(\\S+ (\\d{1,18}) (\\d{1,18}) (\\S+) )(\\S+)");
+
+  private final Path folder;
+  private final List<RestorePoint> all = new ArrayList<>();
+
+  /** Each damage, by the number of sound restore points before it. */
+  private final SortedMap<Integer, String> damage = new TreeMap<>();
+
+  /** The pages, the oldest first, each with the number of restore points up to its end. */
+  private final Map<Path, Integer> pages = new LinkedHashMap<>();
+
+  private String omitted = "";
+
+  /** Reads them. The note comes first: a writer replaces it last. */
+  public RestorePoints(Path folder) throws IOException {
+    this.folder = folder;
+    List<Newest> noted = List.of();
+    String noteDamage = null;
+    try {
+      noted = note(folder).read(Newest::decode);
+    } catch (StoreCorruptException e) {
+      noteDamage = e.getMessage();
+    }
+    Path file = file(folder);
+    String last = NoteFile.text(file).orElse(""); // before the pages, to which its lines may move
+    Set<RestorePoint> seen = new HashSet<>();
+    List<Path> listed = pagesIn(folder);
+    try (BackupStorage.Reader reader = BackupStorage.of(folder).reader()) {
+      for (Path page : listed) {
+        try (InputStream in = reader.open(page, listed.stream().skip(pages.size() + 1L))) {
+          parse(page, new String(in.readAllBytes(), ISO_8859_1), seen);
+        } catch (NoSuchFileException e) {
+          all.clear(); // it was pruned meanwhile, after all earlier ones
+          damage.clear();
+          pages.replaceAll((earlier, end) -> 0);
+        }
+        pages.put(page, all.size());
+      }
+    }
+    parse(file, last, seen);
+    if (noteDamage != null) {
+      damage.putIfAbsent(all.size(), noteDamage);
+    }
+    for (Newest newest : noted) {
+      omitted = newest.omitted();
+      if (all.stream().allMatch(point -> point.ts() < newest.ts())) {
+        damage.putIfAbsent(
+            all.size(),
+            file
+                + " was truncated or lost: it had restore points up to "
+                + CommitTimes.time(newest.ts()));
+      }
+    }
+  }
+
+  static Path pages(Path folder) {
+    return folder.resolve("earlier-moments");
+  }
+
+  private static List<Path> pagesIn(Path folder) throws IOException {
+    return DurableFiles.list(pages(folder)).stream()
+        .filter(page -> String.valueOf(page.getFileName()).matches("\\d{19}"))
+        .toList();
+  }
+
+  /* Each file begins with a restore point of the one before, so a lost page shows. */
+  private void parse(Path file, String text, Set<RestorePoint> seen) {
+    boolean mustRepeat = !all.isEmpty();
+    int wholeBytes = text.lastIndexOf('\n') + 1; // in a line without an end its writer was stopped
+    List<String> lines = text.substring(0, wholeBytes).lines().toList();
+    for (int i = text.startsWith(HEAD) ? 1 : 0; i < lines.size(); i++) {
+      Matcher line = LINE.matcher(lines.get(i));
+      if (line.matches() && line.group(5).equals(NoteFile.checksum(line.group(1)))) {
+        RestorePoint point =
+            new RestorePoint(
+                Long.parseLong(line.group(2)),
+                Long.parseLong(line.group(3)),
+                new TreeSet<>(
+                    line.group(4).equals(NO_GROUPS)
+                        ? List.of()
+                        : List.of(line.group(4).split(","))));
+        if (seen.add(point)) {
+          if (mustRepeat) {
+            damage.putIfAbsent(
+                all.size(), "the restore points before those in " + file + " are lost");
+          }
+          all.add(point);
+        }
+        mustRepeat = false;
+      } else {
+        damage.putIfAbsent(all.size(), file + " was changed in line " + (i + 1));
+      }
+    }
+  }
+
+  public static Path file(Path folder) {
+    return folder.resolve("MOMENTS");
+  }
+
+  public static NoteFile note(Path folder) {
+    return new NoteFile(folder.resolve("NEWEST"), "kvorum-newest 1");
+  }
+
+  /** The timestamp of the last restore point that was recorded; 0 if there is none. */
+  public static long newestTimestamp(Path folder) throws IOException {
+    return note(folder).read(Newest::decode).stream().mapToLong(Newest::ts).max().orElse(0);
+  }
+
+  private static NoteFile asideNote(Path folder) {
+    return new NoteFile(folder.resolve("UNSHARDED"), "kvorum-unsharded 1");
+  }
+
+  /**
+   * Whether the folder was given back to a store of one group, and has got no restore point since.
+   */
+  public static boolean areSetAside(Path folder) throws IOException {
+    List<Long> noted = asideNote(folder).read(Long::valueOf);
+    return !noted.isEmpty() && newestTimestamp(folder) <= noted.get(0);
+  }
+
+  /** Changes {@link #areSetAside}, durably on return. */
+  public static void setAside(Path folder, boolean isAside) throws IOException {
+    if (isAside != areSetAside(folder)) {
+      asideNote(folder)
+          .write(isAside ? List.of(Long.toString(newestTimestamp(folder))) : List.of());
+    }
+  }
+
+  /** Deletes restore points that are set aside, with their groups. The note goes last. */
+  public static void deleteSetAside(Path folder) throws IOException {
+    for (Path path :
+        List.of(
+            file(folder),
+            note(folder).path(),
+            pages(folder),
+            folder.resolve("groups"),
+            RestorePoint.ofFirst(folder),
+            asideNote(folder).path())) {
+      BackupStorage.of(folder).delete(path);
+    }
+  }
+
+  /** The folders of backups of the groups, as far as they are there. */
+  public static List<Path> folders(Path folder) throws IOException {
+    return Stream.concat(
+            Stream.of(RestorePoint.ofFirst(folder)),
+            DurableFiles.list(folder.resolve("groups")).stream())
+        .filter(Files::isDirectory)
+        .toList();
+  }
+
+  /** Whether a folder of all groups has backups from the time before its store had routes. */
+  public static boolean hasEarlierBackups(Path folder) throws IOException {
+    return !BackupListing.backups(folder).isEmpty();
+  }
+
+  /** The sound ones, the oldest first. */
+  public List<RestorePoint> all() {
+    return all;
+  }
+
+  public Collection<String> damage() {
+    return damage.values();
+  }
+
+  /**
+   * The names of the groups without routes at the newest restore point, with commas between them.
+   */
+  public String omitted() {
+    return omitted;
+  }
+
+  /** See {@link RestorePoint#newest}. */
+  public RestorePoint newest(long upTo) {
+    int count = all.size();
+    while (count > 0 && all.get(count - 1).ts() > upTo) {
+      count--;
+    }
+    boolean isExact =
+        count > 0 && CommitTimes.time(all.get(count - 1).ts()).equals(CommitTimes.time(upTo));
+    if (damage.containsKey(count) && !isExact) {
+      throw new StoreCorruptException(
+          damage.get(count) + ". Run 'kv check' to list the times that can be restored", null);
+    } else if (all.isEmpty()) {
+      throw new InvalidArgumentException(folder + " contains no restore point yet");
+    } else if (count == 0) {
+      throw new InvalidArgumentException(
+          "the oldest restore point in "
+              + folder
+              + " is "
+              + CommitTimes.time(all.get(0).ts())
+              + "; an earlier time cannot be restored");
+    }
+    return all.get(count - 1);
+  }
+
+  /**
+   * Adds a restore point, durably on return.
+   *
+   * @param mayPage whether the store has reached {@link #PAGES_LEVEL}
+   */
+  public static void add(
+      Path folder, RestorePoint point, SortedSet<String> omitted, boolean mayPage, Ticker ticker)
+      throws IOException {
+    try (BackupStorage.Lock lock = FolderLocks.await(folder, ticker)) {
+      refuseLaterFormat(folder);
+      if (BackupStorage.isBucket(folder)) {
+        addInBucket(folder, point, mayPage);
+      } else {
+        append(folder, point);
+      }
+      note(folder).write(List.of(point.ts() + " " + String.join(",", omitted)));
+    }
+  }
+
+  private static void append(Path folder, RestorePoint point) throws IOException {
+    long end = wholeBytes(file(folder));
+    try (FileAppender file = DiskStorage.append(file(folder), end)) {
+      file.add(ByteBuffer.wrap(((end == 0 ? HEAD : "") + line(point)).getBytes(US_ASCII)));
+      file.sync();
+    }
+    BackupStorage.of(folder).sync(folder);
+  }
+
+  /* An object is replaced as a whole, so its older lines move to a page. */
+  private static void addInBucket(Path folder, RestorePoint point, boolean mayPage)
+      throws IOException {
+    BackupStorage storage = BackupStorage.of(folder);
+    String found = NoteFile.text(file(folder)).orElse("");
+    String text = found.contains("\n") ? found.substring(0, found.lastIndexOf('\n') + 1) : HEAD;
+    if (mayPage && text.lines().count() > PAGE_LINES) {
+      Path page = pages(folder).resolve(String.format(Locale.ROOT, "%019d", point.ts()));
+      storage.replace(page, text.getBytes(ISO_8859_1));
+      text = HEAD + text.substring(text.lastIndexOf('\n', text.length() - 2) + 1);
+    }
+    storage.replace(file(folder), (text + line(point)).getBytes(ISO_8859_1));
+  }
+
+  private static void refuseLaterFormat(Path folder) throws IOException {
+    try {
+      List<Newest> unused = note(folder).read(Newest::decode);
+    } catch (StoreCorruptException e) {
+      // A damaged note is replaced.
+    }
+  }
+
+  /* Up to the end of the last line. The file grows by the minute, so it is read from its end. */
+  private static long wholeBytes(Path file) throws IOException {
+    if (!Files.exists(file)) {
+      return 0;
+    }
+    try (SeekableByteChannel channel = Files.newByteChannel(file)) {
+      InputStream in = Channels.newInputStream(channel);
+      for (long end = channel.size(); end > 0; end -= STEP_BYTES) {
+        long start = Math.max(0, end - STEP_BYTES);
+        channel.position(start);
+        int last = new String(in.readNBytes((int) (end - start)), ISO_8859_1).lastIndexOf('\n');
+        if (last >= 0) {
+          return start + last + 1;
+        }
+      }
+      return 0;
+    }
+  }
+
+  /**
+   * Drops the restore points that need not stay, durably on return. A page goes only as a whole.
+   */
+  public static void retain(Path folder, Predicate<RestorePoint> stays, Ticker ticker)
+      throws IOException {
+    try (BackupStorage.Lock lock = FolderLocks.await(folder, ticker)) {
+      RestorePoints restorePoints = new RestorePoints(folder);
+      long given = restorePoints.all.stream().takeWhile(stays.negate()).count();
+      for (Map.Entry<Path, Integer> page : restorePoints.pages.entrySet()) {
+        if (page.getValue() > given) {
+          return;
+        }
+        BackupStorage.of(folder).deleteFiles(List.of(page.getKey()));
+      }
+      String lines =
+          restorePoints.all.stream()
+              .filter(stays)
+              .map(RestorePoints::line)
+              .collect(Collectors.joining());
+      BackupStorage.of(folder).replace(file(folder), (HEAD + lines).getBytes(US_ASCII));
+    }
+  }
+
+  private static String line(RestorePoint point) {
+    String content =
+        CommitTimes.time(point.ts())
+            + " "
+            + point.ts()
+            + " "
+            + point.firstTs()
+            + " "
+            + (point.groups().isEmpty() ? NO_GROUPS : String.join(",", point.groups()))
+            + " ";
+    return content + NoteFile.checksum(content) + "\n";
+  }
+
+  private record Newest(long ts, String omitted) {
+
+    static Newest decode(String line) {
+      String[] words = NoteFile.words(line, 2);
+      return new Newest(Long.parseLong(words[0]), words[1]);
+    }
+  }
+}

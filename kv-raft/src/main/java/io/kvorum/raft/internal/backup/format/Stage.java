@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup.format;
+
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.wire.Blob;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * A long step of a backup, check or restore, whose progress the kv command shows. The observer is
+ * bound to the calling thread, so that the public calls need no parameter for it. One thread.
+ */
+public abstract class Stage implements AutoCloseable {
+
+  /** The total of a stage whose size is not known. */
+  public static final long UNKNOWN = -1;
+
+  private static final ThreadLocal<Observer> OBSERVER = new InheritableThreadLocal<>();
+
+  /** Shows stages. Those of several groups may run at once. */
+  public interface Observer {
+    Stage begin(String task, String unit, long total);
+  }
+
+  /** Runs a call, and reports its stages and those of the threads that it starts. */
+  public static <T> T observe(Observer observer, Supplier<T> call) {
+    OBSERVER.set(observer);
+    try {
+      return call.get();
+    } finally {
+      OBSERVER.remove();
+    }
+  }
+
+  public static Stage begin(String task, String unit, long total) {
+    Observer observer = OBSERVER.get();
+    return observer == null || total == 0 ? new Unobserved() : observer.begin(task, unit, total);
+  }
+
+  public static Stage ofFiles(String task, List<CheckpointExport.Listed> files) {
+    return begin(task, "bytes", files.stream().mapToLong(CheckpointExport.Listed::bytes).sum());
+  }
+
+  public static Stage ofBlobs(String task, Collection<Blob> blobs) {
+    return begin(task + " large values", "bytes", blobs.stream().mapToLong(Blob::length).sum());
+  }
+
+  /** Counts the bytes that a buffer reads from a stream. */
+  public InputStream counting(InputStream content) {
+    return new FilterInputStream(content) {
+      @Override
+      public int read(byte[] target, int offset, int length) throws IOException {
+        int count = in.read(target, offset, length);
+        advance(Math.max(count, 0));
+        return count;
+      }
+    };
+  }
+
+  /** Adds to the number of units that are done. */
+  public abstract void advance(long units);
+
+  @Override
+  public abstract void close();
+
+  private static final class Unobserved extends Stage {
+    @Override
+    public void advance(long units) {}
+
+    @Override
+    public void close() {}
+  }
+}
