@@ -304,7 +304,7 @@ public final class Workers implements AutoCloseable {
               + " threw in attempt "
               + (ticket.failures() + 1);
       ApplicationCode.warn(LOG, event, e);
-      return new Settlement(job.claim(), Outcome.FAILED, ErrorText.of(e));
+      return new Settlement(job.claim(), Outcome.FAILED, ErrorText.of(e), ErrorText.frameOf(e));
     }
   }
 

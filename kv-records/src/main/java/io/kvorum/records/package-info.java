@@ -29,13 +29,15 @@
  * job/position         the payload as a JSON object
  * live/ready/position  ticket of a job that can run
  * live/later/position  ticket of a job that can run from the position's time on
- * live/worker/UUID     LEASE_MILLIS " " ROUND [" " MILLIS], the heartbeat of a process
- * claim/UUID/SLOT      ROUND " " ticket of a job that the process has claimed
+ * live/worker/UUID     LEASE_MILLIS " " ROUND [" " MILLIS [" " process]], a heartbeat
+ * claim/UUID/SLOT      ROUND ["@" MILLIS] " " ticket of a job that the workers have claimed
  * tail/ORDERING_KEY    the id of the key's last job
  * next/id              ticket of the job that follows this one
- * dead/id              {"ticket": ticket, "failedAt": INSTANT, "error": TEXT, "payload": BASE64}
+ * dead/id              {"ticket": ticket, "failedAt": INSTANT, "error": TEXT, "payload": BASE64,
+ *                       "failure": failure}
  * details/id           {"due": DUE_MILLIS, "path": where the ticket was put last,
- *                       "headers": {NAME: TEXT}, "error": TEXT, "losses": N, "deferrals": N}
+ *                       "headers": {NAME: TEXT}, "error": TEXT, "losses": N, "deferrals": N,
+ *                       "failure": failure}
  * recurring/NAME       {"schedule": schedule, "payload": JSON as TEXT, "orderingKey": TEXT | null}
  * live/recurring/NAME  NEXT_MILLIS " " LAST_MILLIS " " CLOCK_MILLIS: the next and the last
  *                      occurrence, and the writer's clock
@@ -44,6 +46,8 @@
  *   id       := 12 hex digits of DUE_MILLIS, "a" or, with headers, "b", 19 hex digits
  *             | the caller's id, with %xx for "%", "/" and each byte outside 21 to 7D
  *             | 32 hex digits, of which the 13th is "4", from release 0.5
+ *   failure  := {"at": MILLIS, "since": MILLIS, "process": process | null, "frame": TEXT | null}
+ *   process  := PID "@" HOST
  *   schedule := "every " DURATION | CRON " " ZONE
  *   position := 12 hex digits of milliseconds since 1970, id
  *   ticket   := id " " DUE_MILLIS (" now " | " later ") ["+"] FAILURES [" " ORDERING_KEY]
@@ -51,6 +55,7 @@
  *
  * <p>A job has no details if its id has the "a" and the ticket's time, and the ticket has no "+".
  * Release 0.5 ignores details and recurring jobs, and may leave details outdated or without a job.
+ * Releases before 0.7 write no failure, and drop it when they rewrite its key.
  *
  * <p>While {@code kv undo} writes the keys, the schema has a first field {@code "undo"}, with the
  * value {@code "reset"} or {@code "revert"} ({@code "merge"} in release 0.5), and {@code

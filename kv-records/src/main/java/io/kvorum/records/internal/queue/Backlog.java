@@ -299,7 +299,7 @@ public final class Backlog {
     Peer(String id, byte[] heartbeat) {
       this.id = id;
       this.heartbeat = heartbeat;
-      leaseNanos = TimeUnit.MILLISECONDS.toNanos(QueueStore.leaseMillisOf(heartbeat));
+      leaseNanos = TimeUnit.MILLISECONDS.toNanos(Heartbeat.parse(heartbeat).leaseMillis());
       deadline = System.nanoTime() + leaseNanos - leaseNanos / 3;
     }
   }

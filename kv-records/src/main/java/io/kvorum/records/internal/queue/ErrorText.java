@@ -10,11 +10,14 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The text that a job keeps of a failure. */
 public final class ErrorText {
 
   private static final int MAX_CHARS = 1000;
+  private static final int MAX_FRAME_CHARS = 300;
   private static final int MAX_CAUSES = 6;
   private static final int MAX_DEPTH = 100;
   private static final String SEPARATOR = "\nCaused by: ";
@@ -23,19 +26,11 @@ public final class ErrorText {
 
   /** A throwable and its causes. Long messages share the room, so the root cause always appears. */
   public static String of(Throwable failure) {
-    List<String> chain = new ArrayList<>();
-    Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-    ApplicationCode.failureOf( // getCause may throw, too
-        () -> {
-          for (Throwable each = failure;
-              each != null && seen.size() < MAX_DEPTH && seen.add(each);
-              each = each.getCause()) {
-            if (chain.size() > MAX_CAUSES) {
-              chain.remove(MAX_CAUSES);
-            }
-            chain.add(ApplicationCode.describe(each));
-          }
-        });
+    List<Throwable> causes = causes(failure);
+    if (causes.size() > MAX_CAUSES) {
+      causes.subList(MAX_CAUSES, causes.size() - 1).clear();
+    }
+    List<String> chain = causes.stream().map(ApplicationCode::describe).toList();
     int room = MAX_CHARS - (chain.size() - 1) * SEPARATOR.length();
     int share = room;
     while (length(chain, share) > room) {
@@ -45,7 +40,50 @@ public final class ErrorText {
     for (String line : chain) {
       text.add(line.substring(0, Math.min(line.length(), share)));
     }
-    return new String(text.toString().getBytes(UTF_8), UTF_8); // without unpaired surrogates
+    return withoutUnpairedSurrogates(text.toString());
+  }
+
+  /** The innermost frame outside the JDK, of the deepest cause that has one; null if none has. */
+  public static @Nullable String frameOf(Throwable failure) {
+    List<String> frames = new ArrayList<>();
+    for (Throwable each : causes(failure)) {
+      ApplicationCode.failureOf( // getStackTrace may throw
+          () ->
+              Stream.of(each.getStackTrace())
+                  .filter(frame -> !frame.getClassName().matches("(java|jdk|sun)\\..*"))
+                  .findFirst()
+                  .ifPresent(frame -> frames.add(withoutModule(frame))));
+    }
+    return frames.isEmpty() ? null : frames.get(frames.size() - 1);
+  }
+
+  private static String withoutModule(StackTraceElement frame) {
+    String text =
+        new StackTraceElement(
+                frame.getClassName(),
+                frame.getMethodName(),
+                frame.getFileName(),
+                frame.getLineNumber())
+            .toString();
+    return withoutUnpairedSurrogates(text.substring(Math.max(0, text.length() - MAX_FRAME_CHARS)));
+  }
+
+  private static List<Throwable> causes(Throwable failure) {
+    List<Throwable> chain = new ArrayList<>();
+    Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+    ApplicationCode.failureOf( // getCause may throw, too
+        () -> {
+          for (Throwable each = failure;
+              each != null && seen.size() < MAX_DEPTH && seen.add(each);
+              each = each.getCause()) {
+            chain.add(each);
+          }
+        });
+    return chain;
+  }
+
+  private static String withoutUnpairedSurrogates(String text) {
+    return new String(text.getBytes(UTF_8), UTF_8);
   }
 
   private static int length(List<String> chain, int share) {

@@ -2,6 +2,7 @@
 package io.kvorum.records.internal.queue;
 
 import io.kvorum.records.internal.Arguments;
+import io.kvorum.records.internal.JobFailure;
 import io.kvorum.records.internal.Json;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param dueMillis the time in the key of the payload
  * @param path where the ticket was put last; only a hint
  * @param error why the job last went back to the queue; empty if it never did
+ * @param failure when and where the error arose
  * @param losses how many processes in a row were lost while they held the job
  * @param deferrals how many workers in a row could not read the job
  */
@@ -24,6 +26,7 @@ public record JobDetails(
     String path,
     Map<String, String> headers,
     String error,
+    @Nullable JobFailure failure,
     int losses,
     int deferrals) {
 
@@ -35,7 +38,7 @@ public record JobDetails(
   private static final int SUSPICIOUS_LOSSES = 2;
 
   public static JobDetails of(Map<String, String> headers) {
-    return new JobDetails(0, "", headers, "", 0, 0);
+    return new JobDetails(0, "", headers, "", null, 0, 0);
   }
 
   static void checkHeaders(Map<String, String> headers) {
@@ -65,6 +68,7 @@ public record JobDetails(
         Json.string(json.get("path")),
         Collections.unmodifiableMap(headers),
         Json.string(json.get("error")),
+        JobFailure.of(json),
         Integer.parseInt(String.valueOf(json.get("losses"))),
         Integer.parseInt(String.valueOf(json.get("deferrals"))));
   }
@@ -77,6 +81,9 @@ public record JobDetails(
     json.put("error", error);
     json.put("losses", new Json.Numeral(Integer.toString(losses)));
     json.put("deferrals", new Json.Numeral(Integer.toString(deferrals)));
+    if (failure != null) {
+      failure.addTo(json);
+    }
     return Json.bytes(json);
   }
 
@@ -86,18 +93,26 @@ public record JobDetails(
   }
 
   public JobDetails at(String newPath, JobTicket ticket) {
-    return new JobDetails(ticket.dueMillis(), newPath, headers, error, losses, deferrals);
+    return new JobDetails(ticket.dueMillis(), newPath, headers, error, failure, losses, deferrals);
   }
 
-  JobDetails failed(String why) {
-    return new JobDetails(dueMillis, path, headers, why, 0, 0);
+  JobDetails failed(String why, JobFailure last) {
+    return new JobDetails(dueMillis, path, headers, why, last.after(failure), 0, 0);
   }
 
-  JobDetails lost() {
-    return new JobDetails(dueMillis, path, headers, "its worker was lost", losses + 1, deferrals);
+  JobDetails lost(JobFailure last) {
+    return new JobDetails(
+        dueMillis,
+        path,
+        headers,
+        "its worker was lost",
+        last.after(failure),
+        losses + 1,
+        deferrals);
   }
 
-  JobDetails deferred(String why) {
-    return new JobDetails(dueMillis, path, headers, why, losses, deferrals + 1);
+  JobDetails deferred(String why, JobFailure last) {
+    return new JobDetails(
+        dueMillis, path, headers, why, last.after(failure), losses, deferrals + 1);
   }
 }

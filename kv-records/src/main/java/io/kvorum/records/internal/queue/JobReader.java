@@ -8,6 +8,7 @@ import static io.kvorum.records.internal.queue.QueueStore.JOB;
 import static io.kvorum.records.internal.queue.QueueStore.LATER;
 import static io.kvorum.records.internal.queue.QueueStore.NEXT;
 import static io.kvorum.records.internal.queue.QueueStore.READY;
+import static io.kvorum.records.internal.queue.QueueStore.WORKER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.InvalidArgumentException;
@@ -40,7 +41,11 @@ public final class JobReader {
   private static final int SCAN_KEYS = 512;
 
   /** A ticket, and the path of the key that holds it. */
-  public record Located(String path, JobTicket ticket, @Nullable StoredDeadLetter letter) {
+  public record Located(
+      String path,
+      JobTicket ticket,
+      @Nullable StoredDeadLetter letter,
+      @Nullable Instant claimedAt) {
     boolean isPending() {
       return letter == null && !path.startsWith(CLAIM);
     }
@@ -91,7 +96,7 @@ public final class JobReader {
         token == null || token.isEmpty() ? KeyRange.all() : after(queue.key(pathOf(token, scope)));
     long now = queue.nowMillis();
     List<Located> found = new ArrayList<>();
-    for (KeyRange range : ranges(state, now)) {
+    for (KeyRange range : ranges(state, 0, now)) {
       scan(range.intersection(rest), limit + 1 - found.size())
           .forEach(entry -> found.add(located(entry)));
     }
@@ -118,11 +123,19 @@ public final class JobReader {
     return text.substring(scope.length(), text.length() - 1);
   }
 
-  /** The keys of the tickets in a state, in ascending order. */
-  private List<KeyRange> ranges(JobState state, long nowMillis) {
+  /**
+   * The keys of the tickets in a state, in ascending order.
+   *
+   * @param oldestMillis no job was due earlier, so the tombstones before that time are left out
+   */
+  public List<KeyRange> ranges(JobState state, long oldestMillis, long nowMillis) {
+    String oldest = JobTicket.position(Math.min(oldestMillis, nowMillis), "");
     byte[] future = queue.key(LATER + JobTicket.position(nowMillis + 1, ""));
     return switch (state) {
-      case WAITING -> List.of(KeyRange.of(queue.key(LATER), future), queue.range(READY));
+      case WAITING ->
+          List.of(
+              KeyRange.of(queue.key(LATER + oldest), future),
+              KeyRange.of(queue.key(READY + oldest), queue.range(READY).end()));
       case DELAYED -> List.of(KeyRange.of(future, queue.range(LATER).end()));
       case BLOCKED -> List.of(queue.range(NEXT));
       case RUNNING -> List.of(queue.range(CLAIM));
@@ -130,13 +143,21 @@ public final class JobReader {
     };
   }
 
-  private List<JobEntry> describe(List<Located> jobs, long nowMillis) {
+  public List<JobEntry> describe(List<Located> jobs, long nowMillis) {
     List<JobTicket> tickets = jobs.stream().map(Located::ticket).toList();
     ValuesByKey found =
         new ValuesByKey(
             getAll(
-                Stream.concat(
-                    tickets.stream().map(queue::payloadKey), queue.detailsKeys(tickets))));
+                Stream.of(
+                        tickets.stream().map(queue::payloadKey),
+                        queue.detailsKeys(tickets),
+                        jobs.stream()
+                            .map(Located::path)
+                            .filter(path -> path.startsWith(CLAIM))
+                            .map(path -> WORKER + workerOf(path))
+                            .distinct()
+                            .map(queue::key))
+                    .flatMap(keys -> keys)));
     return jobs.stream().map(job -> describe(job, found, nowMillis)).toList();
   }
 
@@ -149,12 +170,14 @@ public final class JobReader {
         Stream.of(JobState.values())
             .filter(
                 each ->
-                    ranges(each, nowMillis).stream()
+                    ranges(each, 0, nowMillis).stream()
                         .anyMatch(range -> range.contains(queue.key(path))))
             .findFirst()
             .orElseThrow();
     String error = letter == null ? details.error() : letter.error();
     byte[] payload = letter == null ? found.get(queue.payloadKey(ticket)) : letter.payload();
+    String worker = state == JobState.RUNNING ? workerOf(path) : null;
+    byte[] heartbeat = worker == null ? null : found.get(queue.key(WORKER + worker));
     return new JobEntry(
         ticket.jobId(),
         state,
@@ -164,7 +187,10 @@ public final class JobReader {
         details.headers(),
         error.isEmpty() ? null : error,
         letter == null ? null : letter.failedAt(),
-        state == JobState.RUNNING ? workerOf(path) : null,
+        letter == null ? details.failure() : letter.failure(),
+        worker,
+        heartbeat == null ? null : Heartbeat.parse(heartbeat).process(),
+        job.claimedAt(),
         new String(QueueStore.orEmpty(payload), UTF_8));
   }
 
@@ -269,13 +295,12 @@ public final class JobReader {
     String path = queue.path(entry.key());
     if (path.startsWith(DEAD)) {
       StoredDeadLetter letter = StoredDeadLetter.parse(entry.value());
-      return new Located(path, letter.ticket(), letter);
+      return new Located(path, letter.ticket(), letter, null);
+    } else if (path.startsWith(CLAIM)) {
+      StoredClaim claim = StoredClaim.parse(entry.value());
+      return new Located(path, claim.ticket(), null, claim.time());
     }
-    byte[] value = entry.value();
-    return new Located(
-        path,
-        path.startsWith(CLAIM) ? QueueStore.ticketOfClaim(value) : JobTicket.parse(value),
-        null);
+    return new Located(path, JobTicket.parse(entry.value()), null, null);
   }
 
   private static KeyRange after(byte[] key) {

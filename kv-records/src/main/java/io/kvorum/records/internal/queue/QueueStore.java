@@ -13,6 +13,8 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
 import io.kvorum.records.internal.Arguments;
+import io.kvorum.records.internal.JobFailure;
+import io.kvorum.records.internal.ProcessName;
 import io.kvorum.records.internal.ValuesByKey;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,7 +23,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -103,7 +104,11 @@ public final class QueueStore {
     DEFERRED
   }
 
-  public record Settlement(Claim claim, Outcome outcome, String error) {
+  public record Settlement(Claim claim, Outcome outcome, String error, @Nullable String frame) {
+    public Settlement(Claim claim, Outcome outcome, String error) {
+      this(claim, outcome, error, null);
+    }
+
     public static Settlement release(Claim claim) {
       return new Settlement(claim, Outcome.RELEASED, "");
     }
@@ -287,21 +292,9 @@ public final class QueueStore {
     if (isLeaving) {
       tx.delete(key);
     } else {
-      tx.put(key, (settings.lease().toMillis() + " " + round + " " + nowMillis()).getBytes(UTF_8));
+      tx.put(key, Heartbeat.bytes(settings.lease().toMillis(), round, nowMillis()));
     }
     return existed;
-  }
-
-  public static long leaseMillisOf(byte[] heartbeat) {
-    return Long.parseLong(new String(heartbeat, UTF_8).split(" ", 2)[0]);
-  }
-
-  /** When a heartbeat was written, by its process's clock. Release 0.5 does not record that. */
-  public static Optional<Instant> timeOf(byte[] heartbeat) {
-    String[] parts = new String(heartbeat, UTF_8).split(" ", -1);
-    return parts.length < 3
-        ? Optional.empty()
-        : Optional.of(Instant.ofEpochMilli(Long.parseLong(parts[2])));
   }
 
   /**
@@ -339,7 +332,7 @@ public final class QueueStore {
         putBack(tx, ticket, details, ThreadLocalRandom.current().nextLong(100, 2000));
       } else {
         hasSuspect |= details.isSuspect();
-        tx.put(claimKey(claim), (claim.round() + " " + ticket.text()).getBytes(UTF_8));
+        tx.put(claimKey(claim), StoredClaim.bytes(claim.round(), nowMillis(), ticket));
         claimed.add(new Claimed(claim, ticket, orEmpty(found.get(payloadKey(ticket))), details));
       }
     }
@@ -370,11 +363,17 @@ public final class QueueStore {
     unfinished.forEach(
         (ticket, settlement) -> {
           JobDetails details = detailsOf(ticket, found);
+          JobFailure failure =
+              failure(ProcessName.parse(OwnProcess.processName()), settlement.frame());
           if (settlement.outcome() == Outcome.FAILED) {
-            fail(tx, ticket.failed(), details.failed(settlement.error()), settings.maxAttempts());
+            fail(
+                tx,
+                ticket.failed(),
+                details.failed(settlement.error(), failure),
+                settings.maxAttempts());
           } else {
             long pause = QueueSettings.deferralMillis(details.deferrals());
-            putBack(tx, ticket, details.deferred(settlement.error()), pause);
+            putBack(tx, ticket, details.deferred(settlement.error(), failure), pause);
           }
         });
     done.forEach(ticket -> tx.delete(payloadKey(ticket)));
@@ -385,12 +384,13 @@ public final class QueueStore {
   }
 
   private static @Nullable JobTicket heldTicket(Claim claim, byte @Nullable [] stored) {
-    String[] parts = new String(orEmpty(stored), UTF_8).split(" ", 2);
-    return parts[0].equals(Long.toString(claim.round())) ? JobTicket.parse(parts[1]) : null;
+    StoredClaim found = stored == null ? null : StoredClaim.parse(stored);
+    return found != null && found.round() == claim.round() ? found.ticket() : null;
   }
 
-  static JobTicket ticketOfClaim(byte[] claim) {
-    return JobTicket.parse(new String(claim, UTF_8).split(" ", 2)[1]);
+  private JobFailure failure(@Nullable ProcessName process, @Nullable String frame) {
+    Instant now = Instant.ofEpochMilli(nowMillis());
+    return new JobFailure(now, now, process, frame);
   }
 
   /**
@@ -408,15 +408,17 @@ public final class QueueStore {
     // Two stay for the next batch, where a single one would be taken for the only job.
     List<KeyValue> batch = hasMore ? claims.subList(0, BATCH - 2) : claims;
     batch.forEach(claim -> tx.delete(claim.key()));
-    List<JobTicket> tickets = batch.stream().map(claim -> ticketOfClaim(claim.value())).toList();
+    List<JobTicket> tickets =
+        batch.stream().map(claim -> StoredClaim.parse(claim.value()).ticket()).toList();
     ValuesByKey found = new ValuesByKey(getAll(tx, detailsKeys(tickets)));
+    JobFailure failure = failure(Heartbeat.parse(heartbeat).process(), null);
     for (JobTicket lost : tickets) {
       JobDetails details = detailsOf(lost, found);
       if (tickets.size() == 1 || details.isSuspect()) {
         // The job may not have started, so it gets one attempt more.
-        fail(tx, lost.failed(), details.lost(), settings.maxAttempts() + 1L);
+        fail(tx, lost.failed(), details.lost(failure), settings.maxAttempts() + 1L);
       } else {
-        putBack(tx, lost, details.lost(), settings.backoffMillis(1));
+        putBack(tx, lost, details.lost(failure), settings.backoffMillis(1));
       }
     }
     if (!hasMore) {
@@ -426,7 +428,7 @@ public final class QueueStore {
   }
 
   private void fail(Transaction tx, JobTicket ticket, JobDetails details, long maxFailures) {
-    if (ticket.failures() < maxFailures || !bury(tx, ticket, details.error())) {
+    if (ticket.failures() < maxFailures || !bury(tx, ticket, details.error(), details.failure())) {
       putBack(tx, ticket, details, settings.backoffMillis(ticket.failures()));
     }
   }
@@ -443,10 +445,15 @@ public final class QueueStore {
   }
 
   /** Makes a job a dead letter. Returns false if the store does not take so long a value. */
-  public boolean bury(Transaction tx, JobTicket ticket, String error) {
+  public boolean bury(
+      Transaction tx, JobTicket ticket, String error, @Nullable JobFailure failure) {
     StoredDeadLetter letter =
         new StoredDeadLetter(
-            ticket, Instant.ofEpochMilli(nowMillis()), error, orEmpty(tx.get(payloadKey(ticket))));
+            ticket,
+            Instant.ofEpochMilli(nowMillis()),
+            error,
+            failure,
+            orEmpty(tx.get(payloadKey(ticket))));
     try {
       deadLetters.in(tx).put(ticket.id(), letter);
     } catch (InvalidArgumentException tooLong) {

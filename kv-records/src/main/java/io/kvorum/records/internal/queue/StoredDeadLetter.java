@@ -1,14 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.queue;
 
+import io.kvorum.records.internal.JobFailure;
 import io.kvorum.records.internal.Json;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** A dead letter as it is stored. */
-public record StoredDeadLetter(JobTicket ticket, Instant failedAt, String error, byte[] payload) {
+public record StoredDeadLetter(
+    JobTicket ticket,
+    Instant failedAt,
+    String error,
+    @Nullable JobFailure failure,
+    byte[] payload) {
 
   public static StoredDeadLetter parse(byte[] bytes) {
     Map<String, Object> json = Json.parse(bytes);
@@ -16,6 +23,7 @@ public record StoredDeadLetter(JobTicket ticket, Instant failedAt, String error,
         JobTicket.parse(Json.string(json.get("ticket"))),
         Instant.parse(Json.string(json.get("failedAt"))),
         Json.string(json.get("error")),
+        JobFailure.of(json),
         Base64.getDecoder().decode(Json.string(json.get("payload"))));
   }
 
@@ -25,6 +33,9 @@ public record StoredDeadLetter(JobTicket ticket, Instant failedAt, String error,
     json.put("failedAt", failedAt.toString());
     json.put("error", error);
     json.put("payload", Base64.getEncoder().encodeToString(payload));
+    if (failure != null) {
+      failure.addTo(json);
+    }
     return Json.bytes(json);
   }
 }

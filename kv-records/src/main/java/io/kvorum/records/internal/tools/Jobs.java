@@ -11,7 +11,9 @@ import io.kvorum.api.Transaction;
 import io.kvorum.records.JobState;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.JobEntry;
+import io.kvorum.records.internal.ProcessName;
 import io.kvorum.records.internal.RecurringJob;
+import io.kvorum.records.internal.queue.Heartbeat;
 import io.kvorum.records.internal.queue.JobIds;
 import io.kvorum.records.internal.queue.JobReader;
 import io.kvorum.records.internal.queue.JobTicket;
@@ -64,7 +66,11 @@ public final class Jobs {
             .entries(QueueStore.OCCURRENCE)
             .mapToLong(each -> RecurringJobs.Progress.parse(each.value()).nextMillis());
     long firstDue = LongStream.concat(jobs, occurrences).reduce(now, Math::min);
-    long alive = snapshot.entries(QueueStore.WORKER).filter(each -> isAlive(each.value())).count();
+    long alive =
+        snapshot
+            .entries(QueueStore.WORKER)
+            .filter(each -> isAlive(Heartbeat.parse(each.value())))
+            .count();
     return new Status(
         reading.depth(),
         reading.deadLetters(),
@@ -72,6 +78,13 @@ public final class Jobs {
         reading.age(),
         Duration.ofMillis(now - firstDue),
         (int) alive);
+  }
+
+  /** Reads a bounded number of tickets, however deep the queue is. */
+  public JobCounts counts() {
+    long now = queue.nowMillis();
+    JobReader snapshot = snapshot();
+    return JobCounts.read(snapshot, gauges.read(snapshot), now);
   }
 
   /** One page of the jobs in a state, as in {@code WorkQueue.jobs}. */
@@ -89,16 +102,15 @@ public final class Jobs {
     for (KeyValue record : snapshot.entries(QueueStore.WORKER).toList()) {
       String id = queue.path(record.key()).substring(QueueStore.WORKER.length());
       long jobs = snapshot.entries(QueueStore.CLAIM + id + "/").count();
-      workers.add(
-          new Worker(
-              id, jobs, QueueStore.timeOf(record.value()).orElse(null), isAlive(record.value())));
+      Heartbeat last = Heartbeat.parse(record.value());
+      workers.add(new Worker(id, last.process(), jobs, last.time(), isAlive(last)));
     }
     return workers;
   }
 
-  private boolean isAlive(byte[] heartbeat) {
-    long since = queue.nowMillis() - QueueStore.leaseMillisOf(heartbeat) - SKEW_MILLIS;
-    return QueueStore.timeOf(heartbeat).map(time -> time.toEpochMilli() >= since).orElse(true);
+  private boolean isAlive(Heartbeat last) {
+    long since = queue.nowMillis() - last.leaseMillis() - SKEW_MILLIS;
+    return last.time() == null || last.time().toEpochMilli() >= since;
   }
 
   public List<RecurringJob> recurring() {
@@ -179,10 +191,16 @@ public final class Jobs {
   /**
    * A process that holds jobs, or did so a moment ago.
    *
+   * @param process null for a release before 0.7
    * @param lastHeartbeat null for a process of release 0.5, which always counts as alive
    * @param isAlive false once its lease, and a minute for the skew of clocks, have passed
    */
-  public record Worker(String id, long jobs, @Nullable Instant lastHeartbeat, boolean isAlive) {}
+  public record Worker(
+      String id,
+      @Nullable ProcessName process,
+      long jobs,
+      @Nullable Instant lastHeartbeat,
+      boolean isAlive) {}
 
   /**
    * The result of {@link #reopen}.

@@ -126,7 +126,7 @@ final class QueueRepair {
               snapshot
                   .entries(DEAD)
                   .map(snapshot::located)
-                  .map(dead -> new Located(dead.path(), dead.ticket(), null)),
+                  .map(dead -> new Located(dead.path(), dead.ticket(), null, null)),
               snapshot.tickets())
           .forEach(
               job -> {
@@ -150,7 +150,7 @@ final class QueueRepair {
         if (ids.add(ticket.id())) {
           steps.add(
               tx -> {
-                if (!isOrdered || !queue.bury(tx, ticket, UNORDERED)) {
+                if (!isOrdered || !queue.bury(tx, ticket, UNORDERED, null)) {
                   tx.put(queue.laneKey(ticket), ticket.bytes());
                 }
               });
@@ -271,7 +271,7 @@ final class QueueRepair {
       StoredDeadLetter old = requireNonNull(read(tx, dead).letter());
       StoredDeadLetter letter =
           new StoredDeadLetter(
-              old.ticket().unordered(), old.failedAt(), old.error(), old.payload());
+              old.ticket().unordered(), old.failedAt(), old.error(), old.failure(), old.payload());
       tx.put(queue.key(dead.path()), letter.bytes());
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.simulation.kernel;
 
+import io.kvorum.records.internal.queue.OwnProcess;
 import io.kvorum.testkit.simulation.kernel.SimThread.Wait;
 import java.io.File;
 import java.io.IOException;
@@ -280,6 +281,11 @@ public final class Hooks {
   @Static(UUID.class)
   public static UUID randomUUID() {
     return new UUID((seed() & ~0xf000L) | 0x4000L, (seed() >>> 2) | Long.MIN_VALUE);
+  }
+
+  @Static(OwnProcess.class)
+  public static String processName() {
+    return "1@simulated";
   }
 
   @Static(Math.class)

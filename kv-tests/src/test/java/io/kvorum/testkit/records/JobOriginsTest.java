@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.records;
+
+import static io.kvorum.testkit.records.Instances.atomically;
+import static io.kvorum.testkit.records.Instances.await;
+import static io.kvorum.testkit.records.Instances.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.records.JobState;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
+import io.kvorum.records.internal.JobEntry;
+import io.kvorum.records.internal.JobFailure;
+import io.kvorum.records.internal.tools.JobCounts;
+import io.kvorum.records.internal.tools.JobCounts.Count;
+import io.kvorum.records.internal.tools.Jobs;
+import io.kvorum.records.internal.tools.Schemas;
+import io.kvorum.testkit.KvorumTest;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** What tools learn about where and when a job ran and failed. */
+@KvorumTest
+class JobOriginsTest {
+
+  record Task(String text) {}
+
+  private static final Duration HOUR = Duration.ofHours(1);
+  private static final long PID = ProcessHandle.current().pid();
+
+  private final Instant start = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+  private final AtomicReference<Instant> now = new AtomicReference<>(start);
+  private final ReplicatedKv kv;
+  private final WorkQueue<Task> queue;
+  private final Jobs jobs;
+
+  @BeforeAll
+  static void shareOneNode(ReplicatedKv unused) {}
+
+  JobOriginsTest(ReplicatedKv kv) {
+    this.kv = kv;
+    kv.deletePrefix(new byte[0]);
+    queue =
+        WorkQueue.builder("q", Task.class)
+            .clock(now::get)
+            .maxAttempts(2)
+            .backoff(HOUR, HOUR)
+            .open(kv);
+    jobs = Schemas.of(kv).queue("q");
+  }
+
+  private static void parse(Task task) {
+    int unused = Integer.parseInt(task.text());
+  }
+
+  private Workers failingWorkers() {
+    return queue.work(
+        1,
+        job -> {
+          try {
+            parse(job.payload());
+          } catch (NumberFormatException e) {
+            throw new IllegalStateException("wrapped", e);
+          }
+        });
+  }
+
+  @Test
+  void aFailureHasItsTimeProcessAndLineAlsoInTheDeadLetter() throws Exception {
+    String id = queue.enqueue(new Task("x"));
+    try (Workers unused = failingWorkers()) {
+      await(() -> jobs.find(id).orElseThrow().attempts() == 1);
+      JobEntry retrying = jobs.find(id).orElseThrow();
+      assertThat(retrying.failedAt()).isNull();
+      assertThat(retrying.error()).doesNotContain("JobOriginsTest");
+      JobFailure first = retrying.failure();
+      assertThat(first.at()).isEqualTo(start);
+      assertThat(first.process().pid()).isEqualTo(PID);
+      assertThat(first.process().host()).isNotBlank();
+      assertThat(first.frame()).startsWith(getClass().getName() + ".parse(JobOriginsTest.java:");
+
+      now.set(start.plus(HOUR.multipliedBy(2)));
+      await(() -> jobs.status().deadLetters() == 1);
+      assertThat(jobs.find(id).orElseThrow().failure())
+          .isEqualTo(new JobFailure(now.get(), start, first.process(), first.frame()));
+    }
+  }
+
+  @Test
+  void aRunningJobHasItsStartAndProcessUnlessAnOlderReleaseRunsIt() throws Exception {
+    String id = queue.enqueue(new Task("1"));
+    CountDownLatch proceed = new CountDownLatch(1);
+    try (Workers unused = queue.work(1, job -> proceed.await())) {
+      await(() -> jobs.status().running() == 1);
+      JobEntry running = jobs.find(id).orElseThrow();
+      Jobs.Worker worker = jobs.workers().get(0);
+      proceed.countDown();
+      assertThat(running.startedAt()).isEqualTo(start);
+      assertThat(running.process()).isEqualTo(worker.process());
+      assertThat(worker.process().pid()).isEqualTo(PID);
+    }
+
+    kv.put(bytes("q/live/worker/old"), bytes("15000 7 " + start.toEpochMilli()));
+    kv.put(bytes("q/claim/old/0"), bytes("7 a 5 now 0"));
+    JobEntry old = jobs.page(JobState.RUNNING, null, 1).items().get(0);
+    assertThat(old.worker()).isEqualTo("old");
+    assertThat(Stream.of(old.startedAt(), old.process(), jobs.workers().get(0).process()))
+        .containsOnlyNulls();
+  }
+
+  @Test
+  void failingJobsAreCountedAmongManyOthers() throws Exception {
+    Stream.of("x", "y").forEach(text -> queue.enqueueIfAbsent(text, new Task(text)));
+    try (Workers unused = failingWorkers()) {
+      await(() -> jobs.counts().of(JobState.DELAYED).value() == 2);
+    }
+    assertThat(jobs.counts().failing()).isEqualTo(new Count(2, true));
+
+    enqueue(1200, Duration.ofDays(1));
+    enqueue(3, Duration.ZERO);
+    JobCounts counts = jobs.counts();
+    assertThat(Stream.of(JobState.values()).map(counts::of))
+        .allMatch(Count::isExact)
+        .map(Count::value)
+        .containsExactly(3L, 1202L, 0L, 0L, 0L);
+    assertThat(counts.failing()).isEqualTo(new Count(2, false));
+    assertThat(counts.worst()).map(JobEntry::id).containsExactlyInAnyOrder("x", "y");
+
+    enqueue(1200, Duration.ZERO);
+    assertThat(jobs.counts().of(JobState.WAITING))
+        .isEqualTo(new Count(JobCounts.MAX_TICKETS, false));
+  }
+
+  private void enqueue(int count, Duration delay) {
+    atomically(
+        kv,
+        tx -> IntStream.range(0, count).forEach(i -> queue.in(tx).enqueue(new Task("1"), delay)));
+  }
+}
