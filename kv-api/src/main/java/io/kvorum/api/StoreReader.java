@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,6 +98,35 @@ public interface StoreReader {
   List<KeyValue> scanRecords(KeyRange range, int limit);
 
   RecordCursor openRecords(KeyRange range);
+
+  /**
+   * As {@link #scanRecords}, for a range to which each write appends; the store may keep its end in
+   * memory. The page shows all writes up to an earlier {@link #lastCommitTs}, but may lack a write
+   * that is under way.
+   *
+   * @param maxBytes the most that the values of the page may have together
+   * @hidden
+   */
+  default RecordPage recentRecords(KeyRange range, int limit, long maxBytes) {
+    RecordPage.Builder page = new RecordPage.Builder(limit, maxBytes);
+    try (RecordCursor records = openRecords(range)) {
+      while (records.next()) {
+        if (!page.add(new KeyValue(records.key(), records.value()))) {
+          return page.build(false);
+        }
+      }
+    }
+    return page.build(true);
+  }
+
+  /**
+   * Returns whether all later reads of records show the commits up to this timestamp.
+   *
+   * @hidden
+   */
+  default boolean hasReached(long ts) {
+    return lastCommitTs() >= ts;
+  }
 
   long lastCommitTs();
 

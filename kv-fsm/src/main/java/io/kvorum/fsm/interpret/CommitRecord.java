@@ -8,7 +8,10 @@ import io.kvorum.fsm.interpret.RecordedCommit.Change;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** The bytes of a 'w' record, see the package's grammar. */
@@ -121,31 +124,41 @@ final class CommitRecord {
    * @throws StoreCorruptException if it is no such record
    */
   static List<RecordedCommit> decode(KeyValue record, long above) {
+    Map<Long, List<Change>> changes = new LinkedHashMap<>();
+    boolean unused =
+        allMatch(
+            record,
+            above,
+            (change, ts) -> changes.computeIfAbsent(ts, first -> new ArrayList<>()).add(change));
+    List<RecordedCommit> commits = new ArrayList<>(changes.size());
+    changes.forEach((ts, ofCommit) -> commits.add(new RecordedCommit(ts, ofCommit)));
+    return commits;
+  }
+
+  /**
+   * Tests the changes above a timestamp, each with its commit timestamp, until one fails.
+   *
+   * @throws StoreCorruptException if it is no such record
+   */
+  static boolean allMatch(KeyValue record, long above, BiPredicate<Change, Long> test) {
     ByteBuffer bytes = ByteBuffer.wrap(record.value());
-    List<RecordedCommit> commits = new ArrayList<>();
     try {
       long ts = RecordKeys.commitsTs(record.key()) - number(bytes);
       while (bytes.hasRemaining()) {
         ts += number(bytes);
-        RecordedCommit commit = new RecordedCommit(ts, changes(bytes, ts));
-        if (ts > above) {
-          commits.add(commit);
+        Long commitTs = ts;
+        for (long left = number(bytes); left > 0; left--) {
+          Change change = change(bytes, ts);
+          if (ts > above && !test.test(change, commitTs)) {
+            return false;
+          }
         }
       }
     } catch (BufferUnderflowException | IllegalArgumentException e) {
       throw new StoreCorruptException(
           "stored data is damaged: a commit record cannot be read: " + record, e);
     }
-    return commits;
-  }
-
-  private static List<Change> changes(ByteBuffer bytes, long commitTs) {
-    long count = number(bytes);
-    List<Change> changes = new ArrayList<>();
-    for (long i = 0; i < count; i++) {
-      changes.add(change(bytes, commitTs));
-    }
-    return changes;
+    return true;
   }
 
   private static Change change(ByteBuffer bytes, long commitTs) {

@@ -4,9 +4,11 @@ package io.kvorum.fsm.interpret;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.RecordPage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,14 @@ import org.jspecify.annotations.Nullable;
  * @param changes in the order of the writes; of several with one key the last change counts
  */
 public record RecordedCommit(long commitTs, List<Change> changes) {
+
+  /** Twice a full record: only a single large commit makes a record longer than a page. */
+  private static final int PAGE_BYTES = 128 * 1024;
+
+  private static final int PAGE_RECORDS = 64;
+
+  /** A proof that needs more pages is given up. */
+  private static final int MAX_PAGES = 16;
 
   public RecordedCommit {
     changes = List.copyOf(changes);
@@ -55,8 +65,7 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
    */
   public static OptionalLong oldest(StoreReader store) {
     // Below the watermark a scan would only step over deleted records.
-    byte[] from = RecordKeys.commitsAfter(store.minRetainedTs());
-    List<KeyValue> first = store.scanRecords(KeyRange.of(from, RecordKeys.commitsEnd()), 1);
+    List<KeyValue> first = store.scanRecords(recordsAbove(store.minRetainedTs()), 1);
     return first.isEmpty()
         ? OptionalLong.empty()
         : OptionalLong.of(RecordKeys.commitsTs(first.get(0).key()));
@@ -67,22 +76,60 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
    * at or below the watermark may be missing: a caller that needs to know reads the watermark
    * afterwards.
    *
-   * @param maxRecords how many records to read, 1 or more; one record holds the commits of a log
-   *     entry, or some 64 KiB of them
+   * @param maxRecords the most records to read, 1 or more; one record holds the commits of a log
+   *     entry, or some 64 KiB of them. A page has at most 128 KiB, or else a single record
    * @throws io.kvorum.api.StoreCorruptException if a record cannot be read
    */
   public static Page above(StoreReader store, long timestamp, int maxRecords) {
-    if (timestamp == Long.MAX_VALUE) {
-      return new Page(List.of(), true, 0);
-    }
-    KeyRange range = KeyRange.of(RecordKeys.commits(timestamp + 1), RecordKeys.commitsEnd());
-    List<KeyValue> records = store.scanRecords(range, maxRecords);
+    RecordPage page = store.recentRecords(recordsAbove(timestamp), maxRecords, PAGE_BYTES);
+    List<KeyValue> records =
+        page.records().isEmpty() && !page.isLast()
+            ? store.scanRecords(recordsAbove(timestamp), 1)
+            : page.records();
     List<RecordedCommit> commits = new ArrayList<>();
     long longest = 0;
     for (KeyValue record : records) {
       commits.addAll(CommitRecord.decode(record, timestamp));
       longest = Math.max(longest, record.value().length);
     }
-    return new Page(commits, records.size() < maxRecords, longest);
+    return new Page(commits, page.isLast(), longest);
+  }
+
+  /**
+   * Whether the store proves that no change above {@code from} and up to {@code to} matches. False
+   * also if it has not reached these commits or has forgotten some, and if they are too many or one
+   * is too large. Holds one page at a time. Any thread.
+   */
+  public static boolean provesNoChange(
+      StoreReader store, long from, long to, Predicate<Change> matches) {
+    return store.hasReached(to)
+        && noneMatch(store, from, to, matches)
+        && store.minRetainedTs() <= from; // afterwards: no record was trimmed
+  }
+
+  private static boolean noneMatch(
+      StoreReader store, long from, long to, Predicate<Change> matches) {
+    long position = from;
+    for (int pages = 0; position < to && pages < MAX_PAGES; pages++) {
+      RecordPage page = store.recentRecords(recordsAbove(position), PAGE_RECORDS, PAGE_BYTES);
+      for (KeyValue record : page.records()) {
+        if (!CommitRecord.allMatch(
+            record, from, (change, ts) -> ts > to || !matches.test(change))) {
+          return false;
+        }
+        position = RecordKeys.commitsTs(record.key());
+        if (position >= to) {
+          return true;
+        }
+      }
+      if (page.isLast() || page.records().isEmpty()) {
+        return page.isLast();
+      }
+    }
+    return position >= to;
+  }
+
+  private static KeyRange recordsAbove(long timestamp) {
+    return KeyRange.of(RecordKeys.commitsAfter(timestamp), RecordKeys.commitsEnd());
   }
 }

@@ -47,9 +47,14 @@ final class CommitRecordTest {
       for (KeyValue record : records) {
         assertThat(record.value()).hasSizeLessThan(CommitRecords.FULL_BYTES + 3_000);
       }
-      RecordedCommit.Page all = RecordedCommit.above(store, 0, 1000);
-      assertThat(all.isLast()).isTrue();
-      assertThat(all.commits()).hasSize(200).allMatch(commit -> commit.changes().size() == 2);
+      List<RecordedCommit> all = new ArrayList<>();
+      RecordedCommit.Page page;
+      do {
+        page = RecordedCommit.above(store, all.size(), 1000);
+        assertThat(page.commits()).as("a page is bounded in bytes").hasSizeLessThan(200);
+        all.addAll(page.commits());
+      } while (!page.isLast());
+      assertThat(all).hasSize(200).allMatch(commit -> commit.changes().size() == 2);
       RecordedCommit.Page rest = RecordedCommit.above(store, 150, 1);
       assertThat(rest.commits().get(0).commitTs()).isEqualTo(151);
       assertThat(RecordedCommit.above(store, 200, 1).commits()).isEmpty();

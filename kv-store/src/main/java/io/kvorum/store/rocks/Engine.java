@@ -9,6 +9,7 @@ import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.RecordPage;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
@@ -42,6 +43,9 @@ final class Engine implements AutoCloseable {
   /** Enough for the state records that one entry after the other reads: totals and sessions. */
   private static final int RECENT_RECORDS_BYTES = 64 * 1024;
 
+  /** Enough for the commit records that idle watches and read-only transactions still need. */
+  private static final int RECORD_TAIL_BYTES = 256 * 1024;
+
   // Immutable after construction.
   private final Database db;
   private final FailStop failStop;
@@ -49,7 +53,7 @@ final class Engine implements AutoCloseable {
   private final PrefixDeletes prefixDeletes;
   private final Collector collector;
   private final NewestCache newest;
-  private final NewestCache recentRecords = new NewestCache(RECENT_RECORDS_BYTES);
+  private final StateRecords stateRecords;
   private final DeadRanges dead = new DeadRanges();
   private final RangeSummaries summaries = new RangeSummaries();
 
@@ -60,6 +64,7 @@ final class Engine implements AutoCloseable {
   private volatile LogPosition applied;
   private volatile Timestamps timestamps;
   private volatile boolean closed;
+  private volatile @Nullable PendingBatch underWay; // the database may have it, memory not yet
   private boolean unlogged; // nowal: raft writes that only the memtable has
 
   /** The position at the last sync of the write-ahead log; written by the syncing thread. */
@@ -75,6 +80,7 @@ final class Engine implements AutoCloseable {
     this.prefixDeletes = new PrefixDeletes(db, dead, this);
     this.collector = new Collector(db);
     this.newest = new NewestCache(db.memory().newest());
+    this.stateRecords = new StateRecords(db, RECENT_RECORDS_BYTES, RECORD_TAIL_BYTES);
     // Opening has moved what the write-ahead log held into table files.
     this.synced = applied;
     this.flusher =
@@ -190,6 +196,14 @@ final class Engine implements AutoCloseable {
     return timestamps;
   }
 
+  /** A reader that has missed records because a write deleted them finds that write's watermark. */
+  long minRetainedTs() {
+    PendingBatch batch = underWay;
+    return batch != null && batch.records().deletesRanges()
+        ? batch.minRetainedTs()
+        : timestamps.minRetainedTs();
+  }
+
   Database database() {
     return db;
   }
@@ -300,12 +314,20 @@ final class Engine implements AutoCloseable {
 
   /** The value of a state record; null when there is none. */
   byte @Nullable [] record(byte[] key) {
-    return db.get(StoreKeys.state(key));
+    PendingBatch batch = underWay;
+    return batch != null && batch.records().changes(key)
+        ? stateRecords.uncached(key)
+        : stateRecords.get(key);
   }
 
   /** The first {@code limit} state records of a range, from one moment. */
   List<KeyValue> records(KeyRange range, int limit) {
-    return new PendingRecords(db, recentRecords).scan(range, limit);
+    return new PendingRecords(stateRecords).scan(range, limit);
+  }
+
+  /** See {@link io.kvorum.api.StoreReader#recentRecords}. */
+  RecordPage recentRecords(KeyRange range, int limit, long maxBytes) {
+    return stateRecords.recent(range, limit, maxBytes);
   }
 
   /** When garbage is due next, above a timestamp. */
@@ -339,8 +361,7 @@ final class Engine implements AutoCloseable {
 
   PendingBatch begin() {
     newest.allocate();
-    recentRecords.allocate();
-    PendingRecords records = new PendingRecords(db, recentRecords);
+    PendingRecords records = new PendingRecords(stateRecords);
     return new PendingBatch(db, newest, records, dead, summaries, prefixDeletes, timestamps);
   }
 
@@ -397,6 +418,7 @@ final class Engine implements AutoCloseable {
       records.put(StoreKeys.applied(), StoreRecords.encode(position));
     }
     try (WriteBatch batch = records.toWriteBatch()) {
+      underWay = pending;
       if (position == null) {
         db.writeDirect(batch);
       } else {
@@ -408,6 +430,7 @@ final class Engine implements AutoCloseable {
     }
     pending.wasWritten();
     timestamps = next;
+    underWay = null;
     prefixDeletes.wasWritten(standing);
     if (position != null) {
       applied = position;
@@ -527,6 +550,7 @@ final class Engine implements AutoCloseable {
       closed = true;
       // Timers of Ratis and Netty refer to a closed node for up to a minute, and so may its user.
       newest.release();
+      stateRecords.release();
       db.close();
     }
   }

@@ -3,9 +3,9 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.internal.Ranges;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.rocks.db.BatchRecords;
-import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.RecordIterator;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingRecords {
 
-  private final Database db;
-  private final NewestCache cache;
+  private final StateRecords earlier;
 
   /** By the record's own key; empty: deleted. */
   private final NavigableMap<byte[], Optional<byte[]>> written =
@@ -37,9 +36,8 @@ final class PendingRecords {
 
   private long approximateBytes;
 
-  PendingRecords(Database db, NewestCache cache) {
-    this.cache = cache;
-    this.db = db;
+  PendingRecords(StateRecords earlier) {
+    this.earlier = earlier;
   }
 
   long approximateBytes() {
@@ -49,19 +47,19 @@ final class PendingRecords {
   byte @Nullable [] get(byte[] key) {
     Optional<byte[]> pending = written.get(key);
     if (pending == null) {
-      return isDeleted(key) ? null : stored(key);
+      return isDeleted(key) ? null : earlier.get(key);
     }
     return pending.map(byte[]::clone).orElse(null);
   }
 
-  private byte @Nullable [] stored(byte[] key) {
-    HashedKey hashed = new HashedKey(key);
-    byte[] value = cache.get(hashed);
-    if (value == null) {
-      value = db.get(StoreKeys.state(key));
-      cache.put(hashed, value);
-    }
-    return value;
+  /** Whether the batch writes or deletes a record. Any thread, once the batch is complete. */
+  boolean changes(byte[] key) {
+    return written.containsKey(key) || isDeleted(key);
+  }
+
+  /** Whether the batch deletes a range. Any thread, once the batch is complete. */
+  boolean deletesRanges() {
+    return !deleted.isEmpty();
   }
 
   void put(byte[] key, byte[] value) {
@@ -78,10 +76,9 @@ final class PendingRecords {
     if (range.isEmpty()) {
       return;
     }
-    in(range).clear();
-    KeyRange copy = new KeyRange(copy(range.start()), copy(range.end()));
-    approximateBytes += length(copy.start()) + length(copy.end());
-    deleted.add(copy);
+    Ranges.within(written, range).clear();
+    approximateBytes += length(range.start()) + length(range.end());
+    deleted.add(range);
   }
 
   private boolean isDeleted(byte[] key) {
@@ -99,10 +96,9 @@ final class PendingRecords {
     if (range.isEmpty() || limit <= 0) {
       return found;
     }
-    byte[] from = StoreKeys.stateFrom(range.start());
-    try (RecordIterator stored = db.records(from, StoreKeys.stateTo(range.end()))) {
+    try (RecordIterator stored = earlier.open(range)) {
       boolean more = stored.first();
-      for (Map.Entry<byte[], Optional<byte[]>> pending : in(range).entrySet()) {
+      for (Map.Entry<byte[], Optional<byte[]>> pending : Ranges.within(written, range).entrySet()) {
         while (more && found.size() < limit && before(stored, pending.getKey()) < 0) {
           addUnlessDeleted(stored, found);
           more = stored.next();
@@ -123,24 +119,14 @@ final class PendingRecords {
   }
 
   private void addUnlessDeleted(RecordIterator stored, List<KeyValue> found) {
-    KeyValue record = record(stored);
+    KeyValue record = StateRecords.at(stored);
     if (!isDeleted(record.key())) {
       found.add(record);
     }
   }
 
-  private NavigableMap<byte[], Optional<byte[]>> in(KeyRange range) {
-    byte[] start = range.start() == null ? new byte[0] : range.start();
-    byte[] end = range.end();
-    return end == null ? written.tailMap(start, true) : written.subMap(start, true, end, false);
-  }
-
   private static int before(RecordIterator stored, byte[] key) {
     return Arrays.compareUnsigned(StoreKeys.recordKeyOfState(stored.key()), key);
-  }
-
-  private static KeyValue record(RecordIterator stored) {
-    return new KeyValue(StoreKeys.recordKeyOfState(stored.key()), stored.value());
   }
 
   private static KeyValue record(byte[] key, byte[] value) {
@@ -149,10 +135,6 @@ final class PendingRecords {
 
   private static int length(byte @Nullable [] bound) {
     return bound == null ? 0 : bound.length;
-  }
-
-  private static byte @Nullable [] copy(byte @Nullable [] bound) {
-    return bound == null ? null : bound.clone();
   }
 
   void writeTo(BatchRecords batch) {
@@ -171,9 +153,6 @@ final class PendingRecords {
 
   /** To be called once the database holds the records that {@link #writeTo} has added. */
   void wasWritten() {
-    if (!deleted.isEmpty()) {
-      cache.forgetAll();
-    }
-    written.forEach((key, value) -> cache.put(new HashedKey(key), value.orElse(null)));
+    earlier.wasWritten(deleted, written);
   }
 }

@@ -17,6 +17,7 @@ import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.store.ArgumentChecks;
@@ -351,7 +352,7 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   @Override
   public long minRetainedTs() {
-    return live.reading(() -> live.get().timestamps().minRetainedTs());
+    return live.reading(() -> live.get().minRetainedTs());
   }
 
   @Override
@@ -369,6 +370,17 @@ public final class RocksMvccStore implements CheckpointableStore {
   public List<KeyValue> scanRecords(KeyRange range, int limit) {
     ArgumentChecks.range(range);
     return live.reading(() -> live.get().records(range, limit));
+  }
+
+  /**
+   * Public for the replica; not part of the API.
+   *
+   * @hidden
+   */
+  @Override
+  public RecordPage recentRecords(KeyRange range, int limit, long maxBytes) {
+    ArgumentChecks.range(range);
+    return live.reading(() -> live.get().recentRecords(range, limit, maxBytes));
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.kvorum.api.MvccSnapshot;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.RecordPage;
 import io.kvorum.store.Streams;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
@@ -198,7 +199,13 @@ final class StoreSubject implements Subject {
 
   @Override
   public List<String> records(KeyRange range, int limit) {
-    return texts(store.scanRecords(range, limit));
+    List<KeyValue> found = store.scanRecords(range, limit);
+    // All to one end, so that a tail in memory lives through the actions.
+    KeyRange tail = KeyRange.from(range.start());
+    List<KeyValue> all = store.scanRecords(tail, Integer.MAX_VALUE);
+    assertThat(store.recentRecords(tail, limit, Long.MAX_VALUE))
+        .isEqualTo(new RecordPage(all.stream().limit(limit).toList(), all.size() <= limit));
+    return texts(found);
   }
 
   @Override

@@ -55,7 +55,7 @@ record Limits(
           "client.Batch.MAX_MUTATIONS",
           "RangeMigration.EVENTS",
           "ProposalBatcher.MAX_COMMANDS",
-          "KeySet.PAGE_RECORDS",
+          "RecordedCommit.PAGE_RECORDS",
           "LogReplay.BATCH_ENTRIES",
           "CommitRecords.FULL_BYTES",
           "IndexBuilder.STEP_ROWS",

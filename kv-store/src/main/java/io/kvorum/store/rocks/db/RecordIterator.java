@@ -104,6 +104,11 @@ public final class RecordIterator implements AutoCloseable {
     return working().value();
   }
 
+  /** The length of the value, which is not copied. */
+  public int valueLength() {
+    return working().value(new byte[0]);
+  }
+
   /** Whether it stands on a record; false also after its last move found none. */
   public boolean isValid() {
     return working().isValid();

@@ -14,7 +14,7 @@ import io.kvorum.store.MemoryBudget;
  * blocks    := budget - memtables - newest           data, index and filter blocks
  * </pre>
  *
- * <p>The newest versions are on the heap, beside 64 KiB of state records; all else is outside of
+ * <p>The newest versions are on the heap, beside 320 KiB of state records; all else is outside of
  * it. The block cache has blocks and memtables as its capacity, and the memtables are charged to
  * it: the memory that they do not use serves reads, and the memory that they use evicts blocks. A
  * third memtable is never begun; writes wait for the flush instead. A memtable takes one batch past

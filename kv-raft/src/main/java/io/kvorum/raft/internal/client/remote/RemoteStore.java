@@ -9,6 +9,7 @@ import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.raft.internal.client.group.ReadAhead;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
@@ -168,6 +169,36 @@ final class RemoteStore implements StoreReader, ReadAhead {
   }
 
   @Override
+  public RecordPage recentRecords(KeyRange range, int limit, long maxBytes) {
+    ResultProto result =
+        records(range, limit, (int) Math.min(maxBytes, Integer.MAX_VALUE), ofQuestion.get());
+    RecordPage.Builder page = new RecordPage.Builder(limit, maxBytes);
+    for (EntryProto record : result.getEntriesList()) {
+      if (!page.add(Protos.entry(record))) { // from a member of an earlier release
+        return page.build(false);
+      }
+    }
+    return page.build(!result.getMore());
+  }
+
+  private ResultProto records(KeyRange range, int limit, int maxBytes, Deadline deadline) {
+    ReadProto.Builder read =
+        Protos.applied(members.reached())
+            .setKeys(Protos.range(range))
+            .setLimit(limit)
+            .setMaxBytes(maxBytes);
+    ResultProto result = members.await(CallProto.Builder::setRecords, read, deadline);
+    long unused = members.reached(result.getTimestamp());
+    return result;
+  }
+
+  /** {@inheritDoc} A member answers only once it has reached what any member has reported. */
+  @Override
+  public boolean hasReached(long ts) {
+    return members.reached() >= ts || members.reached(lastCommitTs()) >= ts;
+  }
+
+  @Override
   public long lastCommitTs() {
     return time().getTimestamp();
   }
@@ -203,9 +234,7 @@ final class RemoteStore implements StoreReader, ReadAhead {
     }
 
     private void turn(Deadline deadline) {
-      ReadProto.Builder read =
-          Protos.applied(members.reached()).setKeys(Protos.range(rest)).setLimit(pageSize);
-      ResultProto result = members.await(CallProto.Builder::setRecords, read, deadline);
+      ResultProto result = records(rest, pageSize, 0, deadline);
       result.getEntriesList().forEach(record -> page.add(Protos.entry(record)));
       ended = page.isEmpty() || !result.getMore();
       if (!ended) {

@@ -30,11 +30,6 @@ public record KeySet(List<KeyRange> ranges) {
 
   private static final byte[] FIRST_KEY = {};
 
-  /** More commit records than these count as a change. */
-  private static final int MAX_PAGES = 16;
-
-  private static final int PAGE_RECORDS = 64;
-
   /** The keys that lie in any of these ranges. */
   public static KeySet of(Collection<KeyRange> ranges) {
     List<KeyRange> sorted = new ArrayList<>(ranges);
@@ -84,27 +79,7 @@ public record KeySet(List<KeyRange> ranges) {
    * has written these keys. They show neither expiries nor keys that were moved in.
    */
   public boolean isUnwritten(StoreReader store, long from, long to) {
-    return !mayHaveChanged(store, from, to)
-        && store.minRetainedTs() <= from; // afterwards: no record was trimmed
-  }
-
-  private boolean mayHaveChanged(StoreReader store, long from, long to) {
-    long position = from;
-    for (int pages = 0; pages < MAX_PAGES; pages++) {
-      RecordedCommit.Page page = RecordedCommit.above(store, position, PAGE_RECORDS);
-      for (RecordedCommit commit : page.commits()) {
-        position = commit.commitTs();
-        if (position > to) {
-          return false;
-        } else if (commit.changes().stream().map(KeySet::keysOf).anyMatch(this::overlaps)) {
-          return true;
-        }
-      }
-      if (page.isLast()) {
-        return false;
-      }
-    }
-    return true;
+    return RecordedCommit.provesNoChange(store, from, to, change -> overlaps(keysOf(change)));
   }
 
   private static KeyRange keysOf(RecordedCommit.Change change) {

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /** Walks a snapshot and a transaction's own writes side by side; an own write wins. */
 final class MergedScan {
 
+  /** About how much a page may fetch beyond the entries that the scan still wants. */
+  private static final int SPARE_BYTES = 1 << 20;
+
   private final SnapshotCache snapshot;
   private final long readTs;
   private final boolean reverse;
@@ -36,9 +39,9 @@ final class MergedScan {
     List<KeyValue> found = new ArrayList<>();
     Iterator<Mutation> writes = (reverse ? own.descendingMap() : own).values().iterator();
     Mutation write = next(writes);
-    Stored entries = new Stored(range, limit);
+    Stored entries = new Stored(range);
     while (found.size() < limit) {
-      KeyValue stored = entries.peek();
+      KeyValue stored = entries.peek(limit - found.size());
       if (stored == null && write == null) {
         progress.complete();
         break;
@@ -55,7 +58,7 @@ final class MergedScan {
           found.add(new KeyValue(write.key().clone(), value.clone()));
         }
         if (order == 0) {
-          KeyValue unused = entries.take();
+          entries.hide();
         }
         write = next(writes);
       }
@@ -81,27 +84,35 @@ final class MergedScan {
   }
 
   /**
-   * The stored entries, in pages. The first page has as many as the scan wants. Own deletes may
-   * hide them, so each further page is twice as long.
+   * The stored entries, in pages. A page has as many as the scan still wants. Own writes may hide
+   * them, so it has one more for each that was hidden so far, as far as these are small.
    */
   private final class Stored {
     private final Deque<KeyValue> page = new ArrayDeque<>();
     private @Nullable KeyRange rest;
-    private int pageSize;
+    private long hidden;
+    private long longestHidden = 1;
 
-    Stored(KeyRange range, int limit) {
+    Stored(KeyRange range) {
       this.rest = range;
-      this.pageSize = limit;
     }
 
-    @Nullable KeyValue peek() {
+    @Nullable KeyValue peek(int wanted) {
       KeyRange range = rest;
       if (page.isEmpty() && range != null) {
-        page.addAll(snapshot.scan(range, reverse, pageSize));
-        rest = page.size() < pageSize ? null : Ranges.after(range, page.getLast().key(), reverse);
-        pageSize = (int) Math.min(2L * pageSize, Integer.MAX_VALUE);
+        long spare = Math.min(hidden, SPARE_BYTES / longestHidden);
+        int size = (int) Math.min(wanted + spare, Integer.MAX_VALUE);
+        page.addAll(snapshot.scan(range, reverse, size));
+        rest = page.size() < size ? null : Ranges.after(range, page.getLast().key(), reverse);
       }
       return page.peek();
+    }
+
+    void hide() {
+      KeyValue entry = page.remove();
+      hidden++;
+      longestHidden =
+          Math.max(longestHidden, entry.key().length + (entry.isLarge() ? 0 : entry.valueLength()));
     }
 
     KeyValue take() {

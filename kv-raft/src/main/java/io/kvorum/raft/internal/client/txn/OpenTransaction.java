@@ -12,6 +12,7 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.KeyText;
+import io.kvorum.api.internal.Ranges;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.TransactionRequest;
@@ -515,11 +516,11 @@ public final class OpenTransaction extends TransactionAttempt {
       return List.of();
     }
     unfinishedScans++;
-    List.copyOf(within(deferred, range).keySet()).forEach(this::resolve);
+    List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
     ScanProgress progress = new ScanProgress(range, reverse);
     List<KeyValue> found =
         new MergedScan(snapshot, readTs, reverse)
-            .scan(range, limit, within(writes, range), progress);
+            .scan(range, limit, Ranges.within(writes, range), progress);
     found.replaceAll(
         entry -> {
           Copy copy = copies.get(entry.key());
@@ -568,13 +569,6 @@ public final class OpenTransaction extends TransactionAttempt {
   private static long size(Mutation mutation) {
     return mutation.key().length
         + (mutation instanceof Mutation.Put put ? (long) put.value().length : 0);
-  }
-
-  private static <T> NavigableMap<byte[], T> within(NavigableMap<byte[], T> all, KeyRange range) {
-    byte[] start = range.start();
-    byte[] end = range.end();
-    NavigableMap<byte[], T> tail = start == null ? all : all.tailMap(start, true);
-    return end == null ? tail : tail.headMap(end, false);
   }
 
   private void remember(ReadRanges.Range range) {

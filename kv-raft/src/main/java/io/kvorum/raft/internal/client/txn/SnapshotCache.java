@@ -78,27 +78,25 @@ final class SnapshotCache {
   /** The entries of the keys that have a value, in any order. */
   List<KeyValue> getAll(Collection<byte[]> keys) {
     List<KeyValue> found = new ArrayList<>(keys.size());
-    fetch(keys, stored -> found.add(KeyOrder.copy(stored.entry())));
+    List<byte[]> missing = missing(keys, stored -> found.add(KeyOrder.copy(stored.entry())));
+    Result result = new Result(Integer.MAX_VALUE);
+    fetch(missing, stored -> found.add(result.take(stored)));
     return found;
   }
 
   void prefetch(List<byte[]> keys, List<byte[]> optional) {
     if (!areKnown(keys)) {
-      fetch(Stream.concat(keys.stream(), optional.stream()).toList(), stored -> {});
+      List<byte[]> wanted = Stream.concat(keys.stream(), optional.stream()).toList();
+      fetch(missing(wanted, stored -> {}), this::keep);
     }
   }
 
   List<KeyValue> scan(KeyRange range, boolean reverse, int limit) {
     List<KeyValue> found = new ArrayList<>();
-    for (StoredEntry stored : store.entriesAt(range, reverse, limit, readTs)) {
-      if (found.size() < MAX_SCANNED) {
-        keep(stored.entry().key(), List.of(stored));
-        found.add(KeyOrder.copy(stored.entry()));
-      } else {
-        noteExpiry(stored);
-        found.add(stored.entry());
-      }
-    }
+    Result result = new Result(MAX_SCANNED);
+    store
+        .entriesAt(range, reverse, limit, readTs)
+        .forEach(stored -> found.add(result.take(stored)));
     return found;
   }
 
@@ -115,7 +113,8 @@ final class SnapshotCache {
     return found != null ? found : keep(key, store.entriesAt(List.of(key), readTs));
   }
 
-  private void fetch(Collection<byte[]> keys, Consumer<StoredEntry> found) {
+  /* Returns the keys that are not cached, and shows the entries of the others. */
+  private List<byte[]> missing(Collection<byte[]> keys, Consumer<StoredEntry> found) {
     store.checkDeadline();
     fetchExpectedWith(keys);
     List<byte[]> missing = new ArrayList<>();
@@ -127,8 +126,12 @@ final class SnapshotCache {
         cached.ifPresent(found);
       }
     }
-    if (!missing.isEmpty()) {
-      keepAll(missing, store.entriesAt(missing, readTs), found);
+    return missing;
+  }
+
+  private void fetch(List<byte[]> keys, Consumer<StoredEntry> found) {
+    if (!keys.isEmpty()) {
+      split(keys, store.entriesAt(keys, readTs), found);
     }
   }
 
@@ -143,7 +146,7 @@ final class SnapshotCache {
               .toList();
       expected = List.of();
       ReadAhead.Page page = remote.firstPage(missing, readTs);
-      keepAll(page.keys(), page.entries(), stored -> {});
+      split(page.keys(), page.entries(), this::keep);
     }
   }
 
@@ -151,12 +154,20 @@ final class SnapshotCache {
     return keys.stream().map(ByteBuffer::wrap).allMatch(known::containsKey);
   }
 
-  private void keepAll(List<byte[]> keys, List<StoredEntry> fetched, Consumer<StoredEntry> found) {
+  /* Keeps the absence of keys, and shows the entries of the others. */
+  private void split(List<byte[]> keys, List<StoredEntry> fetched, Consumer<StoredEntry> found) {
     int next = 0;
     for (byte[] key : keys) {
-      boolean exists = next < fetched.size() && Arrays.equals(fetched.get(next).entry().key(), key);
-      keep(key, exists ? List.of(fetched.get(next++)) : List.of()).ifPresent(found);
+      if (next < fetched.size() && Arrays.equals(fetched.get(next).entry().key(), key)) {
+        found.accept(fetched.get(next++));
+      } else {
+        keep(key, List.of());
+      }
     }
+  }
+
+  private void keep(StoredEntry stored) {
+    keep(stored.entry().key(), List.of(stored));
   }
 
   private Optional<StoredEntry> keep(byte[] key, List<StoredEntry> oneOrNone) {
@@ -186,5 +197,29 @@ final class SnapshotCache {
   private static long size(ByteBuffer key, Optional<StoredEntry> found) {
     boolean hasBytes = found.isPresent() && !found.get().entry().isLarge();
     return (hasBytes ? found.get().entry().valueLength() : 0) + key.capacity() + ENTRY_OVERHEAD;
+  }
+
+  /** The entries of one call. The cache takes as many as it can hold; only those are copied. */
+  private final class Result {
+    private int entries;
+    private long room = MAX_BYTES;
+
+    Result(int maxKept) {
+      this.entries = maxKept;
+    }
+
+    /** The entry for the caller. */
+    KeyValue take(StoredEntry stored) {
+      long size = size(ByteBuffer.wrap(stored.entry().key()), Optional.of(stored));
+      if (entries == 0 || size > room) {
+        noteExpiry(stored);
+        fetchedBytes += size;
+        return stored.entry();
+      }
+      entries--;
+      room -= size;
+      keep(stored);
+      return KeyOrder.copy(stored.entry());
+    }
   }
 }

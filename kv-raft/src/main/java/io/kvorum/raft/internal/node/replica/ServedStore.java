@@ -8,6 +8,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.util.List;
@@ -97,6 +98,11 @@ final class ServedStore implements StoreReader {
   @Override
   public List<KeyValue> scanRecords(KeyRange range, int limit) {
     return read(() -> store.scanRecords(range, limit));
+  }
+
+  @Override
+  public RecordPage recentRecords(KeyRange range, int limit, long maxBytes) {
+    return read(() -> store.recentRecords(range, limit, maxBytes));
   }
 
   @Override

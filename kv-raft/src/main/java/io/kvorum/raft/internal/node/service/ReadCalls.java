@@ -12,6 +12,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
@@ -27,6 +28,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -262,24 +264,37 @@ public final class ReadCalls implements AutoCloseable {
         .setLargeLength(length);
   }
 
+  /* The timestamp comes last: a member that has reached it has the watermark of this page. */
   private ResultProto.Builder records(ReadProto read, long ts) {
-    ResultProto.Builder page = ResultProto.newBuilder();
-    try (RecordCursor records = store.openRecords(Protos.range(read.getKeys()))) {
-      for (long bytes = 0; records.next(); ) {
-        if (page.getEntriesCount() >= Math.min(read.getLimit(), PAGE_ENTRIES)
-            || bytes >= PAGE_BYTES) {
-          return page.setMore(true);
-        }
-        EntryProto record =
-            EntryProto.newBuilder()
-                .setKey(Protos.bytes(records.key()))
-                .setValue(Protos.bytes(records.value()))
-                .build();
-        bytes += record.getSerializedSize();
-        page.addEntries(record);
-      }
+    KeyRange range = Protos.range(read.getKeys());
+    int limit = Math.min(read.getLimit(), PAGE_ENTRIES);
+    RecordPage found =
+        read.getMaxBytes() > 0
+            ? store.recentRecords(range, limit, Math.min(read.getMaxBytes(), PAGE_BYTES))
+            : firstRecords(range, limit);
+    ResultProto.Builder page = at(store.lastCommitTs()).setMore(!found.isLast());
+    for (KeyValue record : found.records()) {
+      page.addEntries(
+          EntryProto.newBuilder()
+              .setKey(Protos.bytes(record.key()))
+              .setValue(Protos.bytes(record.value())));
     }
     return page;
+  }
+
+  private RecordPage firstRecords(KeyRange range, int limit) {
+    List<KeyValue> found = new ArrayList<>();
+    try (RecordCursor records = store.openRecords(range)) {
+      for (long bytes = 0; records.next(); ) {
+        if (found.size() >= limit || bytes >= PAGE_BYTES) {
+          return new RecordPage(found, false);
+        }
+        KeyValue record = new KeyValue(records.key(), records.value());
+        bytes += record.key().length + record.valueLength();
+        found.add(record);
+      }
+    }
+    return new RecordPage(found, true);
   }
 
   /* A client can go on without a handle, unless it has asked for nothing else. */
