@@ -15,6 +15,7 @@ import io.kvorum.api.internal.StackReserve;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JarVersions;
 import io.kvorum.records.internal.JobEntry;
+import io.kvorum.records.internal.QueueHook;
 import io.kvorum.records.internal.queue.JobReader;
 import io.kvorum.records.internal.queue.PayloadReader;
 import io.kvorum.records.internal.queue.QueueGauges;
@@ -76,6 +77,7 @@ public final class WorkQueue<J extends Record> {
   private final Class<J> type;
   private final Opening<Opened<J>> opening;
   private final Function<? super J, @Nullable String> orderingKey;
+  private final QueueHook<WorkQueue<?>> hook;
   private final Supplier<Map<String, String>> headers;
   private final @Nullable Transaction transaction;
 
@@ -89,7 +91,8 @@ public final class WorkQueue<J extends Record> {
     this.opening = opening;
     this.orderingKey = orderingKey;
     gauges = new QueueGauges(store);
-    headers = Map::of;
+    hook = new QueueHook<>(this);
+    headers = hook::headers;
     transaction = null;
   }
 
@@ -102,6 +105,7 @@ public final class WorkQueue<J extends Record> {
     type = queue.type;
     opening = queue.opening;
     orderingKey = queue.orderingKey;
+    hook = queue.hook;
     this.headers = headers;
     this.transaction = transaction;
   }
@@ -115,6 +119,16 @@ public final class WorkQueue<J extends Record> {
   public static <J extends Record> Builder<J> builder(String name, Class<J> type) {
     JarVersions.check();
     return new Builder<>(name, type);
+  }
+
+  /**
+   * For the Spring Boot starter. It is static so that a mock or spy records no call; null for a
+   * mock.
+   *
+   * @hidden
+   */
+  public static @Nullable QueueHook<WorkQueue<?>> hookOf(WorkQueue<?> queue) {
+    return queue.hook;
   }
 
   /** Returns the name that the builder was given. */

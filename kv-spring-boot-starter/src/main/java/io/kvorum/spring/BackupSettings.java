@@ -5,6 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ClusterBackup;
+import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.s3.S3Folder;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -39,6 +40,7 @@ final class BackupSettings implements AutoCloseable {
   private final @Nullable Integer keep;
   private final @Nullable Duration olderThan;
   private final @Nullable Folder folder;
+  private final boolean isListed;
 
   private record Folder(Path path, Runnable close) {
 
@@ -58,7 +60,8 @@ final class BackupSettings implements AutoCloseable {
   /**
    * A service lists {@code backup.folder} in {@code ignore-unknown} either so that release 0.3
    * still starts, or because the name is its own. Missing backups do more harm than unwanted ones,
-   * so the property is ignored only if it cannot be meant for Kvorum.
+   * so the property is ignored only if it cannot be meant for Kvorum, or once the service keeps
+   * backups in that folder itself.
    */
   static BackupSettings of(PropertyValues values) {
     if (values.names().isClaimed("backup.folder")) {
@@ -72,11 +75,11 @@ final class BackupSettings implements AutoCloseable {
             e.getMessage());
       }
     }
-    return new BackupSettings(values);
+    return new BackupSettings(values, false);
   }
 
   private static BackupSettings listed(PropertyValues values) {
-    BackupSettings settings = new BackupSettings(values);
+    BackupSettings settings = new BackupSettings(values, true);
     if (settings.folder != null) {
       if (settings.folder.holdsOtherFiles()) {
         throw refused("backup.folder", "holds files that are not Kvorum backups");
@@ -89,7 +92,7 @@ final class BackupSettings implements AutoCloseable {
     return settings;
   }
 
-  private BackupSettings(PropertyValues values) {
+  private BackupSettings(PropertyValues values, boolean isListed) {
     every = Objects.requireNonNullElse(values.duration("backup.every"), Duration.ofDays(1));
     keep = values.of("backup.prune.keep", Integer.class, "whole numbers from 1");
     olderThan = values.duration("backup.prune.older-than");
@@ -101,6 +104,7 @@ final class BackupSettings implements AutoCloseable {
       throw refused("backup.prune.older-than", "must not be negative");
     }
     folder = open(values);
+    this.isListed = isListed;
   }
 
   private static @Nullable Folder open(PropertyValues values) {
@@ -153,7 +157,7 @@ final class BackupSettings implements AutoCloseable {
   /** Lets the node take part in the backups, if a folder is set. */
   void start(KvNode node) {
     if (folder != null) {
-      ClusterBackup unused = // it ends with the node
+      ClusterBackup backups = // it ends with the node
           keep == null && olderThan == null
               ? node.keepClusterBackups(folder.path(), every)
               : node.keepClusterBackups(
@@ -161,6 +165,9 @@ final class BackupSettings implements AutoCloseable {
                   every,
                   Objects.requireNonNullElse(keep, 1),
                   Objects.requireNonNullElse(olderThan, Duration.ZERO));
+      if (isListed && backups instanceof BackupKeeper keeper) {
+        keeper.yieldToOwnBackups();
+      }
     }
   }
 

@@ -6,71 +6,35 @@ import io.kvorum.records.Job;
 import io.kvorum.records.WorkQueue;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
-import org.springframework.aop.scope.ScopedProxyUtils;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** A valid {@link JobHandler} method, with its bean and its queue. */
-record HandlerMethod(Object bean, Method method, WorkQueue<?> queue, int threads) {
+/**
+ * A valid {@link JobHandler} method, with its bean and its queue.
+ *
+ * @param queueBean the name of the queue's bean
+ */
+record HandlerMethod(
+    Object bean, Method method, String queueBean, WorkQueue<?> queue, int threads) {
 
+  private static final Logger LOG = LoggerFactory.getLogger(HandlerMethod.class);
   private static final int MAX_THREADS = 1024;
 
   /**
-   * Finds the handlers of all beans. Creates their beans and queues even if they are lazy.
+   * Empty if the method's queue is a mock.
    *
-   * @throws InvalidArgumentException if a handler is invalid
+   * @throws InvalidArgumentException if the handler is invalid
    */
-  static List<HandlerMethod> findAll(ConfigurableListableBeanFactory beans) {
-    Map<WorkQueue<?>, HandlerMethod> byQueue = new LinkedHashMap<>();
-    for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
-      annotatedMethods(beans, name)
-          .forEach(
-              (method, annotation) -> {
-                HandlerMethod handler = of(beans, name, method, annotation);
-                HandlerMethod other = byQueue.put(handler.queue, handler);
-                if (other != null) {
-                  throw invalid(
-                      method,
-                      "handles the same queue as "
-                          + ClassUtils.getQualifiedMethodName(other.method)
-                          + "; each job would reach only one of them");
-                }
-              });
-    }
-    return List.copyOf(byQueue.values());
-  }
-
-  private static Map<Method, JobHandler> annotatedMethods(
-      ConfigurableListableBeanFactory beans, String name) {
-    try {
-      Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
-      if (type == null
-          || ScopedProxyUtils.isScopedTarget(name)
-          || type.getName().startsWith("org.springframework.")) {
-        return Map.of();
-      }
-      MethodIntrospector.MetadataLookup<JobHandler> lookup =
-          method -> AnnotatedElementUtils.findMergedAnnotation(method, JobHandler.class);
-      return MethodIntrospector.selectMethods(type, lookup);
-    } catch (IllegalStateException | BeansException | LinkageError missingClass) {
-      return Map.of(); // a lazy bean may refer to a library that is absent
-    }
-  }
-
-  private static HandlerMethod of(
+  static Optional<HandlerMethod> of(
       ConfigurableListableBeanFactory beans, String name, Method method, JobHandler annotation) {
     if (!beans.isSingleton(name)) {
       throw invalid(method, "must belong to a singleton bean");
@@ -89,38 +53,62 @@ record HandlerMethod(Object bean, Method method, WorkQueue<?> queue, int threads
     } else if (annotation.threads() < 1 || annotation.threads() > MAX_THREADS) {
       throw invalid(method, "must have between 1 and " + MAX_THREADS + " threads");
     }
-    ResolvableType parameter = ResolvableType.forMethodParameter(method, 0, type);
-    Class<?> payload = (takesJob(method) ? parameter.getGeneric(0) : parameter).toClass();
-    Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
-    ReflectionUtils.makeAccessible(invocable);
+    Method invocable = invocable(bean, method);
+    Class<?> payload = payloadOf(method, type, QueueBeans.declaredType(beans, name));
     String queue = Objects.requireNonNullElse(beans.resolveEmbeddedValue(annotation.queue()), "");
-    return new HandlerMethod(
-        bean, invocable, queueOf(beans, method, queue, payload), annotation.threads());
-  }
-
-  private static WorkQueue<?> queueOf(
-      ConfigurableListableBeanFactory beans, Method method, String name, Class<?> payload) {
-    List<String> all = new ArrayList<>();
-    List<WorkQueue<?>> matches = new ArrayList<>();
-    for (WorkQueue<?> queue : beans.getBeanProvider(WorkQueue.class)) {
-      all.add(queue.name() + " (" + queue.type().getSimpleName() + ")");
-      if ((name.isEmpty() || name.equals(queue.name())) && payload.isAssignableFrom(queue.type())) {
-        matches.add(queue);
-      }
-    }
-    if (matches.size() != 1) {
+    QueueBeans queues = QueueBeans.fitting(beans, queue, payload);
+    if (queues.matches().size() > 1 || (queues.matches().isEmpty() && !queues.isMocked())) {
       throw invalid(
           method,
           "needs one WorkQueue bean of "
               + payload.getSimpleName()
-              + (name.isEmpty() ? "" : " with the queue name \"" + name + "\"")
+              + (queue.isEmpty() ? "" : " with the queue name \"" + queue + "\"")
               + ", but the queues are "
-              + all
-              + (matches.isEmpty()
+              + queues.seen()
+              + (queues.matches().isEmpty()
                   ? "; declare the queue as a bean"
                   : "; choose one with the annotation's queue attribute"));
     }
-    return matches.get(0);
+    return queues.matches().entrySet().stream()
+        .findAny()
+        .map(
+            match ->
+                new HandlerMethod(
+                    bean, invocable, match.getKey(), match.getValue(), annotation.threads()));
+  }
+
+  private static Method invocable(Object bean, Method method) {
+    Method invocable;
+    try {
+      invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
+    } catch (IllegalStateException e) {
+      throw invalid(method, "cannot be called through the bean's proxy: " + e.getMessage());
+    }
+    ReflectionUtils.makeAccessible(invocable);
+    if (Proxies.cannotIntercept(bean, invocable)) {
+      Proxies.copyFieldsOfTarget(bean, invocable);
+      LOG.warn(
+          "@JobHandler {} cannot be overridden by the bean's proxy. It gets no advice, such as a"
+              + " transaction, and an assignment to a field does not reach the bean. Make the"
+              + " method public and not final.",
+          ClassUtils.getQualifiedMethodName(method));
+    }
+    return invocable;
+  }
+
+  /* A subclass binds a type variable, and so does a declaration such as @Bean Box<Mail>. */
+  private static Class<?> payloadOf(Method method, Class<?> type, ResolvableType declared) {
+    Class<?> byClass = payloadOf(method, ResolvableType.forMethodParameter(method, 0, type));
+    Class<?> byDeclaration =
+        payloadOf(
+            method,
+            ResolvableType.forType(
+                method.getGenericParameterTypes()[0], declared.as(method.getDeclaringClass())));
+    return byClass.isAssignableFrom(byDeclaration) ? byDeclaration : byClass;
+  }
+
+  private static Class<?> payloadOf(Method method, ResolvableType parameter) {
+    return (takesJob(method) ? parameter.getGeneric(0) : parameter).toClass();
   }
 
   private static boolean takesJob(Method method) {
@@ -130,6 +118,17 @@ record HandlerMethod(Object bean, Method method, WorkQueue<?> queue, int threads
   private static InvalidArgumentException invalid(Method method, String problem) {
     return new InvalidArgumentException(
         "@JobHandler " + ClassUtils.getQualifiedMethodName(method) + " " + problem);
+  }
+
+  /** Refuses a second handler of the same queue. */
+  void checkBeside(HandlerMethod other) {
+    if (queueBean.equals(other.queueBean)) {
+      throw invalid(
+          method,
+          "handles the same queue as "
+              + ClassUtils.getQualifiedMethodName(other.method)
+              + "; each job would reach only one of them");
+    }
   }
 
   /** Throws the method's own exception, which a dead letter then shows. */

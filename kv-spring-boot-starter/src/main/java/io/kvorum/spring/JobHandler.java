@@ -16,8 +16,12 @@ import java.lang.annotation.Target;
  * queue beans are open. At shutdown all workers stop claiming at once, before any other bean stops.
  * Running jobs then share the time in {@code kvorum.jobs.grace-period}.
  *
- * <p>The method is called through the bean's proxy, so its advice applies. Startup fails if the
- * method fits no queue, if a queue has two handlers, or if the method is asynchronous.
+ * <p>A lazy bean is created at startup if its declared type shows the annotation. Otherwise its
+ * workers start when the bean is first used.
+ *
+ * <p>The method is called through the bean's proxy, so its advice applies unless it is final.
+ * Startup fails if the method fits no queue, if a queue has two handlers, or if the method is
+ * asynchronous.
  *
  * @since 0.6
  */

@@ -3,6 +3,7 @@ package io.kvorum.spring;
 
 import io.kvorum.records.Job;
 import io.kvorum.records.WorkQueue;
+import io.kvorum.records.internal.QueueHook;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.Kind;
@@ -41,9 +42,12 @@ final class JobObservations implements BeanPostProcessor, SmartInitializingSingl
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
-    return bean instanceof WorkQueue<?> queue
-        ? queue.withHeaders(() -> traceHeaders(queue.name()))
-        : bean;
+    QueueHook<WorkQueue<?>> hook =
+        bean instanceof WorkQueue<?> queue ? WorkQueue.hookOf(queue) : null;
+    if (hook != null) {
+      hook.setHeaders(() -> traceHeaders(hook.queue().name()));
+    }
+    return bean;
   }
 
   /* The observation only marks the moment. The transaction has the duration and the outcome. */

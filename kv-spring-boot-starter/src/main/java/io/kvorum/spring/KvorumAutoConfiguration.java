@@ -8,6 +8,7 @@ import io.kvorum.raft.KvorumClient;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.observation.ObservationRegistry;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -38,24 +39,29 @@ public class KvorumAutoConfiguration {
   static final String NODE = "kvNode";
   static final String CLIENT = "kvorumClient";
 
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumBinding")
   @ConditionalOnMissingBean
   static KvorumBinding kvorumBinding() {
     JarVersions.check();
     return new KvorumBinding(name -> true);
   }
 
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumBeanNames")
+  static BeanNames kvorumBeanNames() {
+    return new BeanNames();
+  }
+
+  @Bean(BeanNames.PREFIX + "kvorumLastToClose")
   static LastToClose kvorumLastToClose() {
     return new LastToClose();
   }
 
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumStartupInterrupter")
   static StartupInterrupter kvorumStartupInterrupter() {
     return new StartupInterrupter();
   }
 
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumLogLevels")
   static BootLogLevels kvorumLogLevels() {
     return new BootLogLevels();
   }
@@ -134,12 +140,10 @@ public class KvorumAutoConfiguration {
   @Conditional(TrainingRun.IsOff.class)
   static class Observations {
 
-    @Bean
-    TransactionObservations kvorumTransactionObservations(
-        ObjectProvider<ObservationRegistry> registries,
-        ObjectProvider<KvNode> nodes,
-        ObjectProvider<KvorumClient> clients) {
-      return new TransactionObservations(registries, nodes, clients);
+    @Bean(BeanNames.PREFIX + "kvorumTransactionObservations")
+    static TransactionObservations kvorumTransactionObservations(
+        ConfigurableListableBeanFactory beans) {
+      return new TransactionObservations(beans);
     }
   }
 
@@ -149,7 +153,7 @@ public class KvorumAutoConfiguration {
   @Conditional(TrainingRun.IsOff.class)
   static class Metrics {
 
-    @Bean(destroyMethod = "close")
+    @Bean(name = BeanNames.PREFIX + "kvorumMetrics", destroyMethod = "close")
     @ConditionalOnMissingBean
     KvorumMetrics kvorumMetrics(
         ObjectProvider<KvNode> nodes, ObjectProvider<KvorumClient> clients) {

@@ -54,12 +54,15 @@ final class KvorumBoot3HealthAutoConfiguration {
     public void registerBeanDefinitions(AnnotationMetadata of, BeanDefinitionRegistry registry) {
       register(registry, ProbeMembers.LIVE, INDICATOR);
       register(registry, ProbeMembers.READY, INDICATOR);
-      register(registry, "kvorumProbes", POST_PROCESSOR);
+      register(registry, BeanNames.PREFIX + "kvorumProbes", POST_PROCESSOR);
     }
 
     private static void register(BeanDefinitionRegistry registry, String name, String type) {
+      if (registry.isBeanNameInUse(name)) {
+        return;
+      }
       RootBeanDefinition bean = new RootBeanDefinition(Beans.class);
-      bean.setFactoryMethodName(name);
+      bean.setFactoryMethodName(name.replace(BeanNames.PREFIX, ""));
       bean.setAutowireMode(AbstractBeanDefinition.AUTOWIRE_CONSTRUCTOR);
       bean.setTargetType(type(type));
       registry.registerBeanDefinition(name, bean);

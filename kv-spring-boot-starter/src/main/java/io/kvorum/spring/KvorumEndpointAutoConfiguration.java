@@ -16,7 +16,7 @@ import org.springframework.context.annotation.Conditional;
 @Conditional(OnNodeOrClient.class)
 final class KvorumEndpointAutoConfiguration {
 
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumEndpoint")
   @ConditionalOnAvailableEndpoint
   KvorumEndpoint kvorumEndpoint(
       ObjectProvider<KvNode> nodes,

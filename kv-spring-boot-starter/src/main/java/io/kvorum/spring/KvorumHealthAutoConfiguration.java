@@ -48,6 +48,7 @@ public class KvorumHealthAutoConfiguration {
   /** Whether this process is live, see {@link KvNode#live}. */
   @Bean(ProbeMembers.LIVE)
   @ConditionalOnBean(KvNode.class)
+  @ConditionalOnMissingBean(name = ProbeMembers.LIVE)
   public HealthIndicator kvorumLive(ObjectProvider<KvNode> node) {
     return () -> health(node.getObject().live(), Status.DOWN);
   }
@@ -57,18 +58,19 @@ public class KvorumHealthAutoConfiguration {
    */
   @Bean(ProbeMembers.READY)
   @ConditionalOnBean(KvNode.class)
+  @ConditionalOnMissingBean(name = ProbeMembers.READY)
   public HealthIndicator kvorumReady(ObjectProvider<KvNode> node) {
     return () -> health(withRecords.apply(node.getObject().ready()), Status.OUT_OF_SERVICE);
   }
 
   @Bean(ProbeMembers.LIVE)
-  @ConditionalOnMissingBean(KvNode.class)
+  @ConditionalOnMissingBean(value = KvNode.class, name = ProbeMembers.LIVE)
   HealthIndicator clientLive() {
     return () -> health(ProbeMembers.CLIENT_LIVES, Status.DOWN);
   }
 
   @Bean(ProbeMembers.READY)
-  @ConditionalOnMissingBean(KvNode.class)
+  @ConditionalOnMissingBean(value = KvNode.class, name = ProbeMembers.READY)
   HealthIndicator clientReady(KvorumClient client) {
     return () -> health(withRecords.apply(client.ready()), Status.OUT_OF_SERVICE);
   }
@@ -83,7 +85,7 @@ public class KvorumHealthAutoConfiguration {
    * Adds both indicators to the health groups of the probes, unless the service configures the
    * members of those groups itself.
    */
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumProbes")
   @Order(Ordered.LOWEST_PRECEDENCE) // after the groups of the probes exist
   public static HealthEndpointGroupsPostProcessor kvorumProbes(Environment environment) {
     return groups -> new ProbeGroups(groups, new ProbeMembers(environment));

@@ -77,7 +77,7 @@ final class KvorumLockAutoConfiguration {
           Duration.ofMinutes(1));
     }
 
-    @Bean
+    @Bean(BeanNames.PREFIX + "kvorumWrappedLockProvider")
     @Lazy
     Wrapped kvorumWrappedLockProvider(
         ReplicatedKv kv, KvorumBinding binding, KvorumProperties bound) {
@@ -89,7 +89,7 @@ final class KvorumLockAutoConfiguration {
      * bean. The provider then cannot be a bean itself: ShedLock refuses two providers, even if one
      * is primary.
      */
-    @Bean
+    @Bean(BeanNames.PREFIX + "kvorumLockProviderToWrap")
     static BeanFactoryPostProcessor kvorumLockProviderToWrap() {
       return beans -> {
         String[] wrappers = beans.getBeanNamesForType(LockProvider.class, true, false);

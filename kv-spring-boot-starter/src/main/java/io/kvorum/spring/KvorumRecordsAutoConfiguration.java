@@ -27,23 +27,30 @@ import org.springframework.context.annotation.Configuration;
 @ConditionalOnBean(KvorumBinding.class)
 final class KvorumRecordsAutoConfiguration {
 
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumRecordBeans")
   static RecordBeans kvorumRecordBeans(ConfigurableListableBeanFactory beans) {
     return new RecordBeans(beans);
   }
 
+  @Bean(BeanNames.PREFIX + "kvorumHandlerBeans")
+  static HandlerBeans kvorumHandlerBeans(ConfigurableListableBeanFactory beans) {
+    return new HandlerBeans(beans);
+  }
+
   /** Takes the properties so that they are bound before the binding's values are read. */
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumWorkers")
   WorkerLifecycle kvorumWorkers(
       ConfigurableApplicationContext context,
       RecordBeans beans,
+      HandlerBeans handlers,
       ObjectProvider<JobObservations> observations,
       KvorumBinding binding,
       KvorumProperties bound) {
-    return new WorkerLifecycle(context, beans, observations.getIfAvailable(), binding.values());
+    return new WorkerLifecycle(
+        context, beans, handlers, observations.getIfAvailable(), binding.values());
   }
 
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumRecordsStatus")
   RecordsStatus kvorumRecordsStatus(RecordBeans beans, WorkerLifecycle workers) {
     return new RecordsStatus(
         beans::unopened,
@@ -55,7 +62,7 @@ final class KvorumRecordsAutoConfiguration {
   @ConditionalOnClass(ObservationRegistry.class)
   static class Observations {
 
-    @Bean
+    @Bean(BeanNames.PREFIX + "kvorumJobObservations")
     static JobObservations kvorumJobObservations(ObjectProvider<ObservationRegistry> registries) {
       return new JobObservations(registries);
     }
@@ -67,7 +74,7 @@ final class KvorumRecordsAutoConfiguration {
   static class Metrics {
 
     /** Leaves out a queue for which the service has its own {@link QueueMetrics}. */
-    @Bean
+    @Bean(BeanNames.PREFIX + "kvorumQueueMetrics")
     MeterBinder kvorumQueueMetrics(RecordBeans beans) {
       return registry ->
           beans.onEachQueue(
@@ -79,7 +86,7 @@ final class KvorumRecordsAutoConfiguration {
               });
     }
 
-    @Bean
+    @Bean(BeanNames.PREFIX + "kvorumRecordsMetrics")
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(ReplicatedKv.class)
     RecordsMetrics kvorumRecordsMetrics(ReplicatedKv kv) {

@@ -64,7 +64,7 @@ final class KvorumSessionAutoConfiguration {
   /** The feature level of release 0.3, which cannot read sessions of format 2. */
   private static final int LEVEL_OF_FORMAT_1 = 3;
 
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumSessionEvents")
   SessionEventRelay kvorumSessionEvents(ApplicationEventPublisher context) {
     return new SessionEventRelay(context);
   }

@@ -21,13 +21,13 @@ final class KvorumWebAutoConfiguration {
   /** The default of Spring Session's filter. */
   private static final int SESSION_FILTER = Integer.MIN_VALUE + 50;
 
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumOutageFilter")
   FilterRegistrationBean<Filter> kvorumOutageFilter(Environment environment) {
     int session = sessionFilter(environment);
     return filter(new OutageFilter(), session == Integer.MIN_VALUE ? session : session - 1);
   }
 
-  @Bean
+  @Bean(BeanNames.PREFIX + "kvorumOutageNotice")
   FilterRegistrationBean<Filter> kvorumOutageNotice(Environment environment) {
     int session = sessionFilter(environment);
     return filter(OutageFilter::note, session == Integer.MAX_VALUE ? session : session + 1);

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -26,7 +27,7 @@ final class RecordBeans implements BeanPostProcessor {
   private static final Logger LOG = LoggerFactory.getLogger(RecordBeans.class);
 
   private final ConfigurableListableBeanFactory beans;
-  private final List<Table<?, ?>> tables = new CopyOnWriteArrayList<>();
+  private final Map<String, Table<?, ?>> tables = new ConcurrentSkipListMap<>();
   private final List<WorkQueue<?>> queues = new CopyOnWriteArrayList<>();
   private final Map<String, Workers> workers = new ConcurrentSkipListMap<>();
 
@@ -37,12 +38,18 @@ final class RecordBeans implements BeanPostProcessor {
     this.beans = beans;
   }
 
+  /* Before a test's spy takes the table's place, and would record the starter's calls. */
+  @Override
+  public Object postProcessBeforeInitialization(Object bean, String name) {
+    return bean instanceof Table ? postProcessAfterInitialization(bean, name) : bean;
+  }
+
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
     if (bean instanceof Table<?, ?> table && isSingleton(name)) {
-      tables.add(table);
+      tables.putIfAbsent(name, table);
     } else if (bean instanceof WorkQueue<?> queue && isSingleton(name)) {
-      add(queue);
+      Optional.ofNullable(QueueBeans.real(queue)).ifPresent(this::add);
     } else if (bean instanceof Workers plain && isSingleton(name)) {
       workers.put(name, plain);
       LOG.warn(
@@ -74,10 +81,23 @@ final class RecordBeans implements BeanPostProcessor {
     return workers;
   }
 
+  /**
+   * Those that Spring would close. The others have an owner, who decides how long a job may take.
+   */
+  List<Workers> workersWithoutOwner() {
+    return workers.entrySet().stream()
+        .filter(
+            bean ->
+                !"".equals(beans.getMergedBeanDefinition(bean.getKey()).getDestroyMethodName())
+                    && !beans.isFactoryBean(bean.getKey()))
+        .map(Map.Entry::getValue)
+        .toList();
+  }
+
   /** The reason of each table and queue that is not open. Never blocks. */
   List<String> unopened() {
     List<Consumer<Duration>> waits = new ArrayList<>();
-    tables.forEach(table -> waits.add(table::awaitOpen));
+    tables.values().forEach(table -> waits.add(table::awaitOpen));
     queues.forEach(queue -> waits.add(queue::awaitOpen));
     List<String> reasons = new ArrayList<>();
     for (Consumer<Duration> wait : waits) {

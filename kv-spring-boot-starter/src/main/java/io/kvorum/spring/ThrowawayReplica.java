@@ -49,7 +49,7 @@ final class ThrowawayReplica implements ImportSelector {
             KvorumSessionAutoConfiguration.SAVE_MODE,
             KvorumSessionAutoConfiguration.FLUSH_MODE);
 
-    @Bean
+    @Bean(BeanNames.PREFIX + "kvorumBinding")
     static KvorumBinding kvorumBinding() {
       return new KvorumBinding(READ::contains);
     }

@@ -6,44 +6,84 @@ import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.internal.group.health.TransactionObserver;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
-/** Observes each transaction of a node or client, from its call to its outcome. */
+/**
+ * Observes each transaction of a node or client bean, from its call to its outcome. A lazy bean is
+ * observed once the service has asked for it. Thread-safe.
+ */
 final class TransactionObservations
-    implements TransactionObserver, SmartInitializingSingleton, AutoCloseable {
+    implements TransactionObserver, BeanPostProcessor, SmartInitializingSingleton, AutoCloseable {
 
-  private final ObjectProvider<ObservationRegistry> registries;
-  private final ObjectProvider<KvNode> nodes;
-  private final ObjectProvider<KvorumClient> clients;
-  private final List<Runnable> removals = new CopyOnWriteArrayList<>();
+  private final ConfigurableListableBeanFactory beans;
   private volatile ObservationRegistry registry = ObservationRegistry.NOOP;
 
-  TransactionObservations(
-      ObjectProvider<ObservationRegistry> registries,
-      ObjectProvider<KvNode> nodes,
-      ObjectProvider<KvorumClient> clients) {
-    this.registries = registries;
-    this.nodes = nodes;
-    this.clients = clients;
+  // Guarded by this.
+  private final Set<Object> stores = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final List<Runnable> removals = new ArrayList<>();
+  private boolean hasRegistry;
+
+  TransactionObservations(ConfigurableListableBeanFactory beans) {
+    this.beans = beans;
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    if ((bean instanceof KvNode || bean instanceof KvorumClient)
+        && beans.containsBeanDefinition(name)
+        && beans.getMergedBeanDefinition(name).isSingleton()) {
+      add(bean);
+    }
+    return bean;
   }
 
   @Override
   public void afterSingletonsInstantiated() {
-    ObservationRegistry found = registries.getIfUnique();
-    if (found == null) {
-      return;
+    addExisting(beans);
+    beans.getBeanProvider(ObservationRegistry.class).ifUnique(this::begin);
+  }
+
+  /* No post-processor sees an object that was registered as it is, or a bean of a parent. */
+  private void addExisting(@Nullable BeanFactory factory) {
+    if (factory instanceof ConfigurableListableBeanFactory existing) {
+      Stream.of(KvNode.class, KvorumClient.class)
+          .flatMap(type -> Stream.of(existing.getBeanNamesForType(type, false, false)))
+          .map(existing::getSingleton)
+          .filter(Objects::nonNull)
+          .forEach(this::add);
+      addExisting(existing.getParentBeanFactory());
     }
+  }
+
+  private synchronized void add(Object store) {
+    if (stores.add(store) && hasRegistry) {
+      observe(store);
+    }
+  }
+
+  private synchronized void begin(ObservationRegistry found) {
     registry = found;
-    for (KvNode node : nodes) {
+    hasRegistry = true;
+    stores.forEach(this::observe);
+  }
+
+  private void observe(Object store) {
+    if (store instanceof KvNode node) {
       node.addTimeObserver(this);
       removals.add(() -> node.removeTimeObserver(this));
-    }
-    for (KvorumClient client : clients) {
+    } else if (store instanceof KvorumClient client) {
       client.addTimeObserver(this);
       removals.add(() -> client.removeTimeObserver(this));
     }
@@ -68,7 +108,7 @@ final class TransactionObservations
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     removals.forEach(Runnable::run);
   }
 }

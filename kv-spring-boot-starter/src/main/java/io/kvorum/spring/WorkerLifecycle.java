@@ -11,8 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ApplicationEvent;
@@ -37,27 +42,32 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   static final String ENABLED = "jobs.enabled";
   static final String GRACE_PERIOD = "jobs.grace-period";
 
+  private static final Logger LOG = LoggerFactory.getLogger(WorkerLifecycle.class);
   private static final long POLL_MILLIS = 50;
 
   private final ConfigurableApplicationContext context;
   private final RecordBeans beans;
+  private final HandlerBeans handlerBeans;
   private final @Nullable JobObservations observations;
   private final boolean isEnabled;
   private final Duration grace;
 
   // Guarded by this.
   private final IdentityHashMap<HandlerMethod, Workers> started = new IdentityHashMap<>();
-  private List<HandlerMethod> handlers = List.of();
+  private final List<HandlerMethod> handlers = new ArrayList<>();
+  private final List<String> refusals = new ArrayList<>();
   private boolean isReady;
   private boolean isRunning;
 
   WorkerLifecycle(
       ConfigurableApplicationContext context,
       RecordBeans beans,
+      HandlerBeans handlerBeans,
       @Nullable JobObservations observations,
       PropertyValues values) {
     this.context = context;
     this.beans = beans;
+    this.handlerBeans = handlerBeans;
     this.observations = observations;
     isEnabled =
         Objects.requireNonNullElse(values.of(ENABLED, Boolean.class, "true and false"), true);
@@ -70,9 +80,36 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
 
   @Override
   public void afterSingletonsInstantiated() {
-    List<HandlerMethod> found = HandlerMethod.findAll(context.getBeanFactory());
-    synchronized (this) {
-      handlers = found;
+    handlerBeans.forEach(
+        name -> add(handlerBeans.handlersOf(name)),
+        name -> inBackground(() -> addWhenCreated(name)));
+  }
+
+  private synchronized void add(List<HandlerMethod> found) {
+    List<HandlerMethod> all = new ArrayList<>(handlers);
+    for (HandlerMethod handler : found) {
+      all.forEach(handler::checkBeside);
+      all.add(handler);
+    }
+    handlers.addAll(found);
+  }
+
+  /* Only the finished bean has all its proxies. No start is left that a refusal could fail. */
+  private void addWhenCreated(String name) {
+    ConfigurableListableBeanFactory factory = context.getBeanFactory();
+    String definition = BeanFactoryUtils.transformedBeanName(name);
+    pollUntil(() -> !factory.isCurrentlyInCreation(definition) || !context.isActive());
+    try {
+      if (context.isActive()) {
+        add(handlerBeans.handlersOf(name));
+        startInBackground();
+      }
+    } catch (RuntimeException e) {
+      String refusal = "The handlers of the bean \"" + name + "\" do not run: " + e.getMessage();
+      LOG.error("{}", refusal, e);
+      synchronized (this) {
+        refusals.add(refusal);
+      }
     }
   }
 
@@ -104,7 +141,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   @Order(Ordered.HIGHEST_PRECEDENCE)
   void onClosed(ContextClosedEvent event) {
     if (isOwn(event)) {
-      stopTogetherWith(beans.workers().values());
+      stopTogetherWith(beans.workersWithoutOwner());
     }
   }
 
@@ -132,7 +169,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   synchronized List<String> problems() {
     Map<String, Workers> all = new TreeMap<>(beans.workers());
     started.forEach((handler, workers) -> all.put(handler.queue().name(), workers));
-    List<String> problems = new ArrayList<>();
+    List<String> problems = new ArrayList<>(refusals);
     all.forEach(
         (name, workers) ->
             workers
@@ -155,15 +192,19 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
 
   private synchronized void startInBackground() {
     if (isReady && isEnabled && !handlers.isEmpty() && !tryToStart()) {
-      Thread thread = new Thread(this::startWhenOpen, "kvorum-start-workers");
-      thread.setDaemon(false); // like the workers, it keeps a service without a web server alive
-      thread.start();
+      inBackground(() -> pollUntil(this::tryToStart));
     }
   }
 
-  private void startWhenOpen() {
+  private static void inBackground(Runnable start) {
+    Thread thread = new Thread(start, "kvorum-start-workers");
+    thread.setDaemon(false); // like the workers, it keeps a service without a web server alive
+    thread.start();
+  }
+
+  private static void pollUntil(BooleanSupplier isDone) {
     try {
-      while (!tryToStart()) {
+      while (!isDone.getAsBoolean()) {
         Thread.sleep(POLL_MILLIS);
       }
     } catch (InterruptedException e) {

@@ -25,6 +25,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
@@ -45,10 +46,12 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.samples.Reminders;
 import org.springframework.scheduling.annotation.Async;
 
 /** When the handlers of a service run, and which handlers are refused. */
@@ -280,6 +283,201 @@ class JobHandlerTest {
         .startsWith("java.io.IOException: from the advice");
   }
 
+  @Test
+  void aHandlerMayBeInAnyPackage() {
+    mails.enqueue(new Mail(0));
+    try (var unused = start(Reminders.class, "--queue=" + mails.name())) {
+      awaitCompleted(mails);
+    }
+  }
+
+  private static void awaitCompleted(WorkQueue<?> queue) {
+    awaitEmpty(queue);
+    assertThat(queue.statistics().deadLetters()).isZero();
+  }
+
+  interface Mailer {
+    void send(Mail mail);
+  }
+
+  static class Smtp implements Mailer {
+    @Override
+    @JobHandler
+    public void send(Mail mail) {}
+  }
+
+  /** Notes the names of the methods that are called through it. */
+  private static Object proxy(Object target, boolean isSubclass, List<String> calls) {
+    ProxyFactory proxy = new ProxyFactory(target);
+    proxy.setProxyTargetClass(isSubclass);
+    proxy.addAdvice(
+        (MethodInterceptor)
+            call -> {
+              calls.add(call.getMethod().getName());
+              return call.proceed();
+            });
+    return proxy.getProxy();
+  }
+
+  private static BeanPostProcessor replacing(String name, UnaryOperator<Object> replacement) {
+    return new BeanPostProcessor() {
+      @Override
+      public Object postProcessAfterInitialization(Object bean, String beanName) {
+        return beanName.equals(name) ? replacement.apply(bean) : bean;
+      }
+    };
+  }
+
+  static class Hidden {
+    static final List<String> CALLS = new CopyOnWriteArrayList<>();
+
+    @Bean
+    Mailer mailer() {
+      return new Smtp();
+    }
+
+    @Bean
+    static BeanPostProcessor twoProxies() {
+      return replacing("mailer", bean -> proxy(proxy(bean, false, CALLS), false, CALLS));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aHandlerBehindAnInterfaceRunsOnceItsBeanExists(boolean lazy) {
+    Hidden.CALLS.clear();
+    mails.enqueue(new Mail(0));
+    try (var service = start(Hidden.class, "--spring.main.lazy-initialization=" + lazy)) {
+      assertThat(service.getBeanFactory().containsSingleton("mailer")).isEqualTo(!lazy);
+      Mailer unused = service.getBean(Mailer.class);
+      awaitCompleted(mails);
+      assertThat(Hidden.CALLS).containsExactly("send", "send");
+    }
+  }
+
+  static class Wrapped {
+    @Bean
+    Smtp smtp() {
+      return new Smtp();
+    }
+
+    @Bean
+    Object wrapper(Smtp smtp) {
+      return proxy(smtp, false, new CopyOnWriteArrayList<>());
+    }
+  }
+
+  @Test
+  void aProxyOfAHandlersBeanIsNoSecondHandler() {
+    mails.enqueue(new Mail(0));
+    try (var unused = start(Wrapped.class)) {
+      awaitCompleted(mails);
+    }
+  }
+
+  static class LazyAndInvalid {
+    @Bean
+    @Lazy
+    Object late() {
+      return new NoParameter();
+    }
+  }
+
+  @Test
+  void anInvalidHandlerThatAppearsAfterTheStartIsAProblem() {
+    try (var service = start(LazyAndInvalid.class)) {
+      WorkerLifecycle workers = service.getBean(WorkerLifecycle.class);
+      assertThat(workers.problems()).isEmpty();
+      Object unused = service.getBean("late");
+      await().atMost(PATIENCE).until(() -> !workers.problems().isEmpty());
+      assertThat(workers.problems()).singleElement().asString().contains("NoParameter.send");
+    }
+  }
+
+  static class FinalHandler {
+    final List<Mail> sent = new CopyOnWriteArrayList<>();
+
+    @JobHandler
+    final void send(Mail mail) {
+      sent.add(mail);
+      save();
+    }
+
+    void save() {}
+  }
+
+  static class Final {
+    static final List<String> CALLS = new CopyOnWriteArrayList<>();
+    final FinalHandler target = new FinalHandler();
+
+    @Bean
+    FinalHandler handler() {
+      return target;
+    }
+
+    @Bean
+    static BeanPostProcessor subclass() {
+      return replacing("handler", bean -> proxy(bean, true, CALLS));
+    }
+  }
+
+  @Test
+  void aFinalHandlerHasItsFieldsAndTheMethodsThatItCallsKeepTheirAdvice() {
+    mails.enqueue(new Mail(0));
+    try (var service = start(Final.class)) {
+      awaitCompleted(mails);
+      assertThat(service.getBean(Final.class).target.sent).containsExactly(new Mail(0));
+      assertThat(Final.CALLS).containsExactly("save");
+    }
+  }
+
+  static class Box<T> {
+    @JobHandler
+    void take(T payload) {}
+  }
+
+  static class JobBox<T> {
+    @JobHandler
+    void take(Job<T> job) {}
+  }
+
+  static class Boxes {
+    @Bean
+    Box<Mail> mailBox() {
+      return new Box<>();
+    }
+
+    @Bean
+    JobBox<Report> reportBox() {
+      return new JobBox<>();
+    }
+  }
+
+  @Test
+  void aBeansDeclarationGivesAGenericHandlerItsPayload() {
+    mails.enqueue(new Mail(0));
+    reports.enqueue(new Report(0));
+    try (var unused = start(Boxes.class)) {
+      awaitCompleted(mails);
+      awaitCompleted(reports);
+    }
+  }
+
+  static class Task implements Runnable {
+    @Override
+    public void run() {}
+
+    @JobHandler
+    void send(Mail mail) {}
+  }
+
+  static class NotInTheInterface {
+    @Bean
+    Object handler() {
+      return proxy(new Task(), false, new CopyOnWriteArrayList<>());
+    }
+  }
+
   static class ReturnsFuture {
     @JobHandler
     Future<Mail> send(Mail mail) {
@@ -332,6 +530,7 @@ class JobHandlerTest {
             AnyQueue.class, "the annotation's queue attribute",
             Twice.class, "handles the same queue as",
             Prototype.class, "singleton",
+            NotInTheInterface.class, "Task.send",
             Advised.class, "needs one WorkQueue bean of Report")
         .forEach(
             (service, message) ->

@@ -137,6 +137,14 @@ public final class BackupKeeper extends ClusterBackup {
     worker.start();
   }
 
+  /**
+   * Makes this keeper close when the application calls {@code keepBackups} for the same folder on
+   * this node. It serves a caller that cannot know whether the folder is meant for it.
+   */
+  public void yieldToOwnBackups() {
+    first.addYielding(this);
+  }
+
   public Path folder() {
     return folder;
   }

@@ -242,6 +242,7 @@ public final class NodeServices implements NodeExtension {
     ArgumentChecks.notNull(folder, "folder");
     Backups.checkInterval(every);
     first.state().lifecycle().check();
+    firstAdmin.backups().takeOver(folder, every, true);
     GroupsArchiver kept =
         GroupsArchiver.keep(
             context.id(), kept(), folder, every, keptBackups::remove, context.scheduler());
