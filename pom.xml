@@ -415,9 +415,8 @@
 
   <profiles>
     <profile>
-      <!-- Static analysis and the format check: part of every build without -DskipTests. -->
+      <!-- Compiles with Error Prone and NullAway, and forbids some calls. .ci/analyse switches it on. -->
       <id>analysis</id>
-      <activation><property><name>skipTests</name><value>!true</value></property></activation>
       <properties>
         <!-- The slowest of the checks for libraries that Kvorum does not use. -->
         <errorprone.otherLibraries>
@@ -470,30 +469,26 @@
             </executions>
           </plugin>
           <plugin>
-            <!-- The compiler takes the classes of a quick build for up to date, and would leave
-                 their sources unchecked. So classes newer than the last analysis are deleted. -->
-            <artifactId>maven-antrun-plugin</artifactId>
+            <!-- The compiler skips a source whose class is up to date, and would leave it unchecked. -->
+            <artifactId>maven-clean-plugin</artifactId>
             <executions>
               <execution>
-                <id>drop-unanalysed-classes</id>
+                <id>compile-all</id>
                 <phase>initialize</phase>
-                <goals><goal>run</goal></goals>
+                <goals><goal>clean</goal></goals>
                 <configuration>
-                  <target>
-                    <delete>
-                      <fileset dir="${project.build.directory}" includes="classes/**/*.class">
-                        <depend targetdir="${project.build.directory}"><mapper type="merge" to="analysed"/></depend>
-                      </fileset>
-                    </delete>
-                  </target>
-                </configuration>
-              </execution>
-              <execution>
-                <id>note-analysis</id>
-                <phase>process-classes</phase>
-                <goals><goal>run</goal></goals>
-                <configuration>
-                  <target><touch file="${project.build.directory}/analysed" verbose="false"/></target>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}</directory>
+                      <includes>
+                        <include>classes/**/*.class</include>
+                        <include>test-classes/**/*.class</include>
+                        <include>generated-sources/annotations/**/*.java</include>
+                        <include>kv/built*</include> <!-- else the kv script trusts the classes -->
+                      </includes>
+                    </fileset>
+                  </filesets>
                 </configuration>
               </execution>
             </executions>
@@ -514,17 +509,6 @@
                 <id>same-on-every-machine</id>
                 <phase>test-compile</phase>
                 <goals><goal>check</goal><goal>testCheck</goal></goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>format</id>
-                <phase>verify</phase>
-                <goals><goal>check</goal></goals>
               </execution>
             </executions>
           </plugin>

@@ -54,7 +54,7 @@ test_sources() { find kv-*/src/test/java -name '*Test.java' -o -name '*Propertie
 # tests SOURCES TAGS OPTION...: runs the tests in these files that match JUnit's tag expression.
 # Only changed modules are compiled. One module runs at a time: its tests fill the machine.
 tests() {
-  maven_tests -T1 '-P!analysis' -pl "$(cut -d/ -f1 <<<"$1" | uniq | paste -sd,)" -am \
+  maven_tests -T1 -pl "$(cut -d/ -f1 <<<"$1" | uniq | paste -sd,)" -am \
     package -Dkvorum.tests="$(cut -d/ -f5- <<<"$1" | paste -sd,)" \
     -Dkvorum.excludedTags="!($2)" "${@:3}"
 }

@@ -18,7 +18,8 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <kvorum.testJvms>2</kvorum.testJvms> <!-- the tests of the starter run at the same time -->
+    <kvorum.tests>none</kvorum.tests> <!-- mvn verify builds the benchmarks; .ci/run tests them -->
+    <kvorum.testJvms>2</kvorum.testJvms> <!-- many tests start replicas in processes of their own -->
   </properties>
 
   <dependencies>

@@ -55,6 +55,15 @@
         </executions>
       </plugin>
       <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <excludes>
+            <exclude>**/*$*</exclude> <!-- the default -->
+            <exclude>**/ArchitectureTest.java</exclude> <!-- .ci/analyse runs it -->
+          </excludes>
+        </configuration>
+      </plugin>
+      <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration><skipIfEmpty>true</skipIfEmpty></configuration>
       </plugin>
@@ -125,7 +134,7 @@
       <!-- ArchitectureTest reads the classes of all modules, so Maven must build them first. These
            dependencies add nothing to the class path, which earlier releases share in upgrade tests. -->
       <id>after-all-modules</id>
-      <activation><activeByDefault>true</activeByDefault></activation>
+      <activation><property><name>test</name><value>ArchitectureTest</value></property></activation>
       <dependencies>
         <dependency>
           <groupId>io.kvorum</groupId><artifactId>kv-bench</artifactId><version>${project.version}</version>
