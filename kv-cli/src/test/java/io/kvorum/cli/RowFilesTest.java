@@ -44,6 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rows in and out of files, and the keys of tables under {@code kv import}. */
 @Tag("slow")
+@Tag("gate")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RowFilesTest {
 

@@ -47,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code kv undo} from the history of three nodes, called at a follower. */
 @Tag("slow")
+@Tag("gate")
 @Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @SuppressWarnings("NullAway.Init")

@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -314,6 +315,8 @@ class KvNodeTest {
 
   /** The newest snapshot of a quiet group is old; what a body counts from it must not be. */
   @Test
+  @Tag("slow")
+  @Tag("gate")
   void aTransactionCountsAnExpiryFromNow() {
     try (KvNode node = KvNode.open(dir)) {
       long first = node.kv().put(bytes("a"), bytes("1")).timestamp();
@@ -355,6 +358,8 @@ class KvNodeTest {
   /** Otherwise new entries would take the indexes of lost ones, and be skipped as applied. */
   /** As a power loss leaves it that took what an installed checkpoint has purged back to life. */
   @Test
+  @Tag("slow")
+  @Tag("gate")
   void writesOnBehindACheckpointThatTheLogDoesNotReach() throws IOException {
     try (KvNode node = KvNode.open(dir)) {
       node.kv().put(bytes("a"), bytes("1"));

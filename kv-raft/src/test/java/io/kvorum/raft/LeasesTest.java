@@ -36,6 +36,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -186,6 +187,8 @@ class LeasesTest {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("gate")
   void aForcedReleaseFencesAtOnceAndIsToldAndCounted() {
     try (Lease holder = Lease.open(kv, Duration.ofSeconds(9))) {
       HeldLock lock = holder.lock("job", PATIENCE);
@@ -214,6 +217,8 @@ class LeasesTest {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("gate")
   void renewalsAndReleasesPassTheDiskReserve() {
     AtomicLong free = new AtomicLong(1L << 30);
     NodeBuilder builder = new NodeBuilder().freeBytes(free::get);

@@ -163,6 +163,7 @@ class BucketBackupTest {
   }
 
   @Test
+  @Tag("gate")
   void eachMomentRestoresAndNothingIsSentTwice(@TempDir Path dir) throws IOException {
     Requests requests = new Requests();
     try (S3Folder bucket = requests.open(server().folder("moments"))) {
@@ -279,6 +280,7 @@ class BucketBackupTest {
   }
 
   @Test
+  @Tag("gate")
   void aBackupThatWasBrokenOffIsNotSeen(@TempDir Path dir) {
     Requests requests = new Requests();
     try (S3Folder bucket = requests.open(server().folder("broken"));
@@ -341,6 +343,7 @@ class BucketBackupTest {
   }
 
   @Test
+  @Tag("gate")
   void aWriterThatHasLostItsLeaseWritesNothing() throws IOException {
     Requests ofOld = new Requests();
     Requests ofNew = new Requests();

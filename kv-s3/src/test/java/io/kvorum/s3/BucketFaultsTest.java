@@ -217,6 +217,7 @@ class BucketFaultsTest {
 
   /** The object begins before the backup that stays, and ends after it. */
   @Test
+  @Tag("gate")
   void aPruneSparesTheObjectThatIsWrittenMeanwhile() throws IOException {
     try (MemoryServer server = new MemoryServer();
         S3Folder bucket = server.folder().commitInterval(Duration.ofMinutes(1)).open();
@@ -241,6 +242,7 @@ class BucketFaultsTest {
 
   @ParameterizedTest
   @EnumSource(names = {"CHECK", "RESTORE"})
+  @Tag("gate")
   void aPruneMeanwhileIsNoDamage(Task task) throws IOException {
     try (MemoryServer server = new MemoryServer();
         S3Folder bucket = server.folder().open();

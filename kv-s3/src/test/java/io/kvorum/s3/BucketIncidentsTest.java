@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Unusual answers of a server, and what a failed backup leaves behind. */
 @Tag("slow")
+@Tag("gate")
 @Timeout(400)
 @Execution(ExecutionMode.CONCURRENT)
 class BucketIncidentsTest {

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,12 @@ import org.springframework.session.Session;
 class RollbackTest {
 
   @TempDir Path dir;
+
+  @Test
+  @Tag("gate")
+  void thePreviousReleaseStartsAndKeepsALogin() throws Exception {
+    theOlderReleaseStartsAndKeepsALogin("0.6.0");
+  }
 
   @ParameterizedTest
   @ValueSource(strings = {"0.3.0", "0.4.0", "0.5.0"})

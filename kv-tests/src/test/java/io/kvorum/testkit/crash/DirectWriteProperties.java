@@ -31,7 +31,6 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.RandomDistribution;
 import net.jqwik.api.ShrinkingMode;
-import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.BeforeProperty;
 import net.jqwik.api.lifecycle.PerProperty;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
@@ -42,7 +41,6 @@ import net.jqwik.api.statistics.Statistics;
  * makes the writes on RocksDB while its system calls are recorded. Its files are then rebuilt as of
  * a crash point, without bytes that no fsync had covered, and opened.
  */
-@Tag("slow")
 final class DirectWriteProperties {
 
   private static final String LOST_IN_EVERY_MODE = "a direct write was lost in every mode";

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The import of a whole queue, while a service or another command uses the same name. */
 @Tag("slow")
+@Tag("gate")
 @Timeout(300)
 @SuppressWarnings("NullAway.Init")
 final class RecordsGuardTest extends OneNodeFixture {
