@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.Spliterator;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -36,43 +37,76 @@ final class Contents {
 
   private Contents() {}
 
+  /** The value of a field whose declared type, {@code Set} or {@code Map}, promises no order. */
+  private record Unordered(@Nullable Object container) {}
+
   /** Whether two values are equal both by {@code equals} and in all their fields. */
   static boolean areEqual(@Nullable Object one, @Nullable Object other) {
     return match(one, other) && Objects.deepEquals(one, other);
   }
 
-  /** Whether two values are equal in all their fields. The order of a set or map is ignored. */
-  static boolean match(@Nullable Object one, @Nullable Object other) {
-    return match(one, other, 0);
+  /**
+   * As {@link #areEqual}, and each set or map that keeps an order has the same order in both,
+   * except in a field that is declared as a plain {@code Set} or {@code Map}.
+   */
+  static boolean areEqualInOrder(@Nullable Object one, @Nullable Object other) {
+    return match(one, other, true, 0) && Objects.deepEquals(one, other);
   }
 
-  private static boolean match(@Nullable Object one, @Nullable Object other, int depth) {
+  /** Whether two values are equal in all their fields. The order of a set or map is ignored. */
+  static boolean match(@Nullable Object one, @Nullable Object other) {
+    return match(one, other, false, 0);
+  }
+
+  private static boolean match(
+      @Nullable Object one, @Nullable Object other, boolean inOrder, int depth) {
+    if (one instanceof Unordered first && other instanceof Unordered second) {
+      return matchParts(first.container(), second.container(), inOrder, depth);
+    }
+    return matchParts(one, other, inOrder, depth) && !(inOrder && isReordered(one, other));
+  }
+
+  /* For two values that match otherwise. */
+  private static boolean isReordered(@Nullable Object one, @Nullable Object other) {
+    if (one instanceof Map<?, ?> map && other instanceof Map<?, ?> second) {
+      return isReordered(map.keySet(), second.keySet());
+    }
+    return one instanceof Set<?> set
+        && other instanceof Set<?> second
+        && set.spliterator().hasCharacteristics(Spliterator.ORDERED)
+        && !Arrays.equals(set.toArray(), second.toArray());
+  }
+
+  private static boolean matchParts(
+      @Nullable Object one, @Nullable Object other, boolean inOrder, int depth) {
     if (one == other || one == null || other == null || depth > MAX_DEPTH) {
       return one == other;
     }
-    if (isContainer(one) && !ownFieldsMatch(one, other, depth + 1)) {
+    if (isContainer(one) && !ownFieldsMatch(one, other, inOrder, depth + 1)) {
       return false;
     }
     if (one instanceof Map<?, ?> map && other instanceof Map<?, ?> second) {
-      return match(map.keySet(), second.keySet(), depth + 1)
+      return matchParts(map.keySet(), second.keySet(), inOrder, depth + 1)
           && map.entrySet().stream()
-              .allMatch(entry -> match(entry.getValue(), second.get(entry.getKey()), depth + 1));
+              .allMatch(
+                  entry -> match(entry.getValue(), second.get(entry.getKey()), inOrder, depth + 1));
     }
     if (one instanceof Set<?> set && other instanceof Set<?> second) {
       Map<Object, Object> twins = new HashMap<>();
       second.forEach(element -> twins.put(element, element));
       return set.equals(twins.keySet())
-          && set.stream().allMatch(element -> match(element, twins.get(element), depth + 1));
+          && set.stream()
+              .allMatch(element -> match(element, twins.get(element), inOrder, depth + 1));
     }
     if (one instanceof Collection<?> list && other instanceof Collection<?> second) {
-      return matchInOrder(list, second, depth + 1);
+      return matchPairwise(list, second, inOrder, depth + 1);
     }
     Collection<?> parts = partsOf(one);
     if (parts == null) {
       return isOfJdk(one.getClass()) && Objects.deepEquals(one, other);
     }
     return one.getClass() == other.getClass()
-        && matchInOrder(parts, Objects.requireNonNull(partsOf(other)), depth + 1);
+        && matchPairwise(parts, Objects.requireNonNull(partsOf(other)), inOrder, depth + 1);
   }
 
   private static boolean isContainer(Object value) {
@@ -80,16 +114,17 @@ final class Contents {
   }
 
   /* A subclass of a container may have state besides its elements, which equals ignores. */
-  private static boolean ownFieldsMatch(Object one, Object other, int depth) {
+  private static boolean ownFieldsMatch(Object one, Object other, boolean inOrder, int depth) {
     List<?> fields = fieldsOf(one);
     List<?> others = fieldsOf(other);
-    return fields != null && others != null && matchInOrder(fields, others, depth);
+    return fields != null && others != null && matchPairwise(fields, others, inOrder, depth);
   }
 
-  private static boolean matchInOrder(Collection<?> one, Collection<?> other, int depth) {
+  private static boolean matchPairwise(
+      Collection<?> one, Collection<?> other, boolean inOrder, int depth) {
     Iterator<?> others = other.iterator();
     for (Object element : one) {
-      if (!others.hasNext() || !match(element, others.next(), depth)) {
+      if (!others.hasNext() || !match(element, others.next(), inOrder, depth)) {
         return false;
       }
     }
@@ -138,7 +173,8 @@ final class Contents {
         for (Field field : type.getDeclaredFields()) {
           if (!Modifier.isStatic(field.getModifiers())) {
             field.setAccessible(true);
-            fields.add(field.get(value));
+            boolean isUnordered = field.getType() == Set.class || field.getType() == Map.class;
+            fields.add(isUnordered ? new Unordered(field.get(value)) : field.get(value));
           }
         }
       }

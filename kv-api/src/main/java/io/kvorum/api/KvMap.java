@@ -259,8 +259,9 @@ public final class KvMap<K, V> {
    *
    * <p>A stored value in another format matches if the codec decodes it and then encodes it as it
    * does {@code expected}. Fields that the codec skips are lost, as with {@code put}. A change in
-   * them fails the comparison only if {@code expected} is the object that this thread's last {@link
-   * #get} returned. {@link #replaceIfVersion} notices every change.
+   * them, or in the order of a set or map, fails the comparison only if {@code expected} is the
+   * object that this thread's last {@link #get} returned. {@link #replaceIfVersion} notices every
+   * change.
    */
   public boolean replace(K key, V expected, V value) {
     return compare(

@@ -78,8 +78,10 @@ public final class KvMirror<K, V> implements AutoCloseable {
     /**
      * Called for each change of a key's value, in commit order, once the mirror shows it. A write
      * does not count as a change if its bytes are the same, or if its value is equal both by {@code
-     * equals} and in all fields. The mirror blocks until this returns. Anything thrown goes to the
-     * handler of uncaught exceptions, which on a node's threads only logs it. The mirror continues.
+     * equals} and in all fields. A new order of a {@code LinkedHashSet} or a similar collection is
+     * a change, unless it is in a field that is declared as {@code Set} or {@code Map}. The mirror
+     * blocks until this returns. Anything thrown goes to the handler of uncaught exceptions, which
+     * on a node's threads only logs it. The mirror continues.
      *
      * @param before the last readable value since the key was added; null if there is none
      * @param now null only if the key was deleted or has expired

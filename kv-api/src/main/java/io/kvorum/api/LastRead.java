@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The object that {@link KvMap#get} has returned last in a thread, and a checksum of its stored
- * bytes. With these, the following {@code replace} notices a change in fields that the codec skips.
+ * bytes. With these, the following {@code replace} notices a new order, or a change in fields that
+ * the codec skips.
  */
 final class LastRead {
 

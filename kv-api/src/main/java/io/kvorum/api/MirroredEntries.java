@@ -37,7 +37,7 @@ final class MirroredEntries<V> {
 
     boolean hasValue(@Nullable V other) {
       try {
-        return trouble == null && Contents.areEqual(value, other);
+        return trouble == null && Contents.areEqualInOrder(value, other);
       } catch (RuntimeException e) {
         return false; // a faulty equals must not stop the mirror
       }

@@ -59,14 +59,23 @@ final class ValueComparison<V> {
     return stored ->
         stored != null
             && isSame(key, stored, encoded)
-            && !(read != null && hasHiddenChange(read, key, stored, encoded));
+            && !(read != null && hasChangedSince(read, key, stored, encoded));
   }
 
-  /* Another nonce is no change, and neither is a rewrite in the codec's own format. */
-  private boolean hasHiddenChange(LastRead read, byte[] key, byte[] stored, byte[] encoded) {
-    return !Arrays.equals(stored, encoded)
-        && !read.saw(stored)
-        && isUnchanged(key, stored, encoded);
+  /*
+   * For bytes that stand for the expected value, in another order or with fields that the codec
+   * skips. Another nonce is no change, and neither is a rewrite in the codec's own format.
+   */
+  private boolean hasChangedSince(LastRead read, byte[] key, byte[] stored, byte[] encoded) {
+    if (Arrays.equals(stored, encoded) || read.saw(stored)) {
+      return false;
+    }
+    if (Arrays.equals(normalized(key, stored), normalized(key, stored))) { // no nonce
+      return true;
+    }
+    V value = format.toValue(key, stored.clone());
+    V given = format.toValue(key, encoded.clone());
+    return Contents.areEqual(value, given) && !Contents.areEqualInOrder(value, given);
   }
 
   /** The bytes that the codec writes today for a stored value. */

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -86,5 +89,31 @@ class ContentsTest {
     assertThat(Contents.isImmutable(new Box(Instant.EPOCH))).isTrue();
     assertThat(Contents.isImmutable(new Box(new Instant[1]))).isFalse();
     assertThat(Contents.isImmutable(new Box(new ArrayList<>()))).isFalse();
+  }
+
+  @Test
+  void anOrderCountsWhereAContainerKeepsOneAndNoFieldHidesIt() {
+    record Plain(Map<String, Object> values) {}
+    Set<Integer> forth = new LinkedHashSet<>(List.of(1, 17));
+    Set<Integer> back = new LinkedHashSet<>(List.of(17, 1));
+    List<UnaryOperator<Object>> places =
+        List.of(set -> set, List::of, Optional::of, set -> new Plain(Map.of("a", set)));
+    for (UnaryOperator<Object> place : places) {
+      assertThat(Contents.areEqual(place.apply(forth), place.apply(back))).isTrue();
+      assertThat(Contents.areEqualInOrder(place.apply(forth), place.apply(back))).isFalse();
+      assertThat(
+              Contents.areEqualInOrder(
+                  place.apply(new HashSet<>(forth)), place.apply(new HashSet<>(back))))
+          .isTrue();
+    }
+    assertThat(Contents.areEqualInOrder(keys(forth), keys(back))).isFalse();
+    assertThat(Contents.areEqualInOrder(keys(forth), keys(forth))).isTrue();
+    assertThat(Contents.areEqualInOrder(new Plain(keys(forth)), new Plain(keys(back)))).isTrue();
+  }
+
+  private static Map<String, Object> keys(Set<Integer> numbers) {
+    Map<String, Object> map = new LinkedHashMap<>();
+    numbers.forEach(number -> map.put(number.toString(), 0));
+    return Collections.unmodifiableMap(map);
   }
 }

@@ -459,8 +459,9 @@ public final class Table<K, R extends Record> {
      * declaration.
      *
      * @param defaultValue the field's value in the rows that those versions create. It is stored,
-     *     and can never change. Under a unique index it must be null, unless the other fields of
-     *     the index are unique by themselves
+     *     and can never change. Under an existing unique index it must be null, unless the other
+     *     fields of the index are unique by themselves. A new unique index needs at least one field
+     *     without such a default
      */
     public Builder<K, R> added(String field, @Nullable Object defaultValue) {
       binder.added(field, defaultValue);

@@ -110,6 +110,16 @@ abstract class MapCases {
     }
   }
 
+  @SuppressWarnings("NonApiType") // the type says that the order counts
+  record Route(LinkedHashSet<String> stops) {
+    static final Codec<Route> CODEC =
+        TEXT.as(text -> new Route(stops(text)), route -> String.join(",", route.stops()));
+
+    static LinkedHashSet<String> stops(String text) {
+      return new LinkedHashSet<>(List.of(text.split(",", -1)));
+    }
+  }
+
   /** Inherits an equals that ignores its own field. */
   static final class Cart extends ArrayList<String> {
     private static final long serialVersionUID = 1L;
@@ -616,6 +626,33 @@ abstract class MapCases {
   }
 
   @Test
+  void aNewOrderSinceTheLastGetFailsTheComparison() {
+    AtomicInteger nonce = new AtomicInteger(1000);
+    Codec<Route> salted =
+        TEXT.as(
+            text -> new Route(Route.stops(text.substring(4))),
+            route -> nonce.incrementAndGet() + String.join(",", route.stops()));
+    Route forth = new Route(Route.stops("x,y"));
+    Route back = new Route(Route.stops("y,x"));
+    Route other = new Route(Route.stops("z"));
+    for (Codec<Route> codec : List.of(Route.CODEC, salted)) {
+      KvMap<String, Route> map = map(codec);
+      map.put("a", forth);
+      Route seen = Objects.requireNonNull(map.get("a"));
+      map.put("a", back);
+      assertThat(map.replace("a", seen, other)).isFalse();
+      assertThat(map.replaceAsync("a", seen, other).join()).isFalse();
+      assertThat(map.remove("a", seen)).isFalse();
+
+      seen = Objects.requireNonNull(map.get("a"));
+      assertThat(seen.stops()).containsExactly("y", "x");
+      map.put("a", back);
+      assertThat(map.replace("a", seen, back)).as("a write of the same order").isTrue();
+      assertThat(map.replace("a", forth, other)).as("a value that the caller built").isTrue();
+    }
+  }
+
+  @Test
   void anUnreadableValueHidesNoOtherEntry() {
     texts.putAll(Map.of("a", "free", "b", "2"));
     KvMap<String, Product> map = map(Product.CODEC);
@@ -676,6 +713,24 @@ abstract class MapCases {
       texts.put("a", "y,x");
       mirror.await(texts.put("a", "z").timestamp(), PATIENCE);
       assertThat(heard).containsExactly("Grant[roles=[z]]");
+    }
+  }
+
+  @Test
+  void aListenerHearsOfANewOrderWhereTheTypeKeepsOne() {
+    texts.put("a", "x,y");
+    List<Object> heard = new CopyOnWriteArrayList<>();
+    try (var sets =
+            map(TEXT.<Set<String>>as(text -> Route.stops(text), set -> String.join(",", set)))
+                .mirror(9, PATIENCE);
+        var routes = map(Route.CODEC).mirror(9, PATIENCE)) {
+      sets.onChange((key, before, now) -> heard.add(String.valueOf(now)));
+      routes.onChange((key, before, now) -> heard.add(String.valueOf(now)));
+      texts.put("a", "x,y,x"); // other bytes for the same order
+      long last = texts.put("a", "y,x").timestamp();
+      sets.await(last, PATIENCE);
+      routes.await(last, PATIENCE);
+      assertThat(heard).containsExactlyInAnyOrder("[y, x]", "Route[stops=[y, x]]");
     }
   }
 

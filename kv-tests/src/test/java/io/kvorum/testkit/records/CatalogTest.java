@@ -12,6 +12,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.records.DuplicateKeyException;
+import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.internal.Description;
@@ -277,8 +278,8 @@ final class CatalogTest {
     Table.builder("pair", User.class, "id", Long.class).uniqueIndex("u", "email", "city").open(kv);
     byte[] schema = kv.get(bytes("pair/schema"));
 
-    assertThatThrownBy(() -> newer("pair").uniqueIndex("v", "town", "points").open(kv))
-        .hasMessageContaining("default of field points");
+    assertThatThrownBy(() -> newer("pair").uniqueIndex("v", "points").open(kv))
+        .isInstanceOf(SchemaException.class);
     assertThatThrownBy(
             () -> Table.builder("pair", Bare.class, "id", Long.class).removed("city", "").open(kv))
         .hasMessageContaining("default of field city");
@@ -288,5 +289,22 @@ final class CatalogTest {
         .uniqueIndex("v", "points", "id")
         .uniqueIndex("w", "points", "town", "email")
         .open(kv);
+  }
+
+  @Test
+  void theBuildJudgesANewUniqueIndexOverAnAddedField(ReplicatedKv kv) {
+    Table<Long, User> old = users(kv, "added");
+    old.insertAll(List.of(new User(1, "ann", "Oslo"), new User(2, "bob", "Rome")));
+    users(kv, "twins").insertAll(List.of(new User(1, "ann", "Oslo"), new User(2, "bob", "Oslo")));
+
+    Table<Long, Newer> table = newer("added").uniqueIndex("u", "points", "town").open(kv);
+    old.insert(new User(3, "cy", "Bern"));
+
+    assertThat(table.getBy("u", 7, "Rome")).isEqualTo(new Newer(2, "bob", "Rome", 7));
+    assertThat(table.getBy("u", 7, "Bern")).isEqualTo(new Newer(3, "cy", "Bern", 7));
+    assertThatThrownBy(() -> old.insert(new User(4, "dee", "Oslo")))
+        .isInstanceOf(DuplicateKeyException.class);
+    assertThatThrownBy(() -> newer("twins").uniqueIndex("u", "points", "town").open(kv))
+        .isInstanceOf(DuplicateKeyException.class);
   }
 }

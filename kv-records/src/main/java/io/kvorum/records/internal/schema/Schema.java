@@ -307,7 +307,9 @@ public final class Schema {
 
   /**
    * Refuses a new default with which the rows of one version could collide in a unique index. A
-   * default can never be corrected, so this must come before the write.
+   * default can never be corrected, so this must come before the write. An index that is yet to be
+   * built is refused only if defaults fill all its fields; otherwise its build finds the
+   * duplicates.
    */
   public void checkDefaultsOfUnique(Collection<DeclaredIndex> declared) {
     if (stored == null) {
@@ -323,6 +325,9 @@ public final class Schema {
         .forEach(index -> unique.put(index.name(), index.paths()));
     unique.forEach(
         (index, paths) -> {
+          if (!indexes.containsKey(index) && !paths.stream().allMatch(row::defaultsToValue)) {
+            return;
+          }
           List<List<String>> constant =
               paths.stream()
                   .filter(path -> row.defaultsToValue(path) && !before.defaultsToValue(path))
