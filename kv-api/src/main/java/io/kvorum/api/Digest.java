@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.Hashes;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /** SHA-256, for versions of entries and checksums of page tokens. */
@@ -13,15 +13,11 @@ final class Digest {
 
   /** The first {@code length} bytes of the hash of the parts, each preceded by its length. */
   static byte[] of(int length, byte[]... parts) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      for (byte[] part : parts) {
-        digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(part.length).array());
-        digest.update(part);
-      }
-      return Arrays.copyOf(digest.digest(), length);
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("this JVM does not support SHA-256", e);
+    MessageDigest digest = Hashes.sha256();
+    for (byte[] part : parts) {
+      digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(part.length).array());
+      digest.update(part);
     }
+    return Arrays.copyOf(digest.digest(), length);
   }
 }

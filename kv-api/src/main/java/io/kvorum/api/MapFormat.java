@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -134,7 +136,9 @@ final class MapFormat<K, V> {
 
   /** The time of an expiry timestamp; empty for 0, which means never. */
   static Optional<Instant> expiry(long expireAt) {
-    return expireAt == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(expireAt >>> 16));
+    return expireAt == 0
+        ? Optional.empty()
+        : Optional.of(Instant.ofEpochMilli(expireAt >>> LOGICAL_BITS));
   }
 
   /**

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -75,8 +77,6 @@ public sealed interface Mutation permits Mutation.Put, Mutation.Delete {
    * @param timeToLiveMillis counted from the commit; 0 for none
    */
   record Put(byte[] key, byte[] value, long expireAt, long timeToLiveMillis) implements Mutation {
-
-    private static final int LOGICAL_BITS = 16;
 
     /** A value without a time to live. */
     public Put(byte[] key, byte[] value, long expireAt) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+
 import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.DefaultRead;
 import java.io.InputStream;
@@ -150,7 +152,7 @@ public interface ReplicatedKv {
    */
   default Commit putStream(byte[] key, InputStream value, Duration timeToLive) {
     Mutation.Put put = (Mutation.Put) Mutation.put(key, new byte[0], timeToLive);
-    return putStream(key, value, put.expireAt(System.currentTimeMillis() << 16));
+    return putStream(key, value, put.expireAt(System.currentTimeMillis() << LOGICAL_BITS));
   }
 
   /**

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm;
 
+import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
@@ -18,7 +20,6 @@ final class LeaderClock {
   /** How far ahead of this replica's clock a timestamp may be that a command brings along. */
   static final long MAX_AHEAD_MILLIS = 1_000;
 
-  private static final int LOGICAL_BITS = 16;
   private static final long MAX_AHEAD = MAX_AHEAD_MILLIS << LOGICAL_BITS;
 
   private final LongSupplier epochMillis;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
@@ -51,7 +53,6 @@ final class SplitSessions {
 
   private static final String HEADS = "kvorum.session/head/";
   private static final String ACCESSES = "kvorum.session/access/";
-  private static final int LOGICAL_BITS = 16; // of a timestamp, below its milliseconds
   private static final int CLEANED_AT_ONCE = 64;
   private static final byte[] NOTHING = {};
 

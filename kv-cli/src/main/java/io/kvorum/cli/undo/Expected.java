@@ -5,8 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReplicatedKv;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.kvorum.api.internal.Hashes;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -42,10 +41,6 @@ record Expected(long commitTs, byte[] digest) {
   }
 
   private static byte[] digestOf(KeyValue entry) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(entry.value());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this JVM does not support SHA-256", e);
-    }
+    return Hashes.sha256().digest(entry.value());
   }
 }

@@ -6,6 +6,7 @@ import io.kvorum.api.CancelledException;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.internal.Hashes;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -234,8 +235,8 @@ public final class CheckpointExport {
         new CheckpointManifest.Entry(
             noteName,
             note.length,
-            hex.formatHex(CheckpointManifest.digest("SHA-256").digest(note)),
-            hex.formatHex(CheckpointManifest.digest("MD5").digest(note))));
+            hex.formatHex(Hashes.sha256().digest(note)),
+            hex.formatHex(Hashes.md5().digest(note))));
     files.sort(Comparator.comparing(CheckpointManifest.Entry::path));
     return new CheckpointManifest(manifest.position(), files).encode();
   }
@@ -319,7 +320,7 @@ public final class CheckpointExport {
 
   private static boolean isUnchanged(
       Path file, CheckpointManifest.Entry expected, Cancellation cancel) {
-    MessageDigest sha256 = CheckpointManifest.digest("SHA-256");
+    MessageDigest sha256 = Hashes.sha256();
     try (InputStream in = Files.newInputStream(file)) {
       byte[] buffer = new byte[BUFFER_BYTES];
       for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
@@ -351,7 +352,7 @@ public final class CheckpointExport {
   private static void copy(
       Source source, Path to, CheckpointManifest.Entry expected, Cancellation cancel)
       throws IOException {
-    MessageDigest sha256 = CheckpointManifest.digest("SHA-256");
+    MessageDigest sha256 = Hashes.sha256();
     try (InputStream in = source.open(expected.path());
         FileChannel out =
             FileChannel.open(to, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {

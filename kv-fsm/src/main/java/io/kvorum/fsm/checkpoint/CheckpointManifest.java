@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.internal.Hashes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -13,7 +14,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -154,7 +154,7 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
   void verify(Path dir, LongConsumer progress) throws IOException {
     checkSizes(dir);
     for (Entry expected : files) {
-      MessageDigest sha256 = digest("SHA-256");
+      MessageDigest sha256 = Hashes.sha256();
       progress.accept(feed(dir.resolve(expected.path()), sha256));
       expected.check(dir, sha256);
     }
@@ -238,20 +238,20 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
   }
 
   private static String end(String body, int count) {
-    byte[] hash = digest("SHA-256").digest(body.getBytes(UTF_8));
+    byte[] hash = Hashes.sha256().digest(body.getBytes(UTF_8));
     return "end " + count + ' ' + HexFormat.of().formatHex(hash) + '\n';
   }
 
   static Entry entry(String path, Path file) throws IOException {
-    MessageDigest sha256 = digest("SHA-256");
-    MessageDigest md5 = digest("MD5");
+    MessageDigest sha256 = Hashes.sha256();
+    MessageDigest md5 = Hashes.md5();
     long size = feed(file, sha256, md5);
     HexFormat hex = HexFormat.of();
     return new Entry(path, size, hex.formatHex(sha256.digest()), hex.formatHex(md5.digest()));
   }
 
   private static Entry entryWithoutMd5(String path, Path file) throws IOException {
-    MessageDigest sha256 = digest("SHA-256");
+    MessageDigest sha256 = Hashes.sha256();
     long size = feed(file, sha256);
     return new Entry(path, size, HexFormat.of().formatHex(sha256.digest()), NO_MD5);
   }
@@ -279,13 +279,5 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
 
   private static String relative(Path dir, Path file) {
     return dir.relativize(file).toString().replace('\\', '/');
-  }
-
-  static MessageDigest digest(String algorithm) {
-    try {
-      return MessageDigest.getInstance(algorithm);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this JVM does not support " + algorithm, e);
-    }
   }
 }

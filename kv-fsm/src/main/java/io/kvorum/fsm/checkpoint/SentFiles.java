@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.checkpoint;
 
+import io.kvorum.api.internal.Hashes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -13,7 +14,7 @@ import java.util.List;
 public final class SentFiles {
 
   private final Checkpoint checkpoint;
-  private final MessageDigest sha256 = CheckpointManifest.digest("SHA-256");
+  private final MessageDigest sha256 = Hashes.sha256();
   private int file;
 
   SentFiles(Checkpoint checkpoint) {

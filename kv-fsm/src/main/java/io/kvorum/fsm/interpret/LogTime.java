@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
+import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+
 /** Time as the log makes it: timestamps of 48 bits of milliseconds and 16 logical bits. */
 public final class LogTime {
 
-  private static final int LOGICAL_BITS = 16;
   private static final long MAX_MILLIS = Long.MAX_VALUE >>> LOGICAL_BITS;
 
   private LogTime() {}

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.wire;
 
+import io.kvorum.api.internal.Hashes;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
@@ -30,13 +30,9 @@ public record Blob(String sha256, int length) {
 
   /** The blob with the remaining bytes of a buffer, which is left as it is. */
   public static Blob of(ByteBuffer content) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      digest.update(content.duplicate());
-      return new Blob(HEX.formatHex(digest.digest()), content.remaining());
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("this JVM does not support SHA-256", e);
-    }
+    MessageDigest digest = Hashes.sha256();
+    digest.update(content.duplicate());
+    return new Blob(HEX.formatHex(digest.digest()), content.remaining());
   }
 
   /** The bytes that stand for the blob in the log and in the store: the hash, u32 length. */

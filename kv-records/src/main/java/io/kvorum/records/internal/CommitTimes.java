@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal;
 
+import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+
 /** The time of day in a commit timestamp. */
 public final class CommitTimes {
-
-  /** The bits of a timestamp below its milliseconds. */
-  public static final int LOGICAL_BITS = 16;
 
   private CommitTimes() {}
 

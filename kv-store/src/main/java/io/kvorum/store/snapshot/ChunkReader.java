@@ -4,6 +4,7 @@ package io.kvorum.store.snapshot;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.SnapshotFormatException;
+import io.kvorum.api.internal.Hashes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -17,7 +18,7 @@ final class ChunkReader {
   private static final int FIRST_STEP_BYTES = 1 << 20;
 
   private final InputStream in;
-  private final MessageDigest sha = StreamFormat.sha256();
+  private final MessageDigest sha = Hashes.sha256();
 
   /** One chunk: length, bytes, crc. Between position and limit lie the verified, unread bytes. */
   private final ByteBuffer chunk =

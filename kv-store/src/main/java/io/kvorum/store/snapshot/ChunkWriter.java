@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.snapshot;
 
+import io.kvorum.api.internal.Hashes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -11,7 +12,7 @@ import java.security.MessageDigest;
 final class ChunkWriter {
 
   private final OutputStream out;
-  private final MessageDigest sha = StreamFormat.sha256();
+  private final MessageDigest sha = Hashes.sha256();
 
   /** length, bytes so far; room for the crc at the end. */
   private final ByteBuffer chunk =

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.entries;
 
+import io.kvorum.api.internal.Hashes;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.transfer.format.Source;
 import java.io.Closeable;
@@ -26,7 +27,7 @@ public final class HashFile implements Closeable {
   /** A mapping ends at 2 GiB. */
   private static final int MAX_SLOTS = 1 << 26;
 
-  private final MessageDigest digest = SeenKeys.sha256();
+  private final MessageDigest digest = Hashes.sha256();
   private final FileChannel file = Source.temporaryFile();
   private LongBuffer slots = LongBuffer.allocate(FIRST_SLOTS * SLOT_LONGS); // linear probing
   private int count;

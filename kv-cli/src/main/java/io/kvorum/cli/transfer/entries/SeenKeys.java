@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.entries;
 
+import io.kvorum.api.internal.Hashes;
 import io.kvorum.cli.transfer.format.Notices;
 import io.kvorum.cli.transfer.format.Place;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /**
@@ -23,7 +23,7 @@ public final class SeenKeys {
   private final Notices notices;
   private final int most;
   private final boolean keepsFirst;
-  private final MessageDigest digest = sha256();
+  private final MessageDigest digest = Hashes.sha256();
   private long[] slots = new long[1 << 10]; // open addressing, at most half full
   private int count;
   private boolean hasForgotten;
@@ -33,14 +33,6 @@ public final class SeenKeys {
     this.keepsFirst = keepsFirst;
     this.notices = notices;
     this.most = most;
-  }
-
-  static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this JVM does not support SHA-256", e);
-    }
   }
 
   public void add(byte[] key, Place place) {

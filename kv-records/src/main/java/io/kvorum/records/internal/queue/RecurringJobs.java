@@ -201,7 +201,7 @@ public final class RecurringJobs {
   /** When a key was written, by the cluster's clock; 0 if it has no value. */
   private long commitMillis(byte[] key) {
     try (MvccCursor cursor = CallCursor.of(queue.kv.openCursor(KeyRange.only(key)))) {
-      return cursor.next() ? cursor.commitTs() >>> CommitTimes.LOGICAL_BITS : 0;
+      return cursor.next() ? CommitTimes.millisOf(cursor.commitTs()) : 0;
     }
   }
 

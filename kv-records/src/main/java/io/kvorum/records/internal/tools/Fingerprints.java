@@ -2,24 +2,16 @@
 package io.kvorum.records.internal.tools;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.internal.Hashes;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.UUID;
 
 /** Hashes to 64 bits. Each instance has its own salt, so a collision does not recur. One thread. */
 public final class Fingerprints {
 
   private final byte[] salt = Codec.uuid().encode(UUID.randomUUID());
-  private final MessageDigest digest;
-
-  public Fingerprints() {
-    try {
-      digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this JVM does not support SHA-256", e);
-    }
-  }
+  private final MessageDigest digest = Hashes.sha256();
 
   public long of(byte[]... parts) {
     digest.update(salt);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.tools;
 
+import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.ConflictException;
@@ -12,7 +14,6 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.CallCursor;
-import io.kvorum.records.internal.CommitTimes;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.Schema;
@@ -52,7 +53,7 @@ final class IndexCheck {
   private static final int MAX_UNINDEXED_BYTES = 16 << 20;
 
   /** In different groups, a row and its entry expire by different clocks. */
-  private static final long EXPIRY_SLACK = 10_000L << CommitTimes.LOGICAL_BITS;
+  private static final long EXPIRY_SLACK = 10_000L << LOGICAL_BITS;
 
   /** An entry as a scan has found it, or has computed it from a row. */
   @SuppressWarnings("ArrayRecordComponent") // never compared

@@ -12,6 +12,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.Hashes;
 import io.kvorum.fsm.checkpoint.CheckpointCheck;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.Lineage;
@@ -30,7 +31,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -162,7 +162,7 @@ public record BackupManifest(
       for (CheckpointExport.Listed listed : files) {
         Path file = backup.resolve(listed.path());
         if (backup.resolve(STORE).equals(file.getParent())) {
-          MessageDigest sha256 = sha256();
+          MessageDigest sha256 = Hashes.sha256();
           try (InputStream in = new DigestInputStream(open(backup, file), sha256)) {
             Files.copy(in, database.resolve(String.valueOf(file.getFileName())));
           }
@@ -184,14 +184,6 @@ public record BackupManifest(
       return Files.newInputStream(file);
     } catch (IOException e) {
       throw damaged(backup, e);
-    }
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available in this JDK", e);
     }
   }
 

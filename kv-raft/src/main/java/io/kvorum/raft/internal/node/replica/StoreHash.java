@@ -3,10 +3,10 @@ package io.kvorum.raft.internal.node.replica;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccSnapshot;
+import io.kvorum.api.internal.Hashes;
 import java.io.OutputStream;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.function.BiFunction;
 
@@ -30,12 +30,7 @@ public final class StoreHash {
   }
 
   private static String sha256(MvccSnapshot snapshot) {
-    MessageDigest digest;
-    try {
-      digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available in this JDK", e);
-    }
+    MessageDigest digest = Hashes.sha256();
     snapshot.writeTo(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
     return HexFormat.of().formatHex(digest.digest());
   }

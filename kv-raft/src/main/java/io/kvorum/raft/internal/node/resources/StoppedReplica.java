@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.resources;
 
+import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
@@ -65,7 +67,12 @@ public record StoppedReplica(
       LogPosition last =
           StoredLog.last(log).filter(entry -> entry.isAfter(applied)).orElse(applied);
       return new StoppedReplica(
-          dir, identity, log, members, last, Instant.ofEpochMilli(store.lastCommitTs() >>> 16));
+          dir,
+          identity,
+          log,
+          members,
+          last,
+          Instant.ofEpochMilli(store.lastCommitTs() >>> LOGICAL_BITS));
     }
   }
 
