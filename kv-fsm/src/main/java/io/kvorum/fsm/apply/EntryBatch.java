@@ -25,6 +25,9 @@ final class EntryBatch implements AutoCloseable {
   /** A short entry may touch long values, so a batch is full by the bytes that it holds as well. */
   private static final long FULL_BYTES = 32L * 1024 * 1024;
 
+  /** Each key that a batch touches is compared with all its prefix deletes. */
+  private static final int FULL_PREFIX_DELETES = 64;
+
   private final RaftBatch batch;
   private final Interpreter interpreter;
   private final AppliedChecksum checksum;
@@ -88,7 +91,7 @@ final class EntryBatch implements AutoCloseable {
   }
 
   boolean isFull() {
-    return batch.approximateBytes() >= FULL_BYTES;
+    return batch.approximateBytes() >= FULL_BYTES || interpreter.prefixDeletes() >= FULL_PREFIX_DELETES;
   }
 
   long lastCommitTs() {

@@ -42,6 +42,7 @@ public final class Interpreter {
   private final HandOvers handOvers;
   private final Leases leases;
   private boolean hasChangedRoutes;
+  private int prefixDeletes;
 
   /** One interpreter serves all commands that go into the batch, and caches its lookups. */
   public Interpreter(RaftBatch batch) {
@@ -107,6 +108,11 @@ public final class Interpreter {
   /** Whether a command has replaced the catalog of routes. */
   public boolean hasChangedRoutes() {
     return hasChangedRoutes;
+  }
+
+  /** How many prefix deletes this batch has. */
+  public int prefixDeletes() {
+    return prefixDeletes;
   }
 
   /** The leases that have expired with keys in this batch. */
@@ -257,6 +263,7 @@ public final class Interpreter {
     if (refusal == null) {
       batch.deletePrefixAtRaft(delete.prefix(), excluded, now);
       commits.prefixDeleted(delete.prefix(), excluded, now);
+      prefixDeletes++;
     }
     return refusal == null ? new Outcome.Committed(now) : refusal;
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import io.kvorum.api.internal.Ranges;
+import java.util.Collection;
 import io.kvorum.api.KeyRange;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
@@ -52,7 +54,11 @@ final class PendingBatch {
   /** The prefix deletes of earlier batches that still lack tombstones. */
   private List<PrefixDelete> standing;
 
+  private final boolean standingInOrder;
   private boolean finishesStandingDeletes;
+
+  /** {@link #touched} in the order of the keys; null until a range is asked for. */
+  private @Nullable NavigableMap<byte[], PendingVersions> sorted;
 
   /** Whether no prefix delete of this batch is below a commit that came before it. */
   private boolean deletesInOrder = true;
@@ -73,6 +79,7 @@ final class PendingBatch {
       Timestamps timestamps) {
     this.earlierDeletes = earlierDeletes;
     this.standing = earlierDeletes.standing().deletes();
+    this.standingInOrder = earlierDeletes.standing().areInOrder();
     this.db = db;
     this.cache = cache;
     this.dead = dead;
@@ -111,6 +118,10 @@ final class PendingBatch {
 
   List<PrefixDelete> prefixDeletes() {
     return prefixDeletes;
+  }
+
+  boolean areDeletesInOrder() {
+    return deletesInOrder;
   }
 
   /** Whether the deletes of earlier batches have all their tombstones once this one is written. */
@@ -156,13 +167,33 @@ final class PendingBatch {
     PendingVersions versions = new PendingVersions(db, key.bytes(), newest);
     touched.put(key, versions);
     approximateBytes += key.bytes().length + (newest == null ? 0 : newest.length);
+    if (sorted != null) {
+      sorted.put(key.bytes(), versions);
+    }
+    // A version above a delete that was in order came later, and its batch has applied the delete.
+    long appliedBelow = standingInOrder && newest != null ? VersionBytes.commitTs(newest) : 0;
     for (PrefixDelete delete : standing) {
-      apply(delete, versions);
+      if (delete.commitTs() >= appliedBelow) {
+        apply(delete, versions);
+      }
     }
     for (PrefixDelete delete : prefixDeletes) {
       apply(delete, versions);
     }
     return versions;
+  }
+
+  /* A batch may ask for many ranges, so none of them may cost a walk over all of its keys. */
+  private Collection<PendingVersions> touchedIn(KeyRange range) {
+    NavigableMap<byte[], PendingVersions> all = sorted;
+    if (all == null) {
+      all = new TreeMap<>(Arrays::compareUnsigned);
+      for (PendingVersions versions : touched.values()) {
+        all.put(versions.key(), versions);
+      }
+      sorted = all;
+    }
+    return Ranges.within(all, range).values();
   }
 
   /**
@@ -234,7 +265,7 @@ final class PendingBatch {
   void deletePrefix(PrefixDelete delete) {
     deletesInOrder &= delete.commitTs() >= lastCommitTs;
     commitsAt(delete.commitTs());
-    for (PendingVersions versions : touched.values()) {
+    for (PendingVersions versions : touchedIn(KeyRange.prefix(delete.prefix()))) {
       apply(delete, versions);
     }
     prefixDeletes.add(delete);
@@ -252,7 +283,7 @@ final class PendingBatch {
     if (delete.excludePrefix() != null) {
       spared.add(KeyRange.prefix(delete.excludePrefix()));
     }
-    for (PendingVersions versions : touched.values()) {
+    for (PendingVersions versions : touchedIn(KeyRange.prefix(delete.prefix()))) {
       byte[] newest = versions.newest();
       boolean isLater = newest != null && VersionBytes.commitTs(newest) > delete.commitTs();
       if (isLater && delete.covers(versions.key())) {
@@ -277,12 +308,7 @@ final class PendingBatch {
       summaries.missed(range, db, dead.known(), storedCommitTs);
       return false;
     }
-    for (PendingVersions versions : touched.values()) {
-      if (versions.newestIsNew() && range.contains(versions.key())) {
-        return false;
-      }
-    }
-    return true;
+    return touchedIn(range).stream().noneMatch(PendingVersions::newestIsNew);
   }
 
   /**
@@ -291,9 +317,9 @@ final class PendingBatch {
    */
   void forEachNewest(KeyRange range, long ts, NewestVisitor visitor) {
     NavigableMap<byte[], byte[]> written = new TreeMap<>(Arrays::compareUnsigned);
-    for (PendingVersions versions : touched.values()) {
+    for (PendingVersions versions : touchedIn(range)) {
       byte[] newest = versions.newest();
-      if (versions.newestIsNew() && newest != null && range.contains(versions.key())) {
+      if (versions.newestIsNew() && newest != null) {
         written.put(versions.key(), newest);
       }
     }
@@ -349,7 +375,7 @@ final class PendingBatch {
     }
     long sequence = db.latestSequence();
     UndoWriter undo = new UndoWriter(batch, undoDueTs, sequence);
-    List<PendingVersions> inOrder = new ArrayList<>(touched.values());
+    List<PendingVersions> inOrder = new ArrayList<>((sorted == null ? touched : sorted).values());
     inOrder.sort((a, b) -> Arrays.compareUnsigned(a.key(), b.key())); // memtables like it
     for (PendingVersions versions : inOrder) {
       byte[] newest = versions.newest();

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Arrays;
 import io.kvorum.api.KeyRange;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
@@ -23,6 +26,9 @@ import org.rocksdb.Snapshot;
  * Other writes come between the steps. A batch applies all standing deletes, in their order, to each
  * key that it loads. So a key has always had the first few of them, whichever thread came to it first, and the
  * deletes may end in any order.
+ *
+ * So one walk serves all deletes of the same keys that have come as far: a backlog of clears of one
+ * prefix walks over it once.
  *
  * A reader takes the list of standing deletes before and after its read. If it is the same one, it is
  * the list of the records that the read has seen. If not, the reader pins a RocksDB snapshot and takes
@@ -66,18 +72,26 @@ final class PrefixDeletes {
     private final List<Stored> stored;
     private final List<PrefixDelete> deletes;
 
+    private final boolean areInOrder;
+
     /** Whether a write was under way that adds or removes some. */
     private final boolean isChanging;
 
     private Standing(List<Stored> stored, boolean isChanging) {
       this.stored = stored;
       this.deletes = stored.stream().map(one -> one.delete).toList();
+      this.areInOrder = stored.stream().allMatch(one -> one.isInOrder);
       this.isChanging = isChanging;
     }
 
     /** In the order of their commit. */
     List<PrefixDelete> deletes() {
       return deletes;
+    }
+
+    /** Whether each is known to be at or above all versions that came before it. */
+    boolean areInOrder() {
+      return areInOrder;
     }
   }
 
@@ -102,7 +116,7 @@ final class PrefixDeletes {
       for (boolean more = records.first(); more; more = records.next()) {
         byte[] key = records.key();
         PrefixDelete delete = PrefixDelete.decode(StoreKeys.prefixDeleteTs(key), records.value());
-        stored.add(new Stored(StoreKeys.prefixDeleteOrdinal(key), delete));
+        stored.add(new Stored(StoreKeys.prefixDeleteOrdinal(key), delete, false));
       }
     }
     stored.sort(Comparator.comparingInt(one -> one.ordinal));
@@ -125,7 +139,7 @@ final class PrefixDeletes {
       next.clear();
     }
     for (PrefixDelete delete : batch.prefixDeletes()) {
-      Stored added = new Stored(ordinal++, delete);
+      Stored added = new Stored(ordinal++, delete, batch.areDeletesInOrder());
       records.put(added.recordKey(), delete.encode());
       next.add(added);
     }
@@ -141,15 +155,20 @@ final class PrefixDeletes {
   /** Gives each delete of the batch that was just written one step. That finishes small ones. */
   void begin(PendingBatch written, int keys) {
     List<Stored> all = standing.stored;
-    int left = all.size() - written.prefixDeletes().size();
-    for (Stored added : all.subList(left, all.size())) {
-      boolean more = step(added, keys);
-      while (more && left >= MAX_STANDING) {
-        more = step(added, KEYS_PER_STEP);
+    int waiting = written.prefixDeletes().size();
+    Map<PrefixDelete, List<Stored>> byKeys = new LinkedHashMap<>();
+    for (Stored added : all.subList(all.size() - waiting, all.size())) {
+      byKeys.computeIfAbsent(added.keys, first -> new ArrayList<>()).add(added);
+    }
+    for (List<Stored> same : byKeys.values()) {
+      Stored last = same.get(same.size() - 1);
+      waiting -= same.size();
+      boolean more = step(last, keys);
+      while (more && standing.stored.size() - waiting > MAX_STANDING) {
+        more = step(last, KEYS_PER_STEP);
       }
       if (more) {
-        left++;
-        written.declareDead(added.delete);
+        written.declareDead(last.delete);
       }
     }
     if (all.get(all.size() - 1).ordinal >= HIGH_ORDINAL) {
@@ -190,7 +209,7 @@ final class PrefixDeletes {
    */
   void finishExcept(Predicate<byte[]> isHeld) {
     for (Stored stored : standing.stored) {
-      Stored again = new Stored(stored.ordinal, stored.delete);
+      Stored again = stored.anew();
       boolean more = true;
       while (more) {
         PendingBatch batch = engine.begin();
@@ -203,13 +222,22 @@ final class PrefixDeletes {
   /** False when the delete is finished. */
   private boolean step(Stored stored, int keys) {
     PendingBatch batch = engine.begin();
-    Stored moved = new Stored(stored.ordinal, stored.delete);
+    Stored moved = stored.anew();
     moved.next = stored.next;
     boolean more = load(moved, keys, key -> false, batch);
-    engine.writeTombstones(batch, more ? List.of() : List.of(stored.recordKey()));
-    stored.next = moved.next; // not before the write
+    List<Stored> served = new ArrayList<>();
+    List<Stored> others = new ArrayList<>();
+    for (Stored one : standing.stored) {
+      boolean isServed =
+          one.keys.equals(stored.keys)
+              && Arrays.compareUnsigned(stored.next, one.next) <= 0
+              && (!more || Arrays.compareUnsigned(one.next, moved.next) < 0);
+      (isServed ? served : others).add(one);
+    }
+    engine.writeTombstones(batch, more ? List.of() : served.stream().map(Stored::recordKey).toList());
+    served.forEach(one -> one.next = moved.next); // not before the write
     if (!more) {
-      standing = new Standing(standing.stored.stream().filter(s -> s != stored).toList(), false);
+      standing = new Standing(others, false);
       dead.endsAt(stored.next, KeyRange.prefix(stored.delete.prefix()).end());
     }
     return more;
@@ -239,13 +267,26 @@ final class PrefixDeletes {
     final int ordinal;
     final PrefixDelete delete;
 
+    /** The delete without its timestamp: equal for deletes of the same keys. */
+    final PrefixDelete keys;
+
+    /** See {@link Standing#areInOrder}. The record does not say it. */
+    final boolean isInOrder;
+
     /** The user keys below it have their tombstones. Of the holder of the write mutex. */
     byte[] next;
 
-    Stored(int ordinal, PrefixDelete delete) {
+    Stored(int ordinal, PrefixDelete delete, boolean isInOrder) {
       this.ordinal = ordinal;
       this.delete = delete;
+      this.keys = new PrefixDelete(delete.prefix(), delete.excludePrefix(), 0);
+      this.isInOrder = isInOrder;
       this.next = delete.prefix();
+    }
+
+    /** The same delete, at the start of its walk. */
+    Stored anew() {
+      return new Stored(ordinal, delete, isInOrder);
     }
 
     byte[] recordKey() {

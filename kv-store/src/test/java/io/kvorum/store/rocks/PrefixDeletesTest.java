@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.PerfContext;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksDB;
 import static io.kvorum.api.MvccStore.LATEST;
 import static io.kvorum.store.rocks.StepwiseStores.standing;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -216,10 +220,40 @@ class PrefixDeletesTest {
     try (RocksMvccStore store = StepwiseStores.open(dir, OPTIONS, 1)) {
       fill(store, 1);
       for (int ts = 2; ts < PrefixDeletes.MAX_STANDING + 5; ts++) {
-        store.deletePrefixAtRaft(new LogPosition(1, ts), bytes("k00"), null, ts);
+        store.deletePrefixAtRaft(new LogPosition(1, ts), bytes("k00"), bytes("x" + ts), ts);
       }
       assertThat(standing(store)).isEqualTo(PrefixDeletes.MAX_STANDING);
       assertThat(store.latestCommitTs(key(9))).hasValue(2);
+    }
+  }
+
+  /** The work is RocksDB's count of the records that this thread has touched. */
+  @ParameterizedTest
+  @ValueSource(ints = {50, 500})
+  void aBatchOfClearsWalksOverItsPrefixOnce(int clears) throws RocksDBException {
+    try (RocksMvccStore store =
+            StepwiseStores.open(dir.resolve("store"), OPTIONS, PrefixDeletes.KEYS_PER_STEP / 8);
+        RocksDB any = RocksDB.open(dir.resolve("any").toString())) {
+      PerfContext counts = any.getPerfContext();
+      counts.reset();
+      try (RaftBatch batch = store.openRaftBatch()) {
+        for (int i = 0; i < clears; i++) {
+          long ts = 2L * i + 1;
+          batch.applyMutationsRaft(List.of(Mutation.put(key(i), bytes("v"))), List.of(), ts, ts);
+          batch.deletePrefixAtRaft(bytes("k"), null, ts + 1);
+        }
+        batch.commit(new LogPosition(1, 1));
+      }
+      while (standing(store) > 0) {
+        boolean unused = StepwiseStores.step(store);
+      }
+
+      assertThat(counts.getFromMemtableCount() + counts.getNextOnMemtableCount())
+          .isBetween((long) clears, 5L * clears);
+      for (int i = 0; i < clears; i += clears / 10) {
+        assertThat(store.scanAt(KeyRange.all(), 2, 2L * i + 1)).hasSize(1);
+        assertThat(store.latestCommitTs(key(i))).hasValue(2L * i + 2);
+      }
     }
   }
 

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.store.rocks;
+
+/**
+ * How much a generation keeps in memory. No result depends on it; tests choose other limits.
+ *
+ * @param newestBytes of newest versions, as far as the memory budget allows
+ * @param recordBytes of single state records, such as totals and sessions
+ * @param tailBytes of the {@link RecordTail}, which has the recent commits
+ * @param deadRanges the most {@link DeadRanges}
+ * @param summaries the most {@link RangeSummaries}
+ * @param missesPerSummary one summary is built after so many checks that found none
+ */
+record CacheLimits(
+    long newestBytes,
+    long recordBytes,
+    long tailBytes,
+    int deadRanges,
+    int summaries,
+    int missesPerSummary) {
+
+  static final CacheLimits USUAL =
+      new CacheLimits(
+          Long.MAX_VALUE,
+          64 * 1024,
+          256 * 1024,
+          DeadRanges.MAX_RANGES,
+          RangeSummaries.MAX_SUMMARIES,
+          RangeSummaries.MISSES_PER_SUMMARY);
+}
