@@ -52,7 +52,18 @@ final class EntryPages implements Spliterator<KeyValue> {
     return true;
   }
 
-  private List<KeyValue> next(KeyRange range) {
+  /** The memory that the key and the value of an entry take. */
+  static long bytesOf(KeyValue entry) {
+    return entry.key().length + (entry.isLarge() ? 0 : entry.valueLength());
+  }
+
+  /** The keys behind the last page; null if none are left. */
+  @Nullable KeyRange rest() {
+    return rest;
+  }
+
+  /** Reads the first page of a range. */
+  List<KeyValue> next(KeyRange range) {
     List<KeyValue> entries = new ArrayList<>();
     long bytes = 0;
     rest = null;
@@ -61,7 +72,7 @@ final class EntryPages implements Spliterator<KeyValue> {
       while (cursor.next()) {
         KeyValue entry = cursor.entry();
         entries.add(entry);
-        bytes += entry.key().length + (entry.isLarge() ? 0 : entry.valueLength());
+        bytes += bytesOf(entry);
         if ((entries.size() >= wanted || bytes >= PAGE_BYTES)
             && !FetchingCursor.hasFetchedMore(cursor)) {
           rest = Ranges.after(range, entry.key(), reverse);

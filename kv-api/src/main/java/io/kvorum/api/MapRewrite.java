@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.DefaultRead;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -9,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /** One run of {@link KvMap#rewriteAll}. */
 final class MapRewrite<V> {
 
-  private static final int PAGE_ENTRIES = 64;
+  /** After a conflict, each entry of a batch takes a transaction. */
+  private static final int BATCH_ENTRIES = 64;
 
   /** A write that compares more than 64 KiB would run as a transaction. */
   private static final int BATCH_BYTES = 64 << 10;
@@ -27,18 +29,18 @@ final class MapRewrite<V> {
   }
 
   long run() {
-    String token = null;
-    do { // in pages, because a stream must end within the retention
-      KvPage<KeyValue> page = kv.entries(format.range()).page(token, PAGE_ENTRIES);
-      for (KeyValue entry : page.items()) {
+    KeyRange rest = format.range();
+    do { // each page at a new timestamp, because a stream must end within the retention
+      EntryPages pages = new EntryPages(kv, rest, false, DefaultRead.OPTIONS);
+      for (KeyValue entry : pages.next(rest)) {
         Update update = updateOf(entry);
         if (update != null) {
           add(update);
         }
       }
       flush();
-      token = page.next();
-    } while (token != null);
+      rest = pages.rest();
+    } while (rest != null);
     if (firstUnreadable != null) {
       throw firstUnreadable;
     }
@@ -62,7 +64,7 @@ final class MapRewrite<V> {
 
   private void add(Update update) {
     long bytes = (long) update.expected().length + update.value().length;
-    if (batchBytes + bytes > BATCH_BYTES) {
+    if (batch.size() == BATCH_ENTRIES || batchBytes + bytes > BATCH_BYTES) {
       flush();
     }
     batch.add(update);

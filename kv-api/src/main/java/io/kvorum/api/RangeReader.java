@@ -6,7 +6,6 @@ import io.kvorum.api.internal.Ranges;
 import java.util.List;
 import java.util.Spliterator;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** The state that a {@link KvListing} reads: that of a store, or of a transaction. */
 sealed interface RangeReader {
@@ -60,7 +59,11 @@ sealed interface RangeReader {
 
   record OfTransaction(Transaction transaction) implements RangeReader {
 
-    private static final int BATCH = 256;
+    // A count fetches values too. Its batches grow only while these are small.
+    private static final int FIRST_BATCH = 4;
+    private static final int GROWTH = 8;
+    private static final int MAX_BATCH = 256;
+    private static final long BATCH_BYTES = 4 << 20;
 
     @Override
     public List<KeyValue> getAll(List<byte[]> keys) {
@@ -85,17 +88,21 @@ sealed interface RangeReader {
 
     @Override
     public long count(KeyRange range, Predicate<byte[]> filter) {
-      return Stream.iterate(
-              scan(range, false, BATCH),
-              batch -> !batch.isEmpty(),
-              batch ->
-                  batch.size() < BATCH
-                      ? List.of()
-                      : scan(Ranges.after(range, batch.get(BATCH - 1).key(), false), false, BATCH))
-          .flatMap(List::stream)
-          .map(KeyValue::key)
-          .filter(filter)
-          .count();
+      long count = 0;
+      KeyRange rest = range;
+      for (int limit = FIRST_BATCH; ; ) {
+        List<KeyValue> batch = scan(rest, false, limit);
+        long longest = 1;
+        for (KeyValue entry : batch) {
+          count += filter.test(entry.key()) ? 1 : 0;
+          longest = Math.max(longest, EntryPages.bytesOf(entry));
+        }
+        if (batch.size() < limit) {
+          return count;
+        }
+        rest = Ranges.after(range, batch.get(limit - 1).key(), false);
+        limit = (int) Math.min(Math.min(GROWTH * limit, MAX_BATCH), 1 + BATCH_BYTES / longest);
+      }
     }
   }
 }

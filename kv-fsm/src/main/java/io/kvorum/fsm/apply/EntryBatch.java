@@ -91,7 +91,8 @@ final class EntryBatch implements AutoCloseable {
   }
 
   boolean isFull() {
-    return batch.approximateBytes() >= FULL_BYTES || interpreter.prefixDeletes() >= FULL_PREFIX_DELETES;
+    return batch.approximateBytes() >= FULL_BYTES
+        || interpreter.prefixDeletes() >= FULL_PREFIX_DELETES;
   }
 
   long lastCommitTs() {

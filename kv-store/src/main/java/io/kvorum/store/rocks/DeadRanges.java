@@ -131,6 +131,7 @@ final class DeadRanges {
   /** Passed at each write, of what cursors have met; the rest waits for the next one. */
   private static final int LEARNED_A_WRITE = 2_000;
 
+  private final int maxRanges;
   private volatile Known known = Known.NOTHING;
 
   /** What a cursor has stepped over, to be learned. */
@@ -140,6 +141,10 @@ final class DeadRanges {
   private byte @Nullable [] firstDeleted;
 
   private int deleted;
+
+  DeadRanges(int maxRanges) {
+    this.maxRanges = maxRanges;
+  }
 
   Known known() {
     return known;
@@ -174,7 +179,7 @@ final class DeadRanges {
     inOrder.sort(Comparator.comparing(DeadRanges::start, Arrays::compareUnsigned));
     inOrder.add(KeyRange.from(end));
     byte[] from = prefix;
-    for (KeyRange gap : inOrder.subList(0, Math.min(inOrder.size(), MAX_RANGES))) {
+    for (KeyRange gap : inOrder.subList(0, Math.min(inOrder.size(), maxRanges))) {
       byte[] to = Arrays.compareUnsigned(start(gap), end) < 0 ? start(gap) : end;
       if (Arrays.compareUnsigned(from, to) < 0) {
         add(new Range(from, to, commitTs, MIN_KEYS));
@@ -308,7 +313,7 @@ final class DeadRanges {
 
   private void publish(List<Range> ranges) {
     ranges.removeIf(range -> range.from().length + range.to().length > MAX_BOUNDS);
-    while (ranges.size() > MAX_RANGES) {
+    while (ranges.size() > maxRanges) {
       int shortest = 0;
       for (int i = 1; i < ranges.size(); i++) {
         shortest = ranges.get(i).share() < ranges.get(shortest).share() ? i : shortest;

@@ -40,12 +40,6 @@ import org.rocksdb.WriteBatch;
  */
 final class Engine implements AutoCloseable {
 
-  /** Enough for the state records that one entry after the other reads: totals and sessions. */
-  private static final int RECENT_RECORDS_BYTES = 64 * 1024;
-
-  /** Enough for the commit records that idle watches and read-only transactions still need. */
-  private static final int RECORD_TAIL_BYTES = 256 * 1024;
-
   // Immutable after construction.
   private final Database db;
   private final FailStop failStop;
@@ -54,8 +48,8 @@ final class Engine implements AutoCloseable {
   private final Collector collector;
   private final NewestCache newest;
   private final StateRecords stateRecords;
-  private final DeadRanges dead = new DeadRanges();
-  private final RangeSummaries summaries = new RangeSummaries();
+  private final DeadRanges dead;
+  private final RangeSummaries summaries;
 
   /** Only in nowal mode. */
   private final @Nullable Flusher flusher;
@@ -70,8 +64,16 @@ final class Engine implements AutoCloseable {
   /** The position at the last sync of the write-ahead log; written by the syncing thread. */
   private volatile LogPosition synced;
 
-  private Engine(Database db, FailStop failStop, SyncMode mode, Path dir, StoreOptions options) {
+  private Engine(
+      Database db,
+      FailStop failStop,
+      SyncMode mode,
+      Path dir,
+      StoreOptions options,
+      CacheLimits limits) {
     this.db = db;
+    this.dead = new DeadRanges(limits.deadRanges());
+    this.summaries = new RangeSummaries(limits.summaries(), limits.missesPerSummary());
     this.failStop = failStop;
     this.mode = mode;
     this.applied = position(db.get(StoreKeys.applied()));
@@ -79,8 +81,8 @@ final class Engine implements AutoCloseable {
     this.timestamps = times == null ? Timestamps.ZERO : StoreRecords.decodeTimestamps(times);
     this.prefixDeletes = new PrefixDeletes(db, dead, this);
     this.collector = new Collector(db);
-    this.newest = new NewestCache(db.memory().newest());
-    this.stateRecords = new StateRecords(db, RECENT_RECORDS_BYTES, RECORD_TAIL_BYTES);
+    this.newest = new NewestCache(Math.min(db.memory().newest(), limits.newestBytes()));
+    this.stateRecords = new StateRecords(db, limits.recordBytes(), limits.tailBytes());
     // Opening has moved what the write-ahead log held into table files.
     this.synced = applied;
     this.flusher =
@@ -92,12 +94,12 @@ final class Engine implements AutoCloseable {
 
   /** Opens a generation that exists. */
   static Engine open(Path dir, StoreOptions options, Durability durability, FailStop failStop) {
-    return open(dir, options, null, durability, failStop, false);
+    return open(dir, options, null, CacheLimits.USUAL, durability, failStop, false);
   }
 
   /** Makes an empty generation. Not durable before {@link #makeDurable}. */
   static Engine create(Path dir, StoreOptions options, Durability durability, FailStop failStop) {
-    return open(dir, options, null, durability, failStop, true);
+    return open(dir, options, null, CacheLimits.USUAL, durability, failStop, true);
   }
 
   /** Opens a generation or makes it, with a block cache that others use, too; null for its own. */
@@ -105,6 +107,7 @@ final class Engine implements AutoCloseable {
       Path dir,
       StoreOptions options,
       @Nullable BlockCache cache,
+      CacheLimits limits,
       Durability durability,
       FailStop failStop,
       boolean create) {
@@ -119,7 +122,7 @@ final class Engine implements AutoCloseable {
     }
     try {
       checkFormat(db, dir, create);
-      return new Engine(db, failStop, durability.fsmSyncMode(), dir, options);
+      return new Engine(db, failStop, durability.fsmSyncMode(), dir, options, limits);
     } catch (RuntimeException e) {
       db.close();
       throw e;

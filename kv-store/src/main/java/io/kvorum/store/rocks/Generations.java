@@ -36,13 +36,16 @@ final class Generations implements AutoCloseable {
   private final StoreDirectory directory;
   private final StoreOptions options;
   private final @Nullable BlockCache cache;
+  private final CacheLimits limits;
   private final Durability durability;
 
   private Generations(
       StoreDirectory directory,
       StoreOptions options,
       @Nullable BlockCache cache,
+      CacheLimits limits,
       Durability durability) {
+    this.limits = limits;
     this.directory = directory;
     this.options = options;
     this.cache = cache;
@@ -51,8 +54,16 @@ final class Generations implements AutoCloseable {
 
   /** Locks the directory. */
   static Generations open(
-      Path directory, StoreOptions options, @Nullable BlockCache cache, Durability durability) {
-    return new Generations(StoreDirectory.lock(directory), options, cache, durability);
+      Path directory,
+      StoreOptions options,
+      @Nullable BlockCache cache,
+      CacheLimits limits,
+      Durability durability) {
+    return new Generations(StoreDirectory.lock(directory), options, cache, limits, durability);
+  }
+
+  private Engine engine(Path dir, boolean create) {
+    return Engine.open(dir, options, cache, limits, durability, new FailStop(dir), create);
   }
 
   /** The generation in force, or an empty first generation. */
@@ -61,10 +72,9 @@ final class Generations implements AutoCloseable {
     Optional<Path> current = directory.current();
     if (current.isPresent()) {
       Path dir = current.get();
-      return Engine.open(dir, options, cache, durability, new FailStop(dir), false);
+      return engine(dir, false);
     }
-    return build(
-        dir -> Engine.open(dir, options, cache, durability, new FailStop(dir), true), null);
+    return build(dir -> engine(dir, true), null);
   }
 
   /** A generation with the content of the stream, in force on return instead of another. */
@@ -73,7 +83,7 @@ final class Generations implements AutoCloseable {
     return build(
         dir -> {
           // A bulk load: nothing needs the write-ahead log before the flush at its end.
-          Engine engine = Engine.open(dir, options, cache, durability, new FailStop(dir), true);
+          Engine engine = engine(dir, true);
           try {
             RestoredGeneration.fill(engine.database(), reader);
             engine.database().flush();
@@ -82,7 +92,7 @@ final class Generations implements AutoCloseable {
           } finally {
             engine.close();
           }
-          return Engine.open(dir, options, cache, durability, new FailStop(dir), false);
+          return engine(dir, false);
         },
         replaced);
   }
@@ -93,7 +103,7 @@ final class Generations implements AutoCloseable {
         dir -> {
           linkOrCopy(checkpoint, dir);
           try {
-            return Engine.open(dir, options, cache, durability, new FailStop(dir), false);
+            return engine(dir, false);
           } catch (StoreFailedException e) {
             throw new StoreCorruptException(
                 "the checkpoint in " + checkpoint + " cannot be opened: " + e.getMessage(), e);

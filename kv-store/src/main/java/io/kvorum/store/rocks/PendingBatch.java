@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
-import io.kvorum.api.internal.Ranges;
-import java.util.Collection;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.internal.Ranges;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
@@ -14,6 +13,7 @@ import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.RecordIterator;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * write mutex.
  */
 final class PendingBatch {
+
+  /** A batch of this size no longer keeps the versions that it only reads. */
+  static final long MAX_READ_BYTES = 32L << 20;
 
   private final Database db;
   private final NewestCache cache;
@@ -136,12 +139,27 @@ final class PendingBatch {
 
   /** The newest version of the key; null when it has none. */
   byte @Nullable [] newest(byte[] key) {
-    return load(key).newest();
+    return read(key).newest();
   }
 
   /** The version that decides a read at {@code ts}; null when there is none. */
   byte @Nullable [] versionAt(byte[] key, long ts) {
-    return load(key).at(ts);
+    return read(key).at(ts);
+  }
+
+  /* One transaction may have read more long values than the heap holds. */
+  private PendingVersions read(byte[] key) {
+    long before = approximateBytes;
+    int held = touched.size();
+    PendingVersions versions = load(key);
+    if (before >= MAX_READ_BYTES && touched.size() > held && !versions.isWritten()) {
+      touched.remove(new HashedKey(key));
+      if (sorted != null) {
+        sorted.remove(key);
+      }
+      approximateBytes = before;
+    }
+    return versions;
   }
 
   private PendingVersions load(byte[] key) {

@@ -58,6 +58,11 @@ final class PendingVersions {
     return newestIsNew;
   }
 
+  /** Whether the batch has written any version. */
+  boolean isWritten() {
+    return newestIsNew || late != null;
+  }
+
   /** Whether a version will have to go into an undo record. */
   boolean hasReplaced() {
     return replaced != null;

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.Arrays;
 import io.kvorum.api.KeyRange;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
@@ -11,8 +8,11 @@ import io.kvorum.store.rocks.db.BatchRecords;
 import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.RecordIterator;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Snapshot;
@@ -234,7 +234,8 @@ final class PrefixDeletes {
               && (!more || Arrays.compareUnsigned(one.next, moved.next) < 0);
       (isServed ? served : others).add(one);
     }
-    engine.writeTombstones(batch, more ? List.of() : served.stream().map(Stored::recordKey).toList());
+    engine.writeTombstones(
+        batch, more ? List.of() : served.stream().map(Stored::recordKey).toList());
     served.forEach(one -> one.next = moved.next); // not before the write
     if (!more) {
       standing = new Standing(others, false);

@@ -35,14 +35,17 @@ final class RangeSummaries {
   /** One summary is built after this many misses, which bounds the cost where none is reused. */
   static final int MISSES_PER_SUMMARY = 64;
 
+  static final int MAX_SUMMARIES = 512;
   static final int SUMMARY_KEYS = 512;
   static final int MAX_RECENT = 256;
   private static final int SUMMARY_BYTES = 128 * 1024;
-  private static final int MAX_SUMMARIES = 512;
   private static final int MAX_KEY_BYTES = 256;
 
   /** A summary ends before a longer run of collected keys, because all writers wait for it. */
   private static final int MAX_SKIPPED = 256;
+
+  private final int maxSummaries;
+  private final int missesPerSummary;
 
   /** By their first key. They do not overlap. */
   private final NavigableMap<byte[], Summary> summaries = new TreeMap<>(Arrays::compareUnsigned);
@@ -53,6 +56,11 @@ final class RangeSummaries {
   private long recentSince;
   private long checks;
   private int misses;
+
+  RangeSummaries(int maxSummaries, int missesPerSummary) {
+    this.maxSummaries = maxSummaries;
+    this.missesPerSummary = missesPerSummary;
+  }
 
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Write(byte[] key, long ts) {}
@@ -115,7 +123,7 @@ final class RangeSummaries {
    */
   void missed(KeyRange range, Database db, DeadRanges.Known dead, long lastCommitTs) {
     byte[] start = firstUncovered(range);
-    if (start == null || start.length > MAX_KEY_BYTES || ++misses % MISSES_PER_SUMMARY != 0) {
+    if (start == null || start.length > MAX_KEY_BYTES || ++misses % missesPerSummary != 0) {
       return;
     }
     Summary summary = new Summary(start.clone(), summaries.higherKey(start), lastCommitTs);
@@ -144,7 +152,7 @@ final class RangeSummaries {
       summary.lastUse = checks;
       summaries.put(summary.start, summary);
     }
-    if (summaries.size() > MAX_SUMMARIES) {
+    if (summaries.size() > maxSummaries) {
       summaries.remove(
           Collections.min(summaries.values(), Comparator.comparingLong(each -> each.lastUse))
               .start);

@@ -103,17 +103,24 @@ public final class RocksMvccStore implements CheckpointableStore {
    * @hidden
    */
   public static RocksMvccStore open(Path directory, StoreOptions options, BlockCache cache) {
-    return open(directory, options, cache, Durability.of(SyncModes.resolve(options)), Pace.USUAL);
+    return open(
+        directory,
+        options,
+        cache,
+        CacheLimits.USUAL,
+        Durability.of(SyncModes.resolve(options)),
+        Pace.USUAL);
   }
 
   static RocksMvccStore open(Path directory, StoreOptions options, Durability durability) {
-    return open(directory, options, null, durability, Pace.USUAL);
+    return open(directory, options, null, CacheLimits.USUAL, durability, Pace.USUAL);
   }
 
   static RocksMvccStore open(
       Path directory,
       StoreOptions options,
       @Nullable BlockCache cache,
+      CacheLimits limits,
       Durability durability,
       Pace pace) {
     StackReserve.check();
@@ -122,7 +129,7 @@ public final class RocksMvccStore implements CheckpointableStore {
     String unused = NativePath.of(directory);
     MemoryBudget.ofStore(options);
     RocksLibrary.load();
-    Generations generations = Generations.open(directory, options, cache, durability);
+    Generations generations = Generations.open(directory, options, cache, limits, durability);
     LiveEngine live;
     try {
       live = new LiveEngine(directory, generations, generations.openCurrent(), pace);

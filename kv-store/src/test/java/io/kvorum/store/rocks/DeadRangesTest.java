@@ -175,7 +175,7 @@ class DeadRangesTest {
   /** The head of a queue: the work does not grow with what was taken from it. */
   @Test
   void aWalkStepsOverDeadKeysOnce() {
-    DeadRanges dead = new DeadRanges();
+    DeadRanges dead = new DeadRanges(DeadRanges.MAX_RANGES);
     int steps = 0;
     for (int taken = 0; taken < KEYS; taken++) {
       DeadRanges.Walk walk = dead.new Walk(key(0), taken + 1);
@@ -193,7 +193,8 @@ class DeadRangesTest {
   /** No scan has to step over them first, and the runs of many writes become few ranges. */
   @Test
   void runsOfDeletesAreKnownWithoutAScan() {
-    Generations generations = Generations.open(dir, OPTIONS, null, Durability.of(SyncMode.NOSYNC));
+    Generations generations =
+        Generations.open(dir, OPTIONS, null, CacheLimits.USUAL, Durability.of(SyncMode.NOSYNC));
     try (LiveEngine live = new LiveEngine(dir, generations, generations.openCurrent())) {
       for (int run = 1; run <= 16; run++) {
         PendingBatch batch = live.get().begin();
@@ -216,7 +217,7 @@ class DeadRangesTest {
 
   @Test
   void writesIntoARangeDoNotMakeEverMoreOfIt() {
-    DeadRanges dead = new DeadRanges();
+    DeadRanges dead = new DeadRanges(DeadRanges.MAX_RANGES);
     DeadRanges.Walk walk = dead.new Walk(key(0), KEYS);
     for (int i = 0; i < KEYS; i++) {
       assertThat(walk.next(key(i), tombstone(i))).isNull();

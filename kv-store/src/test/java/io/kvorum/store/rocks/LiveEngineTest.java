@@ -21,7 +21,8 @@ class LiveEngineTest {
   @Test
   void whoCannotBeginToWriteHoldsUpNobody(@TempDir Path dir) throws Exception {
     Generations generations =
-        Generations.open(dir, StoreOptions.defaults(), null, Durability.of(SyncMode.SYNC));
+        Generations.open(
+            dir, StoreOptions.defaults(), null, CacheLimits.USUAL, Durability.of(SyncMode.SYNC));
     try (LiveEngine live = new LiveEngine(dir, generations, generations.openCurrent())) {
       assertThatThrownBy(
               () ->

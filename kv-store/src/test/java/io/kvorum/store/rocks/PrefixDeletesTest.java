@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.rocksdb.PerfContext;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksDB;
 import static io.kvorum.api.MvccStore.LATEST;
 import static io.kvorum.store.rocks.StepwiseStores.standing;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -35,6 +31,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.PerfContext;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
 
 /** No answer depends on how many tombstones of a prefix delete are written. */
 @Timeout(120)

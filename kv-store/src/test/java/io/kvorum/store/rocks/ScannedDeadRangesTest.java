@@ -38,6 +38,7 @@ class ScannedDeadRangesTest {
             dir,
             StoreOptions.defaults().withFsmSyncMode(SyncMode.NOSYNC),
             null,
+            CacheLimits.USUAL,
             Durability.of(SyncMode.NOSYNC));
     live = new LiveEngine(dir, generations, generations.openCurrent());
   }
@@ -87,7 +88,7 @@ class ScannedDeadRangesTest {
 
   @Test
   void theEndOfAClearedPrefixStaysFreeAfterAMerge() {
-    DeadRanges dead = new DeadRanges();
+    DeadRanges dead = new DeadRanges(DeadRanges.MAX_RANGES);
     dead.cleared(bytes("b"), List.of(), 1);
     dead.cleared(bytes("a"), List.of(), 2);
     dead.endsAt(key("a", 10), bytes("b"));

@@ -11,9 +11,13 @@ public final class StepwiseStores {
   private StepwiseStores() {}
 
   public static RocksMvccStore open(Path dir, StoreOptions options, int keysPerStep) {
+    return open(dir, options, keysPerStep, CacheLimits.USUAL);
+  }
+
+  static RocksMvccStore open(Path dir, StoreOptions options, int keysPerStep, CacheLimits limits) {
     Durability durability = Durability.of(SyncModes.resolve(options));
     TombstoneWriter.Pace pace = new TombstoneWriter.Pace(keysPerStep, false);
-    return RocksMvccStore.open(dir, options, null, durability, pace);
+    return RocksMvccStore.open(dir, options, null, limits, durability, pace);
   }
 
   /** Writes the next tombstones; returns whether a delete still stands. */

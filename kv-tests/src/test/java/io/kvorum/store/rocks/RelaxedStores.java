@@ -22,7 +22,7 @@ public final class RelaxedStores {
   public static RocksMvccStore openStepwise(Path directory, StoreOptions options) {
     Durability durability = Durability.of(SyncModes.resolve(options));
     TombstoneWriter.Pace pace = new TombstoneWriter.Pace(2, false);
-    return RocksMvccStore.open(directory, options, null, durability, pace);
+    return RocksMvccStore.open(directory, options, null, CacheLimits.USUAL, durability, pace);
   }
 
   /** Writes the next tombstones of a prefix delete, if one stands. */

@@ -151,6 +151,10 @@ public final class OpenTransaction extends TransactionAttempt {
     snapshot.clear();
   }
 
+  SnapshotCache cache() {
+    return snapshot;
+  }
+
   void noteStoreRead(byte[] key) {
     if (key.length > 0) {
       storeKeys.add(key.clone());

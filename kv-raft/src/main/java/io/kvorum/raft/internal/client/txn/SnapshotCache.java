@@ -39,6 +39,7 @@ final class SnapshotCache {
   private final long readTs;
   private final Map<ByteBuffer, Optional<StoredEntry>> known = new LinkedHashMap<>(16, 0.75f, true);
   private List<byte[]> expected = List.of();
+  private long maxBytes = MAX_BYTES;
   private long bytes;
   private long fetchedBytes;
   private long firstExpiry = Long.MAX_VALUE;
@@ -46,6 +47,11 @@ final class SnapshotCache {
   SnapshotCache(StoreReader store, long readTs) {
     this.store = store;
     this.readTs = readTs;
+  }
+
+  /** For tests, before the first read: no result depends on the size of the cache. */
+  void limit(long maxBytes) {
+    this.maxBytes = maxBytes;
   }
 
   /** None of the entries fetched so far expires before this timestamp. */
@@ -180,7 +186,7 @@ final class SnapshotCache {
       bytes += size;
       fetchedBytes += size;
     }
-    while (bytes > MAX_BYTES && known.size() > 1) {
+    while (bytes > maxBytes && known.size() > 1) {
       Map.Entry<ByteBuffer, Optional<StoredEntry>> oldest = known.entrySet().iterator().next();
       bytes -= size(oldest.getKey(), oldest.getValue());
       known.remove(oldest.getKey());
@@ -202,7 +208,7 @@ final class SnapshotCache {
   /** The entries of one call. The cache takes as many as it can hold; only those are copied. */
   private final class Result {
     private int entries;
-    private long room = MAX_BYTES;
+    private long room = maxBytes;
 
     Result(int maxKept) {
       this.entries = maxKept;

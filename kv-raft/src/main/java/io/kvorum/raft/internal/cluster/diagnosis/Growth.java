@@ -39,6 +39,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 record Growth(ByteString prefix, long keys, long bytes, boolean isPart) {
 
   private static final int MAX_CHANGES = 200_000;
+
+  /** A longer key counts as several changes, which bounds the memory of the samples. */
+  private static final int CHANGE_BYTES = 128;
+
   private static final int MAX_PREFIXES = 64;
   private static final int SAMPLE_KEYS = 128;
   private static final int PAGE_RECORDS = 16;
@@ -157,6 +161,7 @@ record Growth(ByteString prefix, long keys, long bytes, boolean isPart) {
 
     /* Keys that move here from another group are not new. */
     private void add(byte[] key) {
+      count += key.length / CHANGE_BYTES;
       if (holdings.isEmpty() || holdings.get().isReadable(KeyRange.only(key), from)) {
         NavigableMap<Long, byte[]> sample =
             samples.computeIfAbsent(prefixOf(key), prefix -> new TreeMap<>());

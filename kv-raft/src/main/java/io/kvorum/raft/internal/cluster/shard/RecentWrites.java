@@ -25,6 +25,9 @@ final class RecentWrites {
   /** Only this many of each group's latest writes count. */
   static final int MAX_WRITES = 100_000;
 
+  /** The same for the bytes of their keys. */
+  static final int MAX_KEY_BYTES = 16 << 20;
+
   private static final int RECORDS = 64;
 
   private record Write(byte[] key, long ts) {}
@@ -49,6 +52,7 @@ final class RecentWrites {
     long since = Math.max(LogTime.before(now, WINDOW_MILLIS), oldest);
     Deque<Write> latest = new ArrayDeque<>();
     long read = since;
+    long keyBytes = 0;
     RecordedCommit.Page page;
     do {
       page = above.apply(read);
@@ -57,12 +61,16 @@ final class RecentWrites {
         for (RecordedCommit.Change change : commit.changes()) {
           if (change instanceof RecordedCommit.Change.Put put) {
             latest.add(new Write(put.key(), read));
+            keyBytes += put.key().length;
           } else if (change instanceof RecordedCommit.Change.Deleted deleted) {
             latest.add(new Write(deleted.key(), read));
+            keyBytes += deleted.key().length;
           }
         }
-        while (latest.size() > MAX_WRITES) {
-          since = latest.remove().ts();
+        while (latest.size() > MAX_WRITES || keyBytes > MAX_KEY_BYTES) {
+          Write earliest = latest.remove();
+          since = earliest.ts();
+          keyBytes -= earliest.key().length;
         }
       }
     } while (!page.isLast() && read < now);

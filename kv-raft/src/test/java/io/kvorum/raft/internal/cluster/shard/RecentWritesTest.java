@@ -62,6 +62,19 @@ final class RecentWritesTest {
   }
 
   @Test
+  void ofLongKeysFewerCount() {
+    write(100, 1, 1);
+    Change put = new Change.Put(new byte[1 << 16], 0);
+    commits.add(
+        new RecordedCommit(NOW - 1, Collections.nCopies(RecentWrites.MAX_KEY_BYTES >> 16, put)));
+
+    writes.add(this::above, 0, NOW);
+
+    assertThat(of(1)).isZero();
+    assertThat(of(0)).isPositive();
+  }
+
+  @Test
   void aKeyThatHasMovedCountsOnce() {
     write(300, 1, 600);
     writes.add(this::above, 0, NOW);

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.RaftBatch;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.StoreReader;
+import io.kvorum.api.Update;
+import io.kvorum.fsm.interpret.Interpreter;
+import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.client.group.ReadAhead;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.store.ArgumentChecks;
+import io.kvorum.store.memory.InMemoryMvccStore;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Neither the cache of a run, nor its fetches ahead, nor a skipped rerun changes a result. */
+final class RunShortcutsTest {
+
+  private static final int KEYS = 40;
+  private static final int COMMITS = 200;
+  private static final int RUNS = 400 * Integer.getInteger("kvorum.effort", 1);
+
+  private final InMemoryMvccStore store = InMemoryMvccStore.create(StoreOptions.defaults());
+
+  @BeforeEach
+  void write() {
+    Random random = new Random(1);
+    for (int ts = 1; ts <= COMMITS; ts++) {
+      byte[] key = key(random);
+      Request request =
+          switch (random.nextInt(20)) {
+            case 0 -> new Request.DeletePrefix(Arrays.copyOf(key, 1), null);
+            case 1, 2 -> new Request.Write(List.of(Mutation.delete(key)));
+            default -> {
+              long expireAt = random.nextInt(3) == 0 ? ts + 1 + random.nextInt(10) : 0;
+              yield new Request.Write(List.of(Mutation.put(key, value(random), expireAt)));
+            }
+          };
+      try (RaftBatch batch = store.openRaftBatch()) {
+        LogPosition position = new LogPosition(1, ts);
+        new Interpreter(batch).interpret(position, new Command(0, List.of(request)));
+        batch.commit(position);
+      }
+    }
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @Test
+  void theSameCallsGiveTheSameAnswersAndRequestWithTheCacheOffTinyAndAsUsual() {
+    for (int seed = 0; seed < RUNS; seed++) {
+      long ts = 1L + seed % COMMITS;
+      OpenTransaction plain = open(store, ts, 0);
+      List<Object> expected = play(plain, seed, 20, true);
+      for (long cacheBytes : new long[] {0, 1_000, SnapshotCache.MAX_BYTES}) {
+        for (StoreReader reader : List.of(store, remote())) {
+          OpenTransaction run = open(reader, ts, cacheBytes);
+          assertThat(play(run, seed, 20, true)).as("seed %d", seed).isEqualTo(expected);
+          assertThat(Commands.of(new Request.OnePhase(run.request())))
+              .as("seed %d", seed)
+              .isEqualTo(Commands.of(new Request.OnePhase(plain.request())));
+        }
+      }
+    }
+  }
+
+  @Test
+  void aRunThatIsNotRepeatedWouldHaveReadTheSame() {
+    int skipped = 0;
+    for (int seed = 0; seed < RUNS; seed++) {
+      long from = 1L + seed % (COMMITS - 5);
+      long to = from + 1 + seed % 4;
+      for (long cacheBytes : new long[] {0, 1_000, SnapshotCache.MAX_BYTES}) {
+        OpenTransaction run = open(store, from, cacheBytes);
+        List<Object> answers = play(run, seed, 3, false);
+        if (run.canAdvanceTo(to) && KeySet.of(run.readSet()).isUnwritten(store, from, to)) {
+          assertThat(play(open(store, to, 0), seed, 3, false))
+              .as("seed %d", seed)
+              .isEqualTo(answers);
+          skipped++;
+        }
+      }
+    }
+    assertThat(skipped).isGreaterThan(RUNS / 2);
+  }
+
+  private static OpenTransaction open(StoreReader reader, long ts, long cacheBytes) {
+    OpenTransaction run =
+        new OpenTransaction(reader, new ArgumentChecks(999), ts, Scheduler.SYSTEM);
+    run.cache().limit(cacheBytes);
+    return run;
+  }
+
+  private static List<Object> play(OpenTransaction run, long seed, int calls, boolean writes) {
+    Random random = new Random(seed * 0x9E3779B97F4A7C15L);
+    List<Object> answers = new ArrayList<>();
+    run.expect(keys(random));
+    for (int call = 0; call < calls; call++) {
+      byte[] key = key(random);
+      List<byte[]> keys = keys(random);
+      KeyRange range = KeyRange.of(key, key(random));
+      int limit = 1 + random.nextInt(6);
+      switch (random.nextInt(writes ? 9 : 6)) {
+        case 0 -> answers.add(Arrays.toString(run.get(key)));
+        case 1 -> answers.add(run.expireAt(key));
+        case 2 -> answers.add(run.getAll(keys));
+        case 3 -> answers.add(run.scan(range, limit));
+        case 4 -> answers.add(run.reverseScan(range, limit));
+        case 5 -> run.prefetch(() -> keys, List.of(key));
+        case 6 -> run.put(key, value(random));
+        case 7 -> keys.forEach(run::delete);
+        default -> answers.add(run.update(Update.putIfAbsent(key, value(random))));
+      }
+    }
+    return answers;
+  }
+
+  /* The store as a client sees it, whose first page has three keys. */
+  private StoreReader remote() {
+    Function<Object[], ReadAhead.Page> firstPage =
+        arguments -> {
+          List<byte[]> keys =
+              ((List<?>) arguments[0]).stream().limit(3).map(byte[].class::cast).toList();
+          return new ReadAhead.Page(keys, store.entriesAt(keys, (long) arguments[1]));
+        };
+    return (StoreReader)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {StoreReader.class, ReadAhead.class},
+            (proxy, method, arguments) ->
+                switch (method.getName()) {
+                  case "isRemote" -> true;
+                  case "firstPage" -> firstPage.apply(arguments);
+                  default -> method.invoke(store, arguments);
+                });
+  }
+
+  private static List<byte[]> keys(Random random) {
+    return List.of(key(random), key(random), key(random), key(random));
+  }
+
+  private static byte[] key(Random random) {
+    int number = random.nextInt(KEYS);
+    return new byte[] {(byte) (number / 5), (byte) (number % 5)};
+  }
+
+  private static byte[] value(Random random) {
+    byte[] value = new byte[1 + random.nextInt(300)];
+    value[0] = (byte) random.nextInt();
+    return value;
+  }
+}

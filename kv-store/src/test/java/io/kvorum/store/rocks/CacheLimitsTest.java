@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.store.rocks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.Cancellation;
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.RaftBatch;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.SyncMode;
+import io.kvorum.store.Streams;
+import io.kvorum.store.memory.InMemoryMvccStore;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** No cache of the store changes a result, and a batch holds a bounded part of what it reads. */
+final class CacheLimitsTest {
+
+  private static final int KEYS = 600;
+  private static final StoreOptions OPTIONS =
+      StoreOptions.defaults().withFsmSyncMode(SyncMode.NOSYNC);
+  private static final CacheLimits OFF = new CacheLimits(0, 0, 0, 0, 0, Integer.MAX_VALUE);
+  private static final CacheLimits TINY = new CacheLimits(5_000, 5_000, 1_000, 2, 1, 1);
+
+  @TempDir Path dir;
+
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, Integer.getInteger("kvorum.effort", 1));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  @Tag("slow")
+  @Tag("gate")
+  void theSameCallsGiveTheSameAnswersWithCachesOffTinyAndAsUsual(long seed) {
+    List<Object> expected;
+    try (CheckpointableStore model = InMemoryMvccStore.create(OPTIONS)) {
+      expected = play(model, seed, dir.resolve("model"));
+    }
+    for (CacheLimits limits : List.of(OFF, TINY, CacheLimits.USUAL)) {
+      Path own = dir.resolve("store-" + limits.recordBytes());
+      try (RocksMvccStore store = StepwiseStores.open(own, OPTIONS, 20, limits)) {
+        List<Object> answers = play(store, seed, dir.resolve("copy-" + limits.recordBytes()));
+        for (int i = 0; i < expected.size(); i++) {
+          assertThat(answers.get(i)).as("answer %d with %s", i, limits).isEqualTo(expected.get(i));
+        }
+      }
+    }
+  }
+
+  private static List<Object> play(CheckpointableStore store, long seed, Path copy) {
+    Random random = new Random(seed);
+    List<Object> answers = new ArrayList<>();
+    for (int step = 1; step <= 300; step++) {
+      try (RaftBatch batch = store.openRaftBatch()) {
+        for (int calls = 1 + random.nextInt(6); calls > 0; calls--) {
+          call(batch, random, answers);
+        }
+        if (random.nextInt(10) > 0) {
+          batch.commit(new LogPosition(1, step));
+        }
+      }
+      int tombstoneSteps = random.nextInt(8);
+      for (int i = 0; i < tombstoneSteps && store instanceof RocksMvccStore rocks; i++) {
+        boolean unused = StepwiseStores.step(rocks);
+      }
+      if (step == 150) {
+        LogPosition unused = store.checkpoint(copy);
+      } else if (step == 160) {
+        store.installCheckpoint(copy);
+      } else if (step % 40 == 0) {
+        store.compact(store.minRetainedTs(), Cancellation.NEVER);
+      }
+      read(store, random, answers);
+    }
+    answers.add(ByteBuffer.wrap(Streams.stream(store)));
+    return answers;
+  }
+
+  private static void call(RaftBatch batch, Random random, List<Object> answers) {
+    long last = batch.lastCommitTs();
+    long past = Math.max(batch.minRetainedTs(), last - random.nextInt(4));
+    byte[] key = key(random.nextInt(KEYS));
+    switch (random.nextInt(40)) {
+      case 0 -> batch.deletePrefixAtRaft(Arrays.copyOf(key, 1), null, last + 1);
+      case 1 -> batch.setMinRetainedTs(Math.max(0, last - 10));
+      case 2 -> batch.deleteRecords(range(random));
+      case 3, 4 -> batch.deleteRecord(record(random));
+      case 5, 6, 7, 8, 9, 10 -> batch.putRecord(record(random), new byte[random.nextInt(4) * 99]);
+      case 11, 12, 13 -> answers.add(Arrays.toString(batch.getRecord(record(random))));
+      case 14, 15, 16 -> answers.add(Arrays.toString(batch.getAt(key, past)));
+      case 17, 18, 19, 20, 21, 22 ->
+          batch.applyMutationsRaft(mutations(random, last + 1), List.of(), last + 1, last + 1);
+      default -> {
+        try {
+          int most = random.nextInt(KEYS);
+          answers.add(Arrays.toString(batch.firstKeyChanged(range(random), past, last + 2, most)));
+        } catch (InvalidArgumentException tooManyKeys) {
+          answers.add("too many keys");
+        }
+      }
+    }
+  }
+
+  private static List<Mutation> mutations(Random random, long now) {
+    int from = random.nextInt(KEYS);
+    int to = Math.min(KEYS, from + 1 + (random.nextBoolean() ? 0 : random.nextInt(200)));
+    boolean deletes = random.nextInt(3) == 0;
+    long expireAt = random.nextInt(6) == 0 ? now + 1 + random.nextInt(20) : 0;
+    return IntStream.range(from, to)
+        .<Mutation>mapToObj(
+            i -> deletes ? Mutation.delete(key(i)) : Mutation.put(key(i), key((int) now), expireAt))
+        .toList();
+  }
+
+  private static void read(CheckpointableStore store, Random random, List<Object> answers) {
+    long last = store.lastCommitTs();
+    long ts = Math.max(store.minRetainedTs(), last - random.nextLong(3) * random.nextLong(5));
+    List<byte[]> keys = random.ints(8, 0, KEYS).mapToObj(CacheLimitsTest::key).toList();
+    answers.add(store.entriesAt(keys, ts));
+    answers.add(store.entriesAt(range(random), random.nextBoolean(), 20, ts));
+    answers.add(Arrays.toString(store.getAt(keys.get(0), ts)));
+    answers.add(Arrays.toString(store.getRecord(record(random))));
+    answers.add(
+        store.recentRecords(
+            KeyRange.from(record(random)), 1 + random.nextInt(40), random.nextInt(5_000)));
+  }
+
+  private static KeyRange range(Random random) {
+    int from = random.nextInt(KEYS);
+    return KeyRange.of(key(from), key(from + random.nextInt(300)));
+  }
+
+  private static byte[] record(Random random) {
+    return key(20 * random.nextInt(KEYS / 20));
+  }
+
+  private static byte[] key(int number) {
+    return new byte[] {(byte) (number / 100), (byte) (number % 100)};
+  }
+
+  @Test
+  void aCheckOfManyLongValuesDoesNotHoldThemAll() {
+    byte[] value = new byte[2 << 20];
+    List<byte[]> keys = IntStream.range(0, 24).mapToObj(CacheLimitsTest::key).toList();
+    try (RocksMvccStore store = RocksMvccStore.open(dir, OPTIONS.withFsmSyncMode(SyncMode.NOWAL))) {
+      for (int i = 0; i < keys.size(); i++) {
+        List<Mutation> put = List.of(Mutation.put(keys.get(i), value));
+        store.applyMutationsRaft(new LogPosition(1, i + 1), put, List.of(), i + 1, i + 1);
+      }
+      try (RaftBatch batch = store.openRaftBatch()) {
+        assertThat(batch.firstConflict(List.of(), keys, 24, 25)).isNull();
+        assertThat(batch.approximateBytes()).isLessThan(PendingBatch.MAX_READ_BYTES + (3 << 20));
+        assertThat(batch.firstConflict(List.of(), keys, 23, 25)).isNotNull();
+
+        batch.applyMutationsRaft(List.of(Mutation.delete(key(23))), List.of(), 25, 25);
+        batch.deletePrefixAtRaft(key(22), null, 26);
+        assertThat(batch.latestCommitTs(key(22))).hasValue(26);
+        assertThat(batch.latestCommitTs(key(23))).hasValue(25);
+        batch.commit(new LogPosition(1, 25));
+      }
+      assertThat(store.existsAt(key(23), 24)).isTrue();
+      assertThat(store.existsAt(key(23), 25)).isFalse();
+    }
+  }
+}
