@@ -53,4 +53,9 @@ public final class SimulatedStart {
   public static Recovery recovery(Path dataDir, Scheduler scheduler, Environment environment) {
     return Recovery.open(dataDir, null, scheduler, environment);
   }
+
+  public static Recovery recovery(
+      Path dataDir, String group, Scheduler scheduler, Environment environment) {
+    return Recovery.open(dataDir, group, scheduler, environment);
+  }
 }

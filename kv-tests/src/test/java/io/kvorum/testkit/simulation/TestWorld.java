@@ -72,6 +72,11 @@ public final class TestWorld {
     return SimulatedStart.recovery(dir, scheduler(), host());
   }
 
+  /** In place of {@link Recovery#open(Path, String)}. */
+  public static Recovery openOfRecovery(Path dir, String group) {
+    return SimulatedStart.recovery(dir, group, scheduler(), host());
+  }
+
   /** In place of {@link FreePorts#choose}. */
   public static List<Integer> chooseOfFreePorts(int count) {
     return Stream.generate(() -> FIRST_PORT + nextNumber()).limit(count).toList();

@@ -41,6 +41,7 @@ final class Shards implements AutoCloseable {
   private final ToLongFunction<String> numbers;
   private final LockResolver lockResolver;
   private final OpenCommits openCommits = new OpenCommits();
+  private final WaitingWatches watches = new WaitingWatches();
   private final TransactionRecovery recovery;
   private final Scheduler scheduler;
   private final Counts counts;
@@ -93,6 +94,18 @@ final class Shards implements AutoCloseable {
             first.group() instanceof RemoteGroup nodes
                 ? nodes.reads(ReadProto.Scope.ALL_SHARDS, (options, deadline) -> {}).timestamps()
                 : null);
+    scheduler.every(WaitingWatches.CHECK_NANOS, this::checkWatches);
+  }
+
+  private void checkWatches() {
+    if (catalog.knownVersion() != 0) {
+      watches.check(table(), this::isCurrent);
+    }
+  }
+
+  private boolean isCurrent(Shard shard) {
+    GroupClient used = shard.access();
+    return replicas.apply(shard.name()).map(used::equals).orElse(!used.isLocal());
   }
 
   /** Finishes the transactions that dead nodes have left behind. */
@@ -303,6 +316,10 @@ final class Shards implements AutoCloseable {
 
   TimestampPush pushes() {
     return pushes;
+  }
+
+  WaitingWatches watches() {
+    return watches;
   }
 
   Snapshots snapshots() {

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.cluster.shard;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.RecordedCommit;
+import io.kvorum.raft.internal.group.read.ForkCheck;
 import io.kvorum.raft.internal.group.watch.ChangeWait;
 import io.kvorum.raft.internal.group.watch.IdleWait;
 import io.kvorum.raft.internal.group.watch.WatchedGroups;
@@ -31,6 +32,8 @@ final class WatchedShards implements WatchedGroups {
   private final ResolvedTimestamp resolved;
   private final Map<String, LongSupplier> quietTo = new HashMap<>(); // by group, of its last wait
   private final IdleWait idle = new IdleWait();
+  private final WaitingWatches.Place place;
+  private RouteTable routes; // by which the watched groups were chosen
   private List<Shard> watched = List.of();
   private List<Long> stamps = List.of();
   private long checkedVersion; // of the routes that the groups had at these stamps; 0: none
@@ -40,6 +43,8 @@ final class WatchedShards implements WatchedGroups {
     this.shards = shards;
     this.range = range;
     this.resolved = new ResolvedTimestamp(shards.pushes(), shards.scheduler());
+    this.place = shards.watches().new Place(range);
+    this.routes = shards.table();
   }
 
   @Override
@@ -70,6 +75,7 @@ final class WatchedShards implements WatchedGroups {
       isKnown = table.parts(range).stream().allMatch(part -> isHeld(table, part));
     }
     checkedVersion = isKnown ? table.version() : 0;
+    routes = table;
     watched = isKnown ? writers : List.of();
     movedAt = table.isUnchangedSince(ts) ? 0 : table.since(range);
     if (!isKnown) {
@@ -84,11 +90,16 @@ final class WatchedShards implements WatchedGroups {
   }
 
   /* Whether the group itself says that it holds the part, and for as long as the table says. If
-   * not, the table is outdated. */
+   * not, the table is outdated, or the group has lost the keys' arrival, and then the watch fails. */
   private boolean isHeld(RouteTable table, RouteTable.Part part) {
     Shard shard = shards.get(part.group());
-    long since = Math.max(table.since(part.keys()), shard.store().minRetainedTs());
-    return shard.held().areReadable(part.keys(), since);
+    long since = table.since(part.keys());
+    if (shard.held().areReadable(part.keys(), Math.max(since, shard.store().minRetainedTs()))) {
+      return true;
+    } else if (table.notes().forkedAt(part.group()) > since) {
+      new ForkCheck(shard.store()).check(since);
+    }
+    return false;
   }
 
   private static List<Long> stampsOf(List<Shard> groups) {
@@ -110,7 +121,13 @@ final class WatchedShards implements WatchedGroups {
     } else if (watched.size() == 1) {
       Shard only = watched.get(0);
       return idle.whenMore(
-          () -> awaitChange(only, readTo(only, position, read)), position, untilProgress);
+          () -> {
+            ChangeWait wait = awaitChange(only, readTo(only, position, read));
+            place.note(wait.woken(), routes, watched);
+            return wait;
+          },
+          position,
+          untilProgress);
     } else if (movedAt > position) { // the former group is left behind
       return whenReached(movedAt);
     } else if (untilProgress == 0
@@ -140,6 +157,7 @@ final class WatchedShards implements WatchedGroups {
                 alarm.cancel(false);
               }
             });
+    place.note(any, routes, watched);
     return any;
   }
 
@@ -161,6 +179,7 @@ final class WatchedShards implements WatchedGroups {
   @Override
   public void close() {
     idle.close();
+    place.close();
   }
 
   /* Time that only passes is no progress, or idle groups would overtake each other for ever. */
@@ -174,7 +193,9 @@ final class WatchedShards implements WatchedGroups {
   @Override
   public CompletableFuture<Long> whenReached(long ts) {
     if (!watched.isEmpty()) {
-      return resolved.whenReached(watched, ts);
+      CompletableFuture<Long> reached = resolved.whenReached(watched, ts);
+      place.note(reached, routes, watched);
+      return reached;
     }
     CompletableFuture<Long> pause = new CompletableFuture<>();
     shards.scheduler().later(PAUSE_NANOS, () -> pause.complete(ts));
