@@ -9,11 +9,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Spliterator;
 import java.util.Spliterators;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Flow;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.StreamSupport;
 
@@ -24,8 +19,7 @@ import java.util.stream.StreamSupport;
 final class MapFeed<K, V> implements RetryLoop.Attempt {
 
   private static final Duration PROGRESS = Duration.ofSeconds(10);
-  private static final long IDLE_SECONDS = 5;
-  private static final int PREFETCHED_EVENTS = 16;
+  private static final Duration IDLE = Duration.ofSeconds(5);
 
   private final ReplicatedKv kv;
   private final MapFormat<K, V> format;
@@ -47,10 +41,10 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
       position = kv.readTimestamp(format.range(), ReadOptions.linearizable());
       reload(position);
     }
-    try (Inbox inbox = new Inbox()) {
+    try (FeedInbox inbox = new FeedInbox()) {
       kv.watch(format.range(), position, PROGRESS).subscribe(inbox);
       while (loop.isRunning()) {
-        Object signal = inbox.signals.poll(IDLE_SECONDS, TimeUnit.SECONDS);
+        Object signal = inbox.poll(IDLE);
         if (signal instanceof Throwable error) {
           mustReload = error instanceof ReadTimestampCompactedException;
           throw error instanceof Exception known
@@ -63,7 +57,7 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
             deliver(event);
           }
           position = event.commitTs();
-          inbox.subscription.join().request(1);
+          inbox.handled(event);
         } else { // a watch is silent in an outage, too
           long unused = kv.readTimestamp(format.range(), ReadOptions.linearizable());
         }
@@ -113,36 +107,5 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
       handler.reload(StreamSupport.stream(entries, false), timestamp);
     }
     mustReload = false;
-  }
-
-  /** The events and the final error of one watch. The demand bounds the queue. */
-  private static final class Inbox implements Flow.Subscriber<CommitEvent>, AutoCloseable {
-
-    final BlockingQueue<Object> signals = new LinkedBlockingQueue<>();
-    final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
-
-    @Override
-    public void onSubscribe(Flow.Subscription given) {
-      subscription.complete(given);
-      given.request(PREFETCHED_EVENTS);
-    }
-
-    @Override
-    public void onNext(CommitEvent event) {
-      signals.add(event);
-    }
-
-    @Override
-    public void onError(Throwable error) {
-      signals.add(error);
-    }
-
-    @Override
-    public void onComplete() {} // a watch never completes
-
-    @Override
-    public void close() {
-      var unused = subscription.thenAccept(Flow.Subscription::cancel);
-    }
   }
 }

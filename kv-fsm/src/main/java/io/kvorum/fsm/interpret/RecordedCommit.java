@@ -52,9 +52,8 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
    * Some commits.
    *
    * @param isLast whether no more commits follow
-   * @param longest bytes of the longest record they stood in
    */
-  public record Page(List<RecordedCommit> commits, boolean isLast, long longest) {
+  public record Page(List<RecordedCommit> commits, boolean isLast) {
     public Page {
       commits = List.copyOf(commits);
     }
@@ -87,12 +86,10 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
             ? store.scanRecords(recordsAbove(timestamp), 1)
             : page.records();
     List<RecordedCommit> commits = new ArrayList<>();
-    long longest = 0;
     for (KeyValue record : records) {
       commits.addAll(CommitRecord.decode(record, timestamp));
-      longest = Math.max(longest, record.value().length);
     }
-    return new Page(commits, page.isLast(), longest);
+    return new Page(commits, page.isLast());
   }
 
   /**

@@ -25,9 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EventReader implements CommitReader {
 
-  /** About how much is read at once, if records are no longer than the previous records. */
-  static final long PAGE_BYTES = 256 * 1024;
-
+  /** Of a page, which {@link RecordedCommit#above} also bounds in bytes. */
   static final int MAX_RECORDS = 256;
 
   private final StoreReader store;
@@ -44,7 +42,6 @@ final class EventReader implements CommitReader {
   private long end = -1;
 
   private int fruitless = 1;
-  private long recordBytes = 1;
 
   /**
    * @param lastApplied the highest commit timestamp that is certain to be visible in the store
@@ -125,9 +122,7 @@ final class EventReader implements CommitReader {
   private void read(long wanted) {
     long applied = lastApplied.getAsLong(); // before the page: it has all that is visible now
     long records = Math.max(Math.min(wanted, MAX_RECORDS), fruitless);
-    long fitting = Math.max(1, PAGE_BYTES / recordBytes);
-    RecordedCommit.Page read =
-        RecordedCommit.above(store, position, (int) Math.min(records, fitting));
+    RecordedCommit.Page read = RecordedCommit.above(store, position, (int) records);
     long oldest = store.minRetainedTs(); // after the page: what it lacks was below this
     if (position < oldest) {
       throw new ReadTimestampCompactedException(position, oldest);
@@ -135,7 +130,6 @@ final class EventReader implements CommitReader {
     checkStart.run(); // after the page, which may hold the first commits of a fork
     page.addAll(read.commits());
     end = read.isLast() ? applied : -1;
-    recordBytes = Math.max(1, read.longest());
   }
 
   /* Of several changes of one key the last change counts. */
