@@ -2,12 +2,20 @@
 package io.kvorum.guide;
 
 import io.kvorum.api.BackgroundTask;
+import io.kvorum.api.Change;
+import io.kvorum.api.CommitEvent;
 import io.kvorum.api.FeedHandler;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.MapChange;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.lock.Lease;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** The code of the page about feeds. */
@@ -73,6 +81,38 @@ final class WatchGuide {
             feed.join(); // interrupted when the leadership is lost
           }
         });
+  }
+
+  // guide ends
+
+  // guide: watch
+  /** The result fails when the watch does. Cancel it to end the watch. */
+  static CompletableFuture<Void> onChange(
+      ReplicatedKv kv, KeyRange range, Consumer<Change> listener) {
+    CompletableFuture<Void> end = new CompletableFuture<>();
+    class Subscriber implements Flow.Subscriber<CommitEvent> {
+      @Override
+      public void onSubscribe(Flow.Subscription subscription) {
+        var unused = end.whenComplete((nothing, error) -> subscription.cancel());
+        subscription.request(Long.MAX_VALUE);
+      }
+
+      @Override
+      public void onNext(CommitEvent event) {
+        event.changes().forEach(listener);
+      }
+
+      @Override
+      public void onError(Throwable error) {
+        end.completeExceptionally(error);
+      }
+
+      @Override
+      public void onComplete() {} // a watch never completes
+    }
+    long now = kv.readTimestamp(range, ReadOptions.linearizable());
+    kv.watch(range, now).subscribe(new Subscriber());
+    return end;
   }
   // guide ends
 }

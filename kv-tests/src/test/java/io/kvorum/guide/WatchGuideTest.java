@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.guide;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.BackgroundTask;
+import io.kvorum.api.Change;
 import io.kvorum.api.Codec;
 import io.kvorum.api.FeedHandler;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.MapChange;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
@@ -16,7 +20,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -102,6 +109,28 @@ class WatchGuideTest {
           await().atMost(PATIENCE).until(search.texts::isEmpty);
         }
       }
+    }
+  }
+
+  @Test
+  void aWatchPassesLaterChangesOnUntilItsNodeCloses() {
+    byte[] key = {'k'};
+    List<Change> changes = new CopyOnWriteArrayList<>();
+    try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
+      KvNode node = cluster.awaitLeader();
+      node.kv().put(key, key);
+      WatchGuide.onChange(node.kv(), KeyRange.only(key), change -> {}).cancel(false);
+      CompletableFuture<Void> end =
+          WatchGuide.onChange(node.kv(), KeyRange.only(key), changes::add);
+      node.kv().delete(key);
+      await().atMost(PATIENCE).until(() -> !changes.isEmpty());
+      await().atMost(PATIENCE).until(() -> node.statistics().watches().open() == 1);
+      assertThat(changes).singleElement().isInstanceOf(Change.Delete.class);
+      cluster.stop("n1");
+      assertThat(end)
+          .failsWithin(PATIENCE)
+          .withThrowableOfType(ExecutionException.class)
+          .withCauseInstanceOf(UnavailableException.class);
     }
   }
 
