@@ -242,6 +242,11 @@ final class Load {
 
   /** After {@link #stop}: writes and reads every workload's keys, and judges the histories. */
   void judge(ReplicatedKv healed) {
+    judge(mix.all, healed);
+  }
+
+  /** The same for workloads that a scenario has run by itself. */
+  void judge(List<Workload> workloads, ReplicatedKv healed) {
     SimProcess process =
         callers.live().stream()
             .filter(caller -> caller.kv == healed)
@@ -253,7 +258,7 @@ final class Load {
         () -> {
           Caller caller = new Caller(process, healed);
           Session session = new Session(this, caller, 0);
-          mix.all.forEach(workload -> judge(workload, session));
+          workloads.forEach(workload -> judge(workload, session));
           caller.closeKept();
           judged.complete(null);
         });

@@ -5,6 +5,7 @@ import static io.kvorum.testkit.simulation.Load.MILLI;
 
 import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
+import io.kvorum.api.Commit;
 import io.kvorum.api.KvException;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.LockBusyException;
@@ -12,11 +13,13 @@ import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.testkit.chaos.ChaosClients;
 import io.kvorum.testkit.history.Latin;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +32,7 @@ import java.util.function.BiConsumer;
 /**
  * Holders of a lock, a leadership and the permits of a semaphore. No more holders believe in a lock
  * than it has permits, and without a fault no holder loses it. The only holder raises a count
- * without a transaction, and cannot after its release.
+ * without a transaction, and cannot after its release, even a forced one.
  */
 final class Locks implements Workload {
 
@@ -54,6 +57,7 @@ final class Locks implements Workload {
   private final Lock election = new Lock("office", 1);
   private final List<Lock> locks = List.of(new Lock("one", 1), election, new Lock("pair", 2));
   private int claims;
+  private int forcedLocks;
 
   Locks(Load load) {
     this.load = load;
@@ -79,7 +83,9 @@ final class Locks implements Workload {
     long hold = load.oneOf(0, 0, 30, 1_000, 6_000) * MILLI;
     claims++;
     try {
-      if (lock.equals(election) && load.random.nextInt(3) == 0) {
+      if (load.random.nextInt(5) == 0) {
+        writeDuringForcedRelease(session);
+      } else if (lock.equals(election) && load.random.nextInt(3) == 0) {
         boolean unused = runAsLeader(session, wait);
       } else if (load.random.nextInt(3) > 0) {
         long began = load.kernel.nanos();
@@ -281,6 +287,46 @@ final class Locks implements Workload {
             });
     load.check(
         isRefused || !session.isQuietSince(began), () -> lock.name + " guards after its release");
+  }
+
+  /* The holder still believes in its lock, so only the store can refuse the writes. */
+  private void writeDuringForcedRelease(Session session) {
+    String name = "forced-" + ++forcedLocks;
+    try (HeldLock held = session.guarded("lock", () -> session.lease().lock(name, Duration.ZERO))) {
+      byte[] seat = new LockKeys.SeatKey(name, 0).encode();
+      long delay = load.random.nextLong(20 * MILLI);
+      CompletableFuture<Commit> release =
+          session
+              .process()
+              .spawn(
+                  "load",
+                  () -> {
+                    load.kernel.sleep(delay);
+                    return session.call("delete", kv -> kv.delete(seat));
+                  });
+      List<Commit> writes = new ArrayList<>();
+      try {
+        boolean isLast = false;
+        while (!isLast) {
+          isLast = release.isDone();
+          isLast |= !session.call("guardedBy", kv -> writeGuarded(kv, held, writes));
+        }
+      } finally {
+        long releasedTs = Session.join(release).timestamp();
+        load.check(
+            writes.stream().allMatch(write -> write.timestamp() < releasedTs),
+            () -> name + " guards " + writes + " after its forced release at " + releasedTs);
+      }
+    }
+  }
+
+  /* False if the write is refused. */
+  private static boolean writeGuarded(ReplicatedKv kv, HeldLock held, List<Commit> writes) {
+    try {
+      return writes.add(counts(kv.guardedBy(held)).put(held.name(), 0L));
+    } catch (LockLostException e) {
+      return false;
+    }
   }
 
   private static KvMap<String, Long> counts(ReplicatedKv kv) {

@@ -3,12 +3,10 @@ package io.kvorum.testkit.simulation;
 
 import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
-import io.kvorum.api.FeedHandler;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
-import io.kvorum.api.MapChange;
 import io.kvorum.api.TransactionMap;
 import java.math.BigDecimal;
 import java.time.DayOfWeek;
@@ -26,7 +24,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,7 +99,7 @@ final class Maps implements Workload {
       model.put(anyKey(), anyValue());
     }
     session.guarded("putAll", () -> map.putAll(model));
-    Copy fed = new Copy();
+    FedCopy<Key> fed = new FedCopy<>();
     try (KvMirror<Key, Long> mirror =
             session.guarded("mirror", () -> map.mirror(100, Session.LONG_TIMEOUT));
         BackgroundTask unused = map.feed(fed)) {
@@ -126,7 +123,7 @@ final class Maps implements Workload {
       Session session,
       KvMap<Key, Long> map,
       KvMirror<Key, Long> mirror,
-      Copy fed,
+      FedCopy<Key> fed,
       NavigableMap<Key, Long> model) {
     Key key = anyKey();
     model.put(key, 7L);
@@ -148,35 +145,6 @@ final class Maps implements Workload {
     }
     if (fed.position >= ts) { // Mirrors judges the progress of feeds
       compare(session, "a feed", () -> fed.entries, model);
-    }
-  }
-
-  private static final class Copy implements FeedHandler<Key, Long> {
-    final Map<Key, Long> entries = new HashMap<>();
-    long position;
-
-    @Override
-    public long position() {
-      return position;
-    }
-
-    @Override
-    public void reload(Stream<MapChange<Key, Long>> all, long at) {
-      List<MapChange<Key, Long>> loaded = all.toList();
-      entries.clear();
-      apply(loaded, at);
-    }
-
-    @Override
-    public void apply(List<MapChange<Key, Long>> changes, long at) {
-      for (MapChange<Key, Long> change : changes) {
-        if (change.isRemoval()) {
-          entries.remove(change.key());
-        } else {
-          entries.put(change.key(), change.value());
-        }
-      }
-      position = at;
     }
   }
 

@@ -31,6 +31,7 @@ final class Mix {
           new Kind(Announcements.class, mix -> new Announcements(mix.load), 0, 1, 2),
           new Kind(Mirrors.class, mix -> new Mirrors(mix.load, mix.tallies), 0, 1, 3),
           new Kind(Sleepers.class, mix -> new Sleepers(mix.load), 0, 2),
+          new Kind(Rosters.class, mix -> new Rosters(mix.load), 0, 2, 4),
           new Kind(LargeValues.class, mix -> new LargeValues(mix.load), 0, 2, 3),
           new Kind(Promises.class, mix -> mix.load.promises, 0, 1),
           new Kind(Tables.class, mix -> new Tables(mix.load), 0, 0, 6),

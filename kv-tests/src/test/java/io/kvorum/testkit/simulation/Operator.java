@@ -142,7 +142,7 @@ final class Operator {
     }
   }
 
-  private static void at(Machine machine, Consumer<KvNode> call) {
+  static void at(Machine machine, Consumer<KvNode> call) {
     var unused =
         machine
             .call(
@@ -153,7 +153,7 @@ final class Operator {
             .join();
   }
 
-  private void insist(String what, Consumer<KvNode> call) {
+  void insist(String what, Consumer<KvNode> call) {
     kernel.note("OPERATOR " + what);
     boolean unused =
         deployment.insist(

@@ -5,6 +5,7 @@ import static io.kvorum.testkit.simulation.Load.MILLI;
 import static io.kvorum.testkit.simulation.Load.SECOND;
 
 import io.kvorum.api.ConflictException;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
@@ -24,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,8 @@ final class Session {
 
   static final Duration LONG_TIMEOUT = Duration.ofSeconds(8);
 
+  static final String STAYS_BEHIND = "neither catches up nor fails";
+
   /** With this share of short timeouts, each call has about the time of a commit over groups. */
   static final int HASTY = 100;
 
@@ -45,6 +49,8 @@ final class Session {
 
   /** A call may end this long after its timeout. */
   private static final long GRACE_NANOS = 5 * SECOND;
+
+  private static final long CATCH_UP_NANOS = 60 * SECOND;
 
   private static final boolean ALL_CALLS = Boolean.getBoolean("kvorum.simulation.calls");
 
@@ -110,6 +116,31 @@ final class Session {
 
   boolean hasCrashed() {
     return caller.hasCrashed;
+  }
+
+  /** Whether this caller can read a range. One node may be cut off for good. Any process. */
+  boolean canRead(KeyRange range) {
+    return !caller.isGone
+        && caller
+            .process
+            .spawn("load", () -> kv().scan(range, Integer.MAX_VALUE))
+            .thenApply(entries -> true)
+            .exceptionally(failed -> false)
+            .join();
+  }
+
+  /**
+   * Waits for something that follows a range through this caller, as long as the caller can read
+   * the range. Fails the seed after a minute, even if commits were lost. Any process.
+   */
+  void awaitFollower(String what, KeyRange range, BooleanSupplier hasCaughtUp) {
+    long end = load.kernel.nanos() + CATCH_UP_NANOS;
+    while (!hasCaughtUp.getAsBoolean() && canRead(range)) {
+      if (load.kernel.nanos() > end) {
+        throw new AssertionError(what + " at " + name() + " " + STAYS_BEHIND);
+      }
+      load.kernel.sleep(200 * MILLI);
+    }
   }
 
   /** Whether a long action should continue. */

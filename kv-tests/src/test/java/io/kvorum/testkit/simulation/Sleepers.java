@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.simulation;
 
-import static io.kvorum.testkit.simulation.Load.MILLI;
-import static io.kvorum.testkit.simulation.Load.SECOND;
-
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.testkit.history.Latin;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +21,8 @@ import java.util.concurrent.Flow;
 final class Sleepers implements Workload {
 
   private static final byte[] KEY = Latin.bytes("idle/key");
-  private static final long WAKING_NANOS = 30 * SECOND;
+  private static final KeyRange WIDE = KeyRange.prefix(Latin.bytes("idle/"));
+  private static final Duration PROGRESS = Duration.ofSeconds(2);
 
   private final Load load;
   private final Map<String, Sleeper> sleepers = new LinkedHashMap<>();
@@ -33,7 +33,7 @@ final class Sleepers implements Workload {
 
   @Override
   public List<String> borders() {
-    return List.of("idle/", "idle0");
+    return List.of("idle/", "idle/m", "idle0");
   }
 
   @Override
@@ -43,13 +43,15 @@ final class Sleepers implements Workload {
 
   @Override
   public void act(Session session) {
-    KeyRange range = KeyRange.only(KEY);
+    KeyRange range = load.random.nextBoolean() ? KeyRange.only(KEY) : WIDE;
     long now =
         session.call("readTimestamp", kv -> kv.readTimestamp(range, ReadOptions.linearizable()));
-    Sleeper sleeper = new Sleeper(session);
+    Sleeper sleeper = new Sleeper(session, range);
     if (sleepers.putIfAbsent(session.name(), sleeper) == null) {
       try {
-        session.kv().watch(range, now).subscribe(sleeper);
+        ReplicatedKv kv = session.kv();
+        (load.random.nextInt(3) > 0 ? kv.watch(range, now) : kv.watch(range, now, PROGRESS))
+            .subscribe(sleeper);
       } catch (KvException e) {
         sleepers.remove(session.name());
       }
@@ -59,14 +61,9 @@ final class Sleepers implements Workload {
   @Override
   public void judge(Session session) {
     long written = session.call("put", kv -> kv.put(KEY, KEY)).timestamp();
-    long end = load.kernel.nanos() + WAKING_NANOS;
     for (Sleeper sleeper : sleepers.values()) {
-      while (load.isDataKept() && sleeper.awaits(written) && sleeper.canRead()) {
-        load.check(
-            load.kernel.nanos() < end,
-            () -> "an idle watch at " + sleeper.session.name() + " misses a write");
-        load.kernel.sleep(200 * MILLI);
-      }
+      sleeper.session.awaitFollower(
+          "an idle watch", sleeper.range, () -> sleeper.seen >= written || sleeper.hasEnded);
       sleeper.cancel();
     }
     sleepers.clear();
@@ -74,25 +71,14 @@ final class Sleepers implements Workload {
 
   private final class Sleeper implements Flow.Subscriber<CommitEvent> {
     private final Session session;
+    private final KeyRange range;
     private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
     private long seen;
     private boolean hasEnded;
 
-    Sleeper(Session session) {
+    Sleeper(Session session, KeyRange range) {
+      this.range = range;
       this.session = session;
-    }
-
-    boolean awaits(long ts) {
-      return seen < ts && !hasEnded && !session.isGone();
-    }
-
-    /* One node may be cut off for good. */
-    boolean canRead() {
-      return session
-          .process()
-          .spawn("load", () -> session.kv().exists(KEY))
-          .exceptionally(failed -> false)
-          .join();
     }
 
     void cancel() {
@@ -112,7 +98,7 @@ final class Sleepers implements Workload {
 
     @Override
     public void onNext(CommitEvent event) {
-      seen = event.commitTs();
+      seen = event.changes().isEmpty() ? seen : event.commitTs();
     }
 
     @Override

@@ -2,7 +2,6 @@
 package io.kvorum.testkit.simulation;
 
 import static io.kvorum.testkit.simulation.Load.MILLI;
-import static io.kvorum.testkit.simulation.Load.SECOND;
 
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
@@ -29,8 +28,6 @@ final class Watch {
 
     void next(CommitEvent event);
   }
-
-  private static final long CATCH_UP_NANOS = 30 * SECOND;
 
   private final Load load;
   private final KeyRange range;
@@ -84,19 +81,24 @@ final class Watch {
     }
   }
 
-  /** Makes a last write, and follows until the judge has seen it. */
+  /**
+   * Makes a last write, and follows until the judge has seen it. An open subscription must deliver
+   * it, or fail.
+   */
   void finish(Session session, Runnable lastWrite, BooleanSupplier hasSeenIt) {
-    moveTo(session);
+    if (current == null || current.session.isGone()) {
+      moveTo(session);
+    }
     lastWrite.run();
-    long end = load.kernel.nanos() + CATCH_UP_NANOS;
-    while (load.isDataKept() && !hasSeenIt.getAsBoolean()) {
-      if (current == null) {
-        throw new UnavailableException("the watch of " + range + " has ended", null);
-      }
-      load.check(load.kernel.nanos() < end, () -> "the watch of " + range + " stays at " + seen);
-      load.kernel.sleep(50 * MILLI);
+    BooleanSupplier isDone = () -> !load.isDataKept() || hasSeenIt.getAsBoolean();
+    if (current != null) {
+      current.session.awaitFollower(
+          "the watch of " + range, range, () -> current == null || isDone.getAsBoolean());
     }
     cancel();
+    if (!isDone.getAsBoolean()) {
+      throw new UnavailableException("the watch of " + range + " has ended", null);
+    }
   }
 
   long seen() {

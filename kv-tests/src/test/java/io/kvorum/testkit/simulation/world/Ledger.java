@@ -85,6 +85,11 @@ public final class Ledger {
     }
   }
 
+  /** An additional group has lost all replicas of its history, and begins a new one. */
+  public void forget(String group) {
+    groups.keySet().removeIf(name -> name.endsWith("/" + group));
+  }
+
   /**
    * The committed voters of each group, by the name of its cluster; none in the midst of a change.
    */
