@@ -5,6 +5,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.CommandText;
 import io.kvorum.api.internal.KeyText;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.BackupStatus;
@@ -98,7 +99,7 @@ public final class NodeFindings {
           if (replica.leader().filter(standsInFor.or(context.id()::equals)).isPresent()) {
             found.addAll(orWhyNot("growth" + where(name), () -> growth(name, replica, deadline)));
             if (!name.equals(Layout.FIRST) && !sharding.knownGroups().contains(name)) {
-              found.addAll(locks(replica::kv, where(name), deadline));
+              found.addAll(locks(replica::kv, where(name), List.of("--group", name), deadline));
             }
           }
         });
@@ -114,16 +115,17 @@ public final class NodeFindings {
   /** The stuck locks of the stores that every node can read, wherever their keys are. */
   List<Finding> sharedLocks() {
     Deadline deadline = context.scheduler().deadline(TIMEOUT);
-    List<Finding> found = new ArrayList<>(locks(sharding::nodeKv, "", deadline));
+    List<Finding> found = new ArrayList<>(locks(sharding::nodeKv, "", List.of(), deadline));
     if (!sharding.isSharded() && !sharding.knownGroups().isEmpty()) {
-      found.addAll(locks(sharding::kv, " in the sharded store", deadline));
+      found.addAll(locks(sharding::kv, " in the sharded store", List.of("--sharded"), deadline));
     }
     return found;
   }
 
-  private List<Finding> locks(Supplier<ReplicatedKv> kv, String where, Deadline deadline) {
+  private List<Finding> locks(
+      Supplier<ReplicatedKv> kv, String where, List<String> store, Deadline deadline) {
     long now = replicas.first().state().clock().millis();
-    return orWhyNot("locks" + where, () -> StuckLocks.find(kv.get(), where, now, deadline));
+    return orWhyNot("locks" + where, () -> StuckLocks.find(kv.get(), where, store, now, deadline));
   }
 
   /* A replica may close, or get a copy of its store, while it is read. */
@@ -233,8 +235,8 @@ public final class NodeFindings {
         Topic.GROWTH.finding(
             "%s%s grows fast: by %s %s keys and %s in the last %s, to %s keys and %s. That makes"
                 + " %s a day, and %s has %s free. After an import or an undo, this is expected."
-                + " Otherwise, check that old entries are deleted or expire;"
-                + " kv sizes shows all prefixes.",
+                + " Otherwise, check that old entries are deleted or expire,"
+                + " and look at all prefixes %s.",
             prefix.length == 0 ? "The store" : "The prefix " + KeyText.of(prefix),
             where(group),
             growth.isPart() ? "at least" : "about",
@@ -245,6 +247,15 @@ public final class NodeFindings {
             Amounts.bytes(size.getBytes()),
             Amounts.bytes(perDay),
             context.id(),
-            Amounts.bytes(free)));
+            Amounts.bytes(free),
+            sizesCommand(group)));
+  }
+
+  private String sizesCommand(String group) {
+    if (sharding.knownGroups().contains(group)) {
+      return CommandText.of(List.of("sizes", "--sharded"));
+    }
+    return CommandText.of(
+        group.equals(Layout.FIRST) ? List.of("sizes") : List.of("sizes", "--group", group));
   }
 }

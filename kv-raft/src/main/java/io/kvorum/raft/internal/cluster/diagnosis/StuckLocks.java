@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.CommandText;
 import io.kvorum.api.internal.KeyText;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.internal.LockKeys.Seat;
@@ -17,12 +18,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Finds the locks that have been held for long while calls wait for them. */
 final class StuckLocks {
@@ -51,13 +54,15 @@ final class StuckLocks {
    * Examines one store.
    *
    * @param where names the store in a sentence; empty for the usual store
+   * @param store the options of {@code kv} that select it
    * @param nowMillis by the clock of the log
    */
-  static List<Finding> find(ReplicatedKv kv, String where, long nowMillis, Deadline deadline) {
+  static List<Finding> find(
+      ReplicatedKv kv, String where, List<String> store, long nowMillis, Deadline deadline) {
     return queues(until(kv, deadline)).stream()
         .sorted(Comparator.comparingLong(Queue::since))
         .limit(MAX_LOCKS)
-        .flatMap(queue -> examine(until(kv, deadline), queue, where, nowMillis).stream())
+        .flatMap(queue -> examine(until(kv, deadline), queue, where, store, nowMillis).stream())
         .toList();
   }
 
@@ -80,7 +85,7 @@ final class StuckLocks {
 
   /* A semaphore is stuck if none of its permits has changed hands. */
   private static Optional<Finding> examine(
-      ReplicatedKv kv, Queue queue, String where, long nowMillis) {
+      ReplicatedKv kv, Queue queue, String where, List<String> store, long nowMillis) {
     Set<String> holders = new TreeSet<>();
     long since = 0;
     boolean isKnown = true;
@@ -102,14 +107,27 @@ final class StuckLocks {
     return Optional.of(
         Topic.STUCK_LOCK.finding(
             "The lock %s%s is held by %s, %s %s (%s), and %s for it. Find out what the holder is"
-                + " doing, or free the lock with kv locks release.",
+                + " doing, or free the lock %s.",
             quoted(queue.lock()),
             where,
             String.join(", ", holders),
             isKnown ? "since" : "with waiters since",
             Instant.ofEpochMilli(millis),
             Amounts.time(age),
-            queue.waiters() == 1 ? "1 call waits" : queue.waiters() + " calls wait"));
+            queue.waiters() == 1 ? "1 call waits" : queue.waiters() + " calls wait",
+            release(queue.lock(), store)));
+  }
+
+  /* The command reads escapes, so any name can be written in printable ASCII. */
+  private static String release(String lock, List<String> store) {
+    StringBuilder name = new StringBuilder();
+    for (byte each : lock.getBytes(UTF_8)) {
+      boolean isPlain =
+          each >= ' ' && each < 0x7F && each != '\\' && (each != '-' || !name.isEmpty());
+      name.append(isPlain ? String.valueOf((char) each) : "\\x" + HexFormat.of().toHexDigits(each));
+    }
+    return CommandText.of(
+        Stream.concat(Stream.of("locks", "release", name.toString()), store.stream()).toList());
   }
 
   private static String quoted(String name) {

@@ -42,7 +42,7 @@ final class ViewFindings {
         found.add(
             Topic.NO_LEADER.finding(
                 "No leader of %s answers, so its calls fail. Bring back a majority of its voters"
-                    + " (%s); if their disks are lost, see kv recover.",
+                    + " (%s); if their disks are lost, see kv recover --help.",
                 named(group.name()), String.join(", ", new TreeSet<>(group.voters()))));
       } else if (!isExplained && group.healthy() < view.wanted(group)) {
         found.add(
