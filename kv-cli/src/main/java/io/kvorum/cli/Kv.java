@@ -130,7 +130,8 @@ public final class Kv implements Runnable {
         .setExecutionStrategy(Kv::execute)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setParameterExceptionHandler(Kv::badOption)
-        .setExecutionExceptionHandler((e, commandLine, parsed) -> failed(e, commandLine.getErr()));
+        .setExecutionExceptionHandler(
+            (e, commandLine, parsed) -> failed(e, Terminal.of(commandLine.getCommandSpec())));
   }
 
   @Override
@@ -217,19 +218,19 @@ public final class Kv implements Runnable {
     return FAILED;
   }
 
-  private static int failed(Exception e, PrintWriter err) throws Exception {
+  private static int failed(Exception e, Terminal terminal) throws Exception {
     if (e instanceof OutputFailedException output) {
-      return failed(output, err);
+      return failed(output, terminal.err());
     }
     if (e instanceof InvalidInputException) {
-      say(err, e.getMessage());
+      terminal.say(String.valueOf(e.getMessage()));
       return BAD_INPUT;
     }
     if (e instanceof DemoFailedException
         || e instanceof ReplicaProcessException
         || e instanceof KvException
         || e instanceof InvalidArgumentException) {
-      say(err, e.getMessage());
+      terminal.say(String.valueOf(e.getMessage()));
       return FAILED;
     }
     throw e; // a bug: picocli prints its stack trace

@@ -95,7 +95,7 @@ class RecordsStatusTest {
                 () ->
                     assertThat(status().out())
                         .containsSubsequence(
-                            "kv undo --prefix closed/ --overwrite",
+                            "kv tables repair closed --reopen",
                             "queue forgotten has jobs that are due, but no workers",
                             "queue slow has a job that was due 6",
                             "queue failing has a dead letter",

@@ -374,8 +374,7 @@ class RowFilesTest {
     }
     Run swap = done(load("spot.row,spot.number,guest\nA,1,Bo\nA,2,Ada"));
     assertThat(all(seats)).extracting(Seat::guest).containsExactly("Bo", "Ada");
-    String undo = swap.err().replaceFirst("(?s).*kv undo with (\\V*).*", "undo --yes $1");
-    done(run((Object[]) undo.split(" ", -1)));
+    done(Run.pasted(swap.err(), "--until", "--yes"));
     assertThat(all(seats)).extracting(Seat::guest).containsExactly("Ada", "Bo");
   }
 
@@ -403,7 +402,9 @@ class RowFilesTest {
     Path whole = dir.resolve("whole.jsonl");
     Path other = dir.resolve("other.jsonl");
     done(run("export", "--prefix", name + "/", whole));
-    assertRefused(run("import", whole), "line 1", "table " + name, "kv tables import");
+    done(run("import", whole));
+    users(0).put(new User(2, "2@", "Rome"));
+    assertRefused(run("import", whole), "line 6", "table " + name, "kv tables import");
 
     kv().deletePrefix(bytes(name + "/"));
     assertRefused(

@@ -11,9 +11,12 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /** What one run of the command said. */
@@ -27,6 +30,30 @@ record Run(int code, String out, String err) {
         Kv.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
     int code = commandLine.execute(arguments);
     return new Run(code, out.toString(), err.toString());
+  }
+
+  /**
+   * Runs the last command of a message that has this text, as a shell splits it.
+   *
+   * @param more is typed behind it
+   */
+  static Run pasted(String message, String part, String... more) {
+    String command =
+        Pattern.compile("\\(kv (.*? --at .*?)\\)(?=[.,;\\s]|$)")
+            .matcher(message)
+            .results()
+            .map(found -> found.group(1))
+            .filter(found -> found.contains(part))
+            .reduce((first, last) -> last)
+            .orElseThrow(() -> new AssertionError("no command with " + part + " in " + message));
+    try (InputStream out =
+        new ProcessBuilder("sh", "-c", "printf '%s\\n' " + command).start().getInputStream()) {
+      return of(
+          Stream.concat(new String(out.readAllBytes(), UTF_8).lines(), Stream.of(more))
+              .toArray(String[]::new));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** In this process. The action runs when the command asks, before it gets the answer. */

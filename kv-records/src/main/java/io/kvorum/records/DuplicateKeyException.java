@@ -2,6 +2,8 @@
 package io.kvorum.records;
 
 import io.kvorum.api.KvException;
+import io.kvorum.api.internal.CommandText;
+import io.kvorum.records.internal.Description;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,22 @@ public final class DuplicateKeyException extends KvException {
             index));
     this.table = table;
     this.index = index;
+  }
+
+  /**
+   * For the first pair of rows that stops the build of an index.
+   *
+   * @hidden
+   */
+  public DuplicateKeyException(DuplicateKeyException first, Description.Index index) {
+    super(
+        first.getMessage()
+            + ", so it was not built; list all such rows "
+            + CommandText.about(
+                "tables check", first.table, "--unique", String.join(",", index.fields())),
+        first);
+    this.table = first.table;
+    this.index = first.index;
   }
 
   /** Returns the name of the table. */

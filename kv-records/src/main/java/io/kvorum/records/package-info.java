@@ -59,9 +59,10 @@
  *
  * <p>While {@code kv undo} writes the keys, the schema has a first field {@code "undo"}, with the
  * value {@code "reset"} or {@code "revert"} ({@code "merge"} in release 0.5), and {@code
- * "undoOwner"} identifies the run. {@code kv import} sets the value {@code "import"}. Every call
- * that reads the schema is then refused. {@code "formerIds"} are those of deleted tables that an
- * undo has merged into this one.
+ * "undoOwner"} identifies the run: a UUID, which a space and the words of the command, as a JSON
+ * array, may follow. {@code kv import} sets the value {@code "import"}. Every call that reads the
+ * schema is then refused. {@code "formerIds"} are those of deleted tables that an undo has merged
+ * into this one.
  *
  * <p>In JSON, times are ISO 8601 strings, enum constants their names, byte arrays Base64, and
  * infinities and NaN strings. An empty {@code Optional} is null. A type's name in a shape is only

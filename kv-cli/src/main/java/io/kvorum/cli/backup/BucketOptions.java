@@ -66,7 +66,7 @@ public final class BucketOptions {
   }
 
   private int run(String folder, ToIntFunction<Path> command) {
-    if (!folder.regionMatches(true, 0, "s3:", 0, 3)) {
+    if (!isBucket(folder)) {
       if (Stream.of(endpoint, region, accessKey, secretKeyFile, ca, encryptionKey)
           .anyMatch(Objects::nonNull)) {
         throw new InvalidInputException(
@@ -77,6 +77,15 @@ public final class BucketOptions {
     try (S3Folder bucket = open(folder)) {
       return command.applyAsInt(bucket.path());
     }
+  }
+
+  /** A folder as it is typed in any working directory. */
+  public static String absolute(String folder) {
+    return isBucket(folder) ? folder : onDisk(folder).toAbsolutePath().toString();
+  }
+
+  private static boolean isBucket(String folder) {
+    return folder.regionMatches(true, 0, "s3:", 0, 3);
   }
 
   private static Path onDisk(String folder) {

@@ -4,6 +4,8 @@ package io.kvorum.cli.data;
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.interpret.LogTime;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 
 /** Expiries that were set elsewhere, or earlier. Times are milliseconds since 1970. */
 public final class Expiries {
@@ -16,6 +18,13 @@ public final class Expiries {
   /** Whether an expiry has passed; 0 never does. */
   public static boolean isOver(long expireAt, long now) {
     return expireAt > 0 && LogTime.millisOf(expireAt) <= now;
+  }
+
+  /** The words that follow the name of an entry with this expiry; empty if it has none. */
+  public static Optional<String> describe(long expireAt) {
+    return expireAt > 0
+        ? Optional.of("expires at " + Instant.ofEpochMilli(LogTime.millisOf(expireAt)))
+        : Optional.empty();
   }
 
   /** Whether {@link #accepted} cannot keep this expiry to the millisecond. */

@@ -2,6 +2,7 @@
 package io.kvorum.cli.data;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.text.ByteForm;
@@ -69,6 +70,15 @@ public final class GetCommand implements Callable<Integer> {
       if (code == null) {
         terminal.say("there is no key " + Forms.shown(forms.keys(), wanted));
         return ABSENT;
+      }
+      if (!raw) {
+        keys.forEach(
+            KeyRange.only(wanted),
+            false,
+            (entry, expireAt) -> {
+              Expiries.describe(expireAt).ifPresent(when -> terminal.say("the key " + when));
+              return false;
+            });
       }
       return code;
     } catch (KvException | InvalidArgumentException e) {

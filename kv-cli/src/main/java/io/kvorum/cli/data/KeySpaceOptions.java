@@ -30,7 +30,8 @@ public final class KeySpaceOptions {
   @Option(
       names = "--dir",
       paramLabel = "DIR",
-      description = "data directory of a replica that is not running")
+      description =
+          "data directory of a replica that is not running; not for tables, queues or undo")
   private @Nullable Path dir;
 
   @Mixin private GroupOption group = new GroupOption();

@@ -70,6 +70,7 @@ public final class StatusCommand implements Callable<Integer> {
         status.putAll(cluster(member));
       }
       diagnose(member, status, problems);
+      problems.replaceAll((name, text) -> terminal.advice().completed(text));
     }
     if (json) {
       JsonObject object = new JsonObject();

@@ -7,7 +7,9 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
+import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.internal.CommandText;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
@@ -18,6 +20,7 @@ import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.FieldException;
 import io.kvorum.records.internal.tools.Rows;
 import io.kvorum.records.internal.tools.Schemas;
+import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -28,6 +31,8 @@ import picocli.CommandLine.Spec;
 
 /** The arguments that all commands for one table share. */
 public final class TableOptions {
+
+  private static final int SAMPLE_BYTES = 1 << 20;
 
   @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
 
@@ -68,7 +73,7 @@ public final class TableOptions {
                       new InvalidInputException(
                           "there is no table "
                               + Shown.text(name)
-                              + "; run 'kv tables' to list the tables"));
+                              + "; list the tables (kv tables list)"));
       if (found.isQueue()) {
         throw new InvalidInputException(name + " is a queue, not a table; use kv queues");
       }
@@ -77,19 +82,41 @@ public final class TableOptions {
       throw new InvalidInputException(Shown.sentence(String.valueOf(e.getMessage())));
     } catch (CodecException e) {
       throw new KvException(
-          Shown.sentence(e.getMessage() + "; to remove a damaged row, run 'kv tables delete'"), e);
+          Shown.sentence(
+              e.getMessage()
+                  + "; list the damaged rows "
+                  + CommandText.about("tables check", name)),
+          e);
     }
   }
 
-  /** Refuses a table whose rows an undo is rewriting. */
+  /** Refuses a table whose rows an undo or import is rewriting. */
   public static void checkOpen(Rows table) {
     if (table.description().isClosed()) {
       throw new KvException(
           table.description()
               + " is closed by "
               + table.description().closedBy()
-              + "; if that command was interrupted, run it again");
+              + ". "
+              + table.description().waysToOpen());
     }
+  }
+
+  /** Whether rows at either end of a table expire. Its schema does not tell. */
+  public static boolean hasExpiringRows(RunningMember cluster, Rows table) {
+    for (boolean reverse : List.of(false, true)) {
+      try (MvccCursor cursor =
+          cluster.kv().openCursor(table.range(), reverse, ReadOptions.linearizable())) {
+        for (long bytes = 0;
+            bytes < SAMPLE_BYTES && cursor.next();
+            bytes += cursor.entry().valueLength() + 1) {
+          if (cursor.expireAt() > 0) {
+            return true;
+          }
+        }
+      }
+    }
+    return false;
   }
 
   public Terminal terminal() {

@@ -47,7 +47,7 @@ final class QueueOptions {
                       new InvalidInputException(
                           "there is no queue "
                               + Shown.text(name)
-                              + "; run 'kv queues' to list the queues"));
+                              + "; list the queues (kv queues list)"));
       if (!queue.isQueue()) {
         throw new InvalidInputException(name + " is a table, not a queue; use kv tables");
       }

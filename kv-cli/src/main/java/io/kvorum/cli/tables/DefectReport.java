@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.tables;
 
-import io.kvorum.api.KvException;
+import io.kvorum.api.internal.CommandText;
 import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Defect;
 import java.util.EnumMap;
 import java.util.Locale;
@@ -31,17 +30,6 @@ final class DefectReport implements Defect.Listener, AutoCloseable {
     this.options = options;
     this.repairs = repairs;
     progress = new Progress(repairs ? "repairing" : "checking", "keys", -1);
-  }
-
-  static void checkOpen(Description table) {
-    if (table.isClosed()) {
-      throw new KvException(
-          table
-              + " is closed by "
-              + table.closedBy()
-              + ". If that command was interrupted, run it again; to keep the rows as they"
-              + " are, run 'kv tables repair --reopen'");
-    }
   }
 
   @Override
@@ -97,11 +85,13 @@ final class DefectReport implements Defect.Listener, AutoCloseable {
               duplicates,
               damaged));
     }
+    String repair = CommandText.about("tables repair", options.name);
     if (duplicates + damaged > 0) {
       terminal.say(
-          "correct the duplicate or damaged rows with kv tables put or delete, and then run kv tables repair");
+          "correct the duplicate or damaged rows with kv tables put or delete, and then repair the indexes "
+              + repair);
     } else if (needsRepair) {
-      terminal.say("kv tables repair corrects the indexes");
+      terminal.say("repair the indexes " + repair);
     }
     return isSound ? 0 : 1;
   }

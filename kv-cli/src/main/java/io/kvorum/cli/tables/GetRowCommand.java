@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.tables;
 
+import io.kvorum.cli.data.Expiries;
 import io.kvorum.cli.data.MomentOptions;
 import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.text.Shown;
@@ -42,6 +43,8 @@ final class GetRowCommand implements Callable<Integer> {
               (field, value) ->
                   options.terminal().print(Shown.text(field) + ": " + TableOptions.shown(value)));
     }
+    Expiries.describe(table.expireAt(row.key()))
+        .ifPresent(when -> options.terminal().say("the row " + when));
     return 0;
   }
 }

@@ -5,6 +5,7 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvPage;
+import io.kvorum.api.internal.CommandText;
 import io.kvorum.cli.data.MomentOptions;
 import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.entries.InvalidInputException;
@@ -111,7 +112,11 @@ final class ListRowsCommand implements Callable<Integer> {
                   ? TableOptions.shown(row.fields())
                   : columns(row.fields().values().stream()));
         } catch (CodecException e) {
-          terminal.say("row " + Shown.text(row.keyText()) + " is damaged; see kv tables check");
+          terminal.say(
+              "row "
+                  + Shown.text(row.keyText())
+                  + " is damaged; find the cause "
+                  + CommandText.about("tables check", options.name));
           code = 1;
         }
       }

@@ -7,12 +7,16 @@ import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
+import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.Rows;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -24,7 +28,7 @@ import picocli.CommandLine.Parameters;
     description = "Adds or changes a row, and maintains its indexes.",
     footer = {
       "",
-      "An existing row keeps its expiry, and the fields that are left out. In a new row, those fields get their defaults, or null."
+      "An existing row keeps its expiry, and the fields that are left out. In a new row, those fields get their defaults, or null. The command says whether it has added or changed the row."
     })
 final class PutRowCommand implements Callable<Integer> {
 
@@ -54,21 +58,52 @@ final class PutRowCommand implements Callable<Integer> {
   }
 
   private int put(RunningMember cluster, Rows table, Map<String, Object> fields) {
-    Rows.Row draft = table.draft(fields, table.getAll(List.of(table.keyOf(fields))).get(0));
+    byte[] key = table.keyOf(fields);
+    Rows.Row draft = table.draft(fields, table.getAll(List.of(key)).get(0));
+    boolean[] isNew = {false};
     Optional<Commit> commit =
         AuditedWrites.audited(
             cluster,
             TableOptions.event("put-row", table).with("row", draft.keyText()),
-            tx -> table.putAll(tx, List.of(fields)));
-    options
-        .terminal()
-        .print(
-            commit
-                .map(done -> AuditedWrites.line(done, options.json))
-                .orElse(
-                    options.json
-                        ? new JsonObject().put("unchanged", true).toString()
-                        : "the row already has these values"));
+            tx -> {
+              isNew[0] = !table.exists(tx, key);
+              table.putAll(tx, List.of(fields));
+            });
+    Terminal terminal = options.terminal();
+    if (commit.isEmpty()) {
+      terminal.print(
+          options.json
+              ? new JsonObject().put("unchanged", true).toString()
+              : "the row already has these values");
+      return 0;
+    }
+    terminal.print(
+        options.json
+            ? new JsonObject()
+                .put("timestamp", commit.get().timestamp())
+                .put("added", isNew[0])
+                .toString()
+            : AuditedWrites.line(commit.get(), false));
+    terminal.say(
+        Shown.sentence(
+            (isNew[0] ? "added the row " : "changed the row ")
+                + draft.keyText()
+                + (isNew[0] ? lacking(table, fields) : "")));
+    if (isNew[0] && TableOptions.hasExpiringRows(cluster, table)) {
+      terminal.say("rows of this table expire, but the new row will never expire");
+    }
     return 0;
+  }
+
+  private static String lacking(Rows table, Map<String, Object> given) {
+    String names =
+        table.description().fields().stream()
+            .filter(
+                field ->
+                    !given.containsKey(field.name())
+                        && field.formerNames().stream().noneMatch(given::containsKey))
+            .map(Description.Field::name)
+            .collect(Collectors.joining(", "));
+    return names.isEmpty() ? "" : ", with the default or null for " + names;
   }
 }

@@ -29,7 +29,7 @@ final class RepairTableCommand implements Callable<Integer> {
   @Option(
       names = "--reopen",
       description =
-          "if kv undo has closed the table, stop that undo, and open the table with the rows that it has now")
+          "if kv undo or kv import has closed the table, stop that command, and open the table with the rows that it has now")
   private boolean reopen;
 
   @Override
@@ -39,7 +39,7 @@ final class RepairTableCommand implements Callable<Integer> {
 
   private int repair(RunningMember cluster, Rows table) {
     if (!reopen) {
-      DefectReport.checkOpen(table.description());
+      TableOptions.checkOpen(table);
     }
     KeyRange keys = table.description().keys();
     DefectReport report = new DefectReport(options, true);

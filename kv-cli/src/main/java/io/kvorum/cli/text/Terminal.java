@@ -20,15 +20,17 @@ import picocli.CommandLine.Model.CommandSpec;
  *
  * @param out takes the result
  * @param err takes everything else
+ * @param advice completes the commands in messages
  */
-public record Terminal(PrintWriter out, PrintWriter err) {
+public record Terminal(PrintWriter out, PrintWriter err, Advice advice) {
 
   /** The terminal of a running command. */
   public static Terminal of(@Nullable CommandSpec command) {
     if (command == null) {
       throw new IllegalStateException("internal error: the command must be run through picocli");
     }
-    return new Terminal(command.commandLine().getOut(), command.commandLine().getErr());
+    return new Terminal(
+        command.commandLine().getOut(), command.commandLine().getErr(), Advice.of(command));
   }
 
   /**
@@ -84,7 +86,7 @@ public record Terminal(PrintWriter out, PrintWriter err) {
 
   /** Prints a message to stderr, apart from the result. */
   public void say(String sentence) {
-    err.println("kv: " + sentence);
+    err.println("kv: " + advice.completed(sentence));
     err.flush();
   }
 }

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param after the state at the end of the mistake; null if it is not known, and the mistake is
  *     taken to be a delete
  * @param overwrites whether values are replaced that are newer than the mistake
+ * @param isWhole whether the keys refer to each other, so that those which the mistake has spared
+ *     must be as they were, too
  * @param withSessions whether the keys of HTTP sessions count as data
  * @param millis the cluster's clock
  */
@@ -26,6 +28,7 @@ record Comparison(
     @Nullable State after,
     State now,
     boolean overwrites,
+    boolean isWhole,
     boolean withSessions,
     LongSupplier millis) {
 
@@ -48,7 +51,12 @@ record Comparison(
 
   /** This comparison without a state after the mistake. */
   Comparison twoWay() {
-    return new Comparison(before, null, now, overwrites, withSessions, millis);
+    return new Comparison(before, null, now, overwrites, isWhole, withSessions, millis);
+  }
+
+  /** This comparison for the keys of a queue. */
+  Comparison asWhole() {
+    return new Comparison(before, after, now, overwrites, true, withSessions, millis);
   }
 
   /** Whether the mistake is known to have changed no key of the range. */
@@ -57,7 +65,7 @@ record Comparison(
       return false;
     }
     boolean[] isChanged = {false};
-    new Comparison(before, null, after, true, withSessions, millis)
+    new Comparison(before, null, after, true, false, withSessions, millis)
         .walk(range, finding -> isChanged[0] |= finding.verdict().writes());
     return !isChanged[0];
   }
@@ -97,9 +105,9 @@ record Comparison(
     Verdict verdict;
     if (areSame(wanted, current, clock)) {
       verdict = wanted == null && old != null ? Verdict.EXPIRED : Verdict.UNCHANGED;
-    } else if (after != null && areSame(wanted, wrong, clock)) {
+    } else if (after != null && !isWhole && areSame(wanted, wrong, clock)) {
       verdict = Verdict.UNCHANGED;
-    } else if (!overwrites && !areSame(wrong, current, clock)) {
+    } else if (!overwrites && !areSame(wrong, current, clock) && !(isWhole && current == null)) {
       verdict = Verdict.KEEP_NEWER;
     } else {
       verdict =

@@ -4,10 +4,10 @@ package io.kvorum.cli.undo;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.cli.data.Forms;
+import io.kvorum.cli.data.RowText;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.Rows;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -21,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Counts the findings of a comparison, and prints the first keys of each verdict. One thread. */
 final class Preview {
-
-  private static final int SHOWN_CHARS = 160;
 
   private final Terminal terminal;
   private final Forms forms;
@@ -80,27 +78,12 @@ final class Preview {
     try {
       String text =
           rows.size() == 1
-              ? Json.text(row.fields())
-              : difference(row.fields(), rows.get(1).fields());
-      return name
-          + ": "
-          + (text.codePoints().count() > SHOWN_CHARS
-              ? text.substring(0, text.offsetByCodePoints(0, SHOWN_CHARS)) + "..."
-              : text);
+              ? RowText.brief(row.fields())
+              : RowText.difference(row.fields(), rows.get(1).fields());
+      return name + ": " + (text.isEmpty() ? "only its expiry or stored form differs" : text);
     } catch (CodecException e) {
       return name + ", which is or was unreadable";
     }
-  }
-
-  private static String difference(Map<String, Object> from, Map<String, Object> to) {
-    String changed =
-        from.keySet().stream()
-            .filter(field -> !Objects.equals(from.get(field), to.get(field)))
-            .map(
-                field ->
-                    field + " " + Json.text(from.get(field)) + " -> " + Json.text(to.get(field)))
-            .collect(Collectors.joining(", "));
-    return changed.isEmpty() ? "only its expiry or stored form differs" : changed;
   }
 
   long count(Verdict verdict) {

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.undo;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
+import io.kvorum.cli.data.UndoRequest;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.records.internal.Description;
@@ -36,6 +39,7 @@ final class TableUndo {
   private final Reversal reversal;
   private final Optional<Rows> rows;
   private final Comparison comparison;
+  private final UndoRequest reset;
   private boolean repairsIndexes;
 
   // The result of the last comparison.
@@ -45,27 +49,29 @@ final class TableUndo {
   /**
    * @throws InvalidInputException if another undo has left one of the states half done
    */
-  TableUndo(Schemas schemas, Description table, Comparison states) throws IOException {
+  TableUndo(Schemas schemas, Description table, Comparison states, UndoRequest request)
+      throws IOException {
     this.schemas = schemas;
     this.table = table;
+    reset =
+        new UndoRequest(
+            requireNonNull(table.keys().start()), request.before(), 0, true, request.source());
     byte[] key = schemas.schemaKey(table.name());
     Version before = states.before().get(key);
     Version after = states.after() == null ? null : states.after().get(key);
     Version now = states.now().get(key);
     old = Optional.ofNullable(before).map(Version::entry).flatMap(schemas::describe);
-    closure =
-        Optional.ofNullable(now)
-            .map(Version::entry)
-            .flatMap(schemas::describe)
-            .map(Description::closure)
-            .orElse(Closure.OPEN);
+    Optional<Description> present =
+        Optional.ofNullable(now).map(Version::entry).flatMap(schemas::describe);
+    closure = present.map(Description::closure).orElse(Closure.OPEN);
+    List<String> begun = present.map(Description::closingCommand).orElse(List.of());
     if (old.filter(then -> then.closure() == Closure.IMPORT).isPresent()) {
       throw new InvalidInputException(
           "cannot undo to the requested time: "
               + table
               + " was being imported at that moment; choose another time");
     } else if (closure == Closure.IMPORT && !states.overwrites()) {
-      throw needsOverwrite(table, "its import has not finished");
+      throw needsOverwrite("its import has not finished");
     } else if (old.filter(
             then -> then.closure() == Closure.RESET || (then.isClosed() && then.isQueue()))
         .isPresent()) {
@@ -73,8 +79,18 @@ final class TableUndo {
           "cannot revert "
               + table
               + ": another 'kv undo' was in progress at the requested time; choose an earlier one");
+    } else if (!begun.isEmpty()
+        && closure != Closure.IMPORT
+        && !request.completes(begun)
+        && old.filter(Description::isClosed).isEmpty()) {
+      // A moment at which it was already closed asks for the half-done state, and is accepted.
+
+      throw new InvalidInputException(
+          table
+              + " is closed by an undo of other moments, and this one would leave its work half done. "
+              + present.orElseThrow().waysToOpen());
     } else if (closure == Closure.RESET && !states.overwrites()) {
-      throw needsOverwrite(table, "an undo with --overwrite was interrupted");
+      throw needsOverwrite("an undo with --overwrite was interrupted");
     }
     // Keys from before the table are not rows, so only a reset can bring them back.
     boolean hasEnd =
@@ -83,9 +99,14 @@ final class TableUndo {
         schemas.reversal(
             table.name(),
             new Reversal.History(value(before), hasEnd, value(after), value(now)),
-            states.overwrites());
+            states.overwrites(),
+            request.words().toArray(String[]::new));
     rows = reversal.rows();
-    comparison = rows.isPresent() && reversal.mismatch().isEmpty() ? states : states.twoWay();
+    if (reversal.mismatch().isPresent() || (rows.isEmpty() && states.overwrites())) {
+      comparison = states.twoWay();
+    } else {
+      comparison = rows.isPresent() ? states : states.asWhole();
+    }
   }
 
   private static byte @Nullable [] value(@Nullable Version version) {
@@ -138,13 +159,13 @@ final class TableUndo {
    * How many rows the mistake has changed that are not reverted, because they have changed again.
    */
   long unreverted() {
-    return comparison.after() == null ? 0 : kept;
+    return comparison.after() == null || rows.isEmpty() ? 0 : kept;
   }
 
   /** Compares again, and writes. A run that ends early leaves the table closed for the next run. */
   void write(PlanWriter writer, Path file, Defect.Listener listener) throws IOException {
     if (reversal.mismatch().isPresent() && !comparison.overwrites()) {
-      throw needsOverwrite(table, reversal.mismatch().orElseThrow());
+      throw needsOverwrite(reversal.mismatch().orElseThrow());
     }
     try (PlanFile plan = new PlanFile(file)) {
       reversal.close();
@@ -189,7 +210,7 @@ final class TableUndo {
     Optional<String> mismatch = reversal.mismatch();
     if (mismatch.isPresent() && !comparison.overwrites()) {
       if (changes > 0) {
-        throw needsOverwrite(table, mismatch.get());
+        throw needsOverwrite(mismatch.get());
       }
     } else if (unique != null) {
       Optional<String> clashes = unique.clashes(this::walk);
@@ -202,10 +223,11 @@ final class TableUndo {
                 + (closure == Closure.OPEN
                     ? "Change the newer row with kv tables put or delete. If both rows predate the"
                         + " index, call dropIndex first"
-                    : "Repeat the undo that was interrupted, or use kv tables repair --reopen"));
+                    : "Repeat the undo that was interrupted, or keep the present rows "
+                        + table.reopenCommand()));
       }
     } else if (kept > 0 && (changes > 0 || reversal.changesSchema())) {
-      throw needsOverwrite(table, "it has been used since the requested time");
+      throw needsOverwrite("it has been used since the requested time");
     }
   }
 
@@ -217,8 +239,8 @@ final class TableUndo {
             throw new KvException(
                 "the undo failed, because "
                     + table
-                    + " was used during the undo; stop its producers and workers, and run the"
-                    + " command again with --overwrite");
+                    + " was used during the undo; stop its producers and workers, and reset it "
+                    + reset);
           }
         });
   }
@@ -233,11 +255,12 @@ final class TableUndo {
     }
   }
 
-  private static InvalidInputException needsOverwrite(Description table, String reason) {
+  private InvalidInputException needsOverwrite(String reason) {
     return new InvalidInputException(
         table
             + " cannot be reverted without losing later writes: "
             + reason
-            + ". Use --overwrite to revert it anyway, and discard all later writes");
+            + ". To revert it anyway, discard all later writes "
+            + reset);
   }
 }

@@ -2,6 +2,8 @@
 package io.kvorum.cli.undo;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.internal.CommandText;
+import io.kvorum.cli.data.UndoRequest;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
@@ -21,17 +23,18 @@ import java.util.TreeMap;
 /** One undo of a prefix: first {@link #plan}, then perhaps {@link #write}. One thread. */
 final class Undo implements AutoCloseable {
 
-  private final byte[] prefix;
   private final Comparison comparison;
   private final Path scratch;
   private final PlanFile plain;
   private final Schemas schemas;
   private final List<TableUndo> changed = new ArrayList<>();
+  private final UndoRequest request;
   private long unreverted;
 
-  Undo(Schemas schemas, byte[] prefix, Comparison comparison, Path scratch) throws IOException {
+  Undo(Schemas schemas, UndoRequest request, Comparison comparison, Path scratch)
+      throws IOException {
     this.schemas = schemas;
-    this.prefix = prefix.clone();
+    this.request = request;
     this.comparison = comparison;
     this.scratch = scratch;
     this.plain = new PlanFile(scratch.resolve("plan"));
@@ -54,11 +57,11 @@ final class Undo implements AutoCloseable {
               plain.add(finding);
             }
           };
-      KeyRange rest = KeyRange.prefix(prefix);
+      KeyRange rest = KeyRange.prefix(request.prefix());
       for (Description table : tables) {
         comparison.walk(KeyRange.of(rest.start(), table.keys().start()), kept);
         if (!comparison.hasSpared(table.keys())) {
-          TableUndo undo = new TableUndo(schemas, table, comparison);
+          TableUndo undo = new TableUndo(schemas, table, comparison, request);
           if (undo.plan(preview, progress)) {
             changed.add(undo);
           } else {
@@ -73,6 +76,7 @@ final class Undo implements AutoCloseable {
 
   /** The tables and queues of the old and the present state, in the order of their keys. */
   private Collection<Description> findTables() throws IOException {
+    byte[] prefix = request.prefix();
     KeyRange range = KeyRange.prefix(prefix);
     KeyRange schemaRange =
         schemas.nameOf(prefix).map(schemas::schemaKey).map(KeyRange::only).orElse(range);
@@ -119,7 +123,7 @@ final class Undo implements AutoCloseable {
   void write(PlanWriter writer, Terminal terminal) throws IOException {
     for (TableUndo planned : changed) {
       Description table = planned.table();
-      TableUndo undo = new TableUndo(schemas, table, comparison);
+      TableUndo undo = new TableUndo(schemas, table, comparison, request);
       Indexing indexing = new Indexing(table, terminal);
       undo.write(writer, scratch.resolve("table"), indexing);
       unreverted += undo.unreverted();
@@ -128,7 +132,8 @@ final class Undo implements AutoCloseable {
             table
                 + " has "
                 + Shown.count(indexing.defects, "duplicate or damaged row")
-                + "; run kv tables repair for details");
+                + "; list them "
+                + CommandText.about("tables check", table.name()));
       }
     }
     writer.write(plain, tx -> {}, false);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.undo;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -14,9 +16,11 @@ import io.kvorum.cli.data.Forms;
 import io.kvorum.cli.data.KeySpaceOptions;
 import io.kvorum.cli.data.MomentOptions;
 import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.data.UndoRequest;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.folder.Cleanup;
 import io.kvorum.cli.folder.RunFolder;
+import io.kvorum.cli.text.Advice;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.fsm.interpret.FeatureLevel;
@@ -148,23 +152,20 @@ public final class UndoCommand implements Callable<Integer> {
               new Moments(
                   cluster, kv, KeyRange.prefix(keys), folder, scratch.path(), Terminal.of(spec));
           Undo undo =
-              new Undo(
-                  Schemas.of(kv),
-                  keys,
-                  new Comparison(
-                      moments.before(before, until != null),
-                      until == null ? null : moments.after(after),
-                      State.of(kv, ReadOptions.linearizable()),
-                      overwrite,
-                      Comparison.SESSIONS.contains(keys),
-                      cluster::millis),
+              prepare(
+                  moments,
+                  cluster,
+                  kv,
+                  new UndoRequest(keys, before, after, overwrite, source()),
                   scratch.path())) {
         AuditEvent event =
             AuditEvent.of("undo", Origin.here())
                 .with("prefix", keys)
                 .with("source", folder == null ? "history" : folder)
                 .with("moment", before == MvccStore.LATEST ? "newest" : CommitTimes.time(before))
-                .with("overwrite", overwrite);
+                .with("overwrite", overwrite)
+                .with("moment_ts", before == MvccStore.LATEST ? "newest" : before)
+                .with("end_ts", until == null ? "none" : after);
         return run(undo, cluster, kv, KeyRange.prefix(keys), event);
       }
     } catch (ReadTimestampCompactedException e) {
@@ -175,6 +176,49 @@ public final class UndoCommand implements Callable<Integer> {
     } catch (IOException | UncheckedIOException e) {
       throw new KvException("the undo has failed: " + DiskError.reason(e), e);
     }
+  }
+
+  private Undo prepare(
+      Moments moments, RunningMember cluster, KvClient kv, UndoRequest asked, Path scratch)
+      throws IOException {
+    State before = moments.before(asked.before(), until != null);
+    Comparison comparison =
+        new Comparison(
+            before,
+            until == null ? null : moments.after(asked.until()),
+            State.of(kv, ReadOptions.linearizable()),
+            overwrite,
+            false,
+            Comparison.SESSIONS.contains(asked.prefix()),
+            cluster::millis);
+    // A repetition must not take newer backups.
+    long moment =
+        before instanceof BackupState state && asked.before() == MvccStore.LATEST
+            ? state.restored().end()
+            : asked.before();
+    return new Undo(
+        Schemas.of(kv),
+        new UndoRequest(asked.prefix(), moment, asked.until(), overwrite, asked.source()),
+        comparison,
+        scratch);
+  }
+
+  /* The options that name the backups. None of them is a secret. */
+  private List<String> source() {
+    if (backups == null) {
+      return List.of();
+    }
+    List<String> words = new ArrayList<>(List.of("--backups", BucketOptions.absolute(backups)));
+    words.addAll(
+        Advice.given(
+            requireNonNull(spec),
+            "--temp-dir",
+            "--s3-endpoint",
+            "--s3-region",
+            "--s3-ca",
+            "--s3-access-key",
+            "--s3-secret-key-file"));
+    return words;
   }
 
   private int run(Undo undo, RunningMember cluster, KvClient kv, KeyRange range, AuditEvent event)

@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.internal.CommandText;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A table or queue, as its stored schema describes it.
  *
  * @param keys all keys that it owns
+ * @param closingCommand the words after {@code kv} that repeat the command that has closed it;
+ *     empty if they are not known
  * @param keyField the name of the primary key; null for a queue
  * @param fields those of all versions of the record; empty if a later release has changed the
  *     format
@@ -18,9 +24,14 @@ public record Description(
     boolean isQueue,
     KeyRange keys,
     Closure closure,
+    List<String> closingCommand,
     @Nullable String keyField,
     List<Field> fields,
     List<Index> indexes) {
+
+  private static final Pattern TABLE_PATHS = Pattern.compile("schema$|(row|index|build)/");
+  private static final Pattern QUEUE_PATHS =
+      Pattern.compile("schema$|(job|live|claim|tail|next|dead|details|recurring|count)/");
 
   /** Whether a running or interrupted command keeps the application out. */
   public enum Closure {
@@ -60,6 +71,12 @@ public record Description(
    */
   public record Index(String name, List<String> fields, boolean isUnique, boolean isReady) {}
 
+  /** Whether one of its {@link #keys} has a place in the stored format. */
+  public boolean hasPlaceFor(byte[] key) {
+    String path = new String(key, UTF_8).substring(name.length() + 1);
+    return (isQueue ? QUEUE_PATHS : TABLE_PATHS).matcher(path).lookingAt();
+  }
+
   public boolean isClosed() {
     return closure != Closure.OPEN;
   }
@@ -69,9 +86,21 @@ public record Description(
     return closure == Closure.IMPORT ? "kv import" : "kv undo";
   }
 
-  /** The command that opens it without completing the undo or import. */
+  /** The command that opens it without completing the undo or import, see {@link CommandText}. */
   public String reopenCommand() {
-    return isQueue ? "kv queues reopen " + name : "kv tables repair " + name + " --reopen";
+    return isQueue
+        ? CommandText.about("queues reopen", name)
+        : CommandText.about("tables repair", name, "--reopen");
+  }
+
+  /** The two ways to open it, as a sentence without its full stop. */
+  public String waysToOpen() {
+    return "If that command is no longer running, "
+        + (closingCommand.isEmpty()
+            ? "repeat it with the same options, which the audit log shows"
+            : "finish it " + CommandText.of(closingCommand))
+        + ", or keep the present data "
+        + reopenCommand();
   }
 
   /** The kind and the name, such as {@code table users}. */

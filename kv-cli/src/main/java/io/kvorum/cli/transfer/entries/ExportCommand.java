@@ -116,7 +116,7 @@ public final class ExportCommand implements Callable<Integer> {
   }
 
   private EntryOutput output(OutputStream out) throws IOException {
-    return switch (format == null ? FileFormat.of(file) : format) {
+    return switch (FileFormat.of(file, format, Terminal.of(spec))) {
       case JSON -> new JsonLines.Output(Target.text(out), forms.keys(), forms.values());
       case CSV ->
           new CsvFile.Output(Target.text(out), ',', forms.keys(), forms.values(), withExpiries);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.entries;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -10,7 +10,9 @@ import io.kvorum.cli.data.AuditedRun;
 import io.kvorum.cli.data.AuditedWrites;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.data.KeySpaceOptions;
+import io.kvorum.cli.data.WayBack;
 import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.Advice;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.cli.transfer.format.Notices;
@@ -18,7 +20,8 @@ import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.cli.transfer.format.SourceOptions;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
-import java.util.HexFormat;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +59,12 @@ public final class ImportCommand implements Callable<Integer> {
       description = "write only keys that have no value; of duplicates in the file the first wins")
   private boolean keepExisting;
 
+  @Option(
+      names = RecordsGuard.REPAIR,
+      description =
+          "load the rows of tables, even of existing ones, and compute their indexes anew")
+  private boolean repairIndexes;
+
   @Option(names = "--json", description = "print the result as JSON")
   private boolean json;
 
@@ -70,13 +79,24 @@ public final class ImportCommand implements Callable<Integer> {
     int maxValueBytes = keySpace.maxValueBytes();
     try (Source source = input.open(file);
         KeySpace to = keySpace.toWrite()) {
-      RecordsGuard guard = new RecordsGuard(to);
+      RecordsGuard guard = new RecordsGuard(to, words(), keepExisting, repairIndexes);
       byte[] prefix = check(source, guard, maxValueBytes, terminal);
       guard.finish(
           visitor -> source.read("checking tables", maxValueBytes, new Notices(), visitor));
-      write(source, to, guard, prefix, maxValueBytes);
+      write(source, to, guard, guard.widened(prefix), maxValueBytes);
     }
     return 0;
+  }
+
+  /* The command line that repeats this import in any working directory. */
+  private List<String> words() {
+    List<String> words =
+        new ArrayList<>(
+            List.of("import", file.equals("-") ? file : Path.of(file).toAbsolutePath().toString()));
+    words.addAll(
+        Advice.given(
+            requireNonNull(spec), "--format", "--charset", "--keep-existing", RecordsGuard.REPAIR));
+    return words;
   }
 
   /* Returns the prefix of all keys. */
@@ -107,10 +127,14 @@ public final class ImportCommand implements Callable<Integer> {
   private void write(
       Source source, KeySpace to, RecordsGuard guard, byte[] prefix, int maxValueBytes) {
     Terminal terminal = Terminal.of(spec);
-    Loading loading = new Loading(to, keepExisting, guard::reservationOf);
+    Loading loading = new Loading(to, keepExisting, guard::markOf);
     long before = to.timestamp(KeyRange.prefix(prefix));
     boolean mayOverwrite =
         !keepExisting && before != 0 && !to.kv().scan(KeyRange.prefix(prefix), 1).isEmpty();
+    WayBack wayBack = new WayBack(terminal, prefix, before);
+    if (mayOverwrite) {
+      wayBack.announce();
+    }
     AuditEvent event =
         AuditEvent.of("import", Origin.here()).with("file", source.name()).with("prefix", prefix);
     try (AuditedRun audit = new AuditedRun(to, event, before)) {
@@ -128,27 +152,15 @@ public final class ImportCommand implements Callable<Integer> {
     if (loading.kept() > 0) {
       terminal.say(loading.kept() + " entries were left out, because their keys have values");
     }
-    if (mayOverwrite && loading.written() > 0) {
-      terminal.say(
-          "existing values may have been overwritten; to see or revert that, run kv undo with "
-              + undoOptions(prefix, before, loading.lastCommitTs()));
+    if (mayOverwrite && loading.lastCommitTs() > 0) {
+      wayBack.conclude(
+          "existing values may have been overwritten; that can be seen and reverted",
+          loading.lastCommitTs());
     }
     if (json) {
       terminal.print(new JsonObject().put("entries", loading.written()).toString());
     } else {
       terminal.say("imported " + loading.written() + " entries");
     }
-  }
-
-  /** The options of {@code kv undo} that revert an import, in a form that any shell passes on. */
-  public static String undoOptions(byte[] prefix, long before, long last) {
-    String text = new String(prefix, UTF_8);
-    return "--timestamp "
-        + before
-        + " --until "
-        + last
-        + (text.matches("[\\w/.:-]*")
-            ? " --prefix=" + text
-            : " --keys=hex --prefix=" + HexFormat.of().formatHex(prefix));
   }
 }

@@ -113,7 +113,21 @@ final class Loading implements EntryVisitor {
             : GuardedWrite.commit(keys.kv(), writes, guard);
     written += result.written();
     kept += puts.size() - result.written();
-    lastCommitTs = Math.max(lastCommitTs, result.commitTs());
+    committed(result.commitTs());
+  }
+
+  /** Counts an entry that needs no write, because the store has it. */
+  void countStored() {
+    if (keepsExisting) {
+      kept++;
+    } else {
+      written++;
+    }
+  }
+
+  /** Notes a commit of the import. */
+  void committed(long commitTs) {
+    lastCommitTs = Math.max(lastCommitTs, commitTs);
   }
 
   private void awaitFirst() {

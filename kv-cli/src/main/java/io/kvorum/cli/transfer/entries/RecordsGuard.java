@@ -7,6 +7,7 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.internal.CommandText;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.EntryVisitor;
@@ -19,90 +20,124 @@ import io.kvorum.records.internal.tools.ImportMark;
 import io.kvorum.records.internal.tools.Rows;
 import io.kvorum.records.internal.tools.Schemas;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps {@code kv import} from damaging tables and queues. It refuses the keys of those that exist.
- * A whole export may go into an empty prefix; it stays closed until all its keys are written, so
- * that no service opens half a table. One thread.
+ * Keeps {@code kv import} from damaging tables and queues. One thread.
+ *
+ * <ul>
+ *   <li>One that exists is not written. The file's entries must be there already.
+ *   <li>A new one must be whole, together with earlier parts of its export. It stays closed until
+ *       all its keys are written, so that no service opens half a table.
+ *   <li>With {@code --repair-indexes}, any table takes the rows of the file while it is closed, and
+ *       its indexes are computed from the rows.
+ * </ul>
  */
 final class RecordsGuard {
+
+  static final String REPAIR = "--repair-indexes";
 
   private static final int NAMES_AT_ONCE = 500;
 
   private final KeySpace to;
   private final Schemas schemas;
+  private final List<String> command;
+  private final boolean keepsExisting;
+  private final boolean repairs;
   private final Fingerprints fingerprints = new Fingerprints();
 
   /** The first line of each name that is not yet looked up. */
   private final Map<String, Place> pending = new HashMap<>();
 
-  /** The tables and queues whose schemas are in the file. */
-  private final Map<String, Whole> wholes = new LinkedHashMap<>();
+  /** The stored tables and queues that have keys in the file, with the first line of each. */
+  private final Map<Description, Place> found = new LinkedHashMap<>();
 
-  /** The first line of each table or queue that another import has closed. */
-  private final Map<Description, Place> unfinished = new HashMap<>();
+  /** Those of them that are not written, by name. */
+  private final Map<String, Description> untouched = new HashMap<>();
 
-  /** For each whole, the sum of the {@link #checksum}s of its entries in the file. */
-  private final Map<String, Long> checksums = new HashMap<>();
+  /** The tables and queues that are written, by name. */
+  private final Map<String, Destination> destinations = new LinkedHashMap<>();
 
-  private record Whole(
-      Description description,
-      Mutation.Put schema,
-      Place place,
-      ImportMark reservation,
-      @Nullable Rows rows) {
+  private final class Destination {
+    final Description description;
+    final Mutation.Put schema;
+    final Place place;
+    final boolean isStored;
+    final ImportMark mark;
+    final @Nullable Rows rows;
+
+    /** The sum of the {@link #checksum}s of the entries that it must have in the end. */
+    long checksum;
+
+    /** The lowest of its keys in the file. */
+    byte[] firstKey;
+
+    boolean hasEarlierParts;
+
+    Destination(Description description, Mutation.Put schema, Place place, boolean isStored) {
+      this.description = description;
+      this.schema = schema;
+      this.place = place;
+      this.isStored = isStored;
+      KeyValue entry = new KeyValue(schema.key(), schema.value());
+      // Standard input cannot be read again.
+      mark =
+          schemas.importMark(
+              entry, command.contains("-") ? new String[0] : command.toArray(String[]::new));
+      rows = description.keyField() == null ? null : schemas.rows(entry);
+      firstKey = schema.key();
+    }
+
     boolean isSchema(byte[] key) {
       return Arrays.equals(schema.key(), key);
     }
+
+    boolean isRow(byte[] key) {
+      return rows != null && rows.range().contains(key);
+    }
+
+    boolean isRepaired() {
+      return repairs && rows != null;
+    }
   }
 
-  RecordsGuard(KeySpace to) {
+  /**
+   * @param command the words of the import after {@code kv}
+   */
+  RecordsGuard(KeySpace to, List<String> command, boolean keepsExisting, boolean repairs) {
     this.to = to;
     this.schemas = Schemas.of(to.kv());
+    this.command = command;
+    this.keepsExisting = keepsExisting;
+    this.repairs = repairs;
   }
 
   /** Takes each entry of the file. */
   void add(Mutation.Put entry, Place place) {
     schemas.nameOf(entry.key()).ifPresent(name -> pending.putIfAbsent(name, place));
     if (pending.size() == NAMES_AT_ONCE) {
-      refuseExisting();
+      lookUp();
     }
-    KeyValue schema = new KeyValue(entry.key(), entry.value());
     schemas
-        .describe(schema)
-        .ifPresent(
-            found ->
-                wholes.put(
-                    found.name(),
-                    new Whole(
-                        found,
-                        entry,
-                        place,
-                        schemas.importMark(schema),
-                        found.keyField() == null ? null : schemas.rows(schema))));
+        .describe(new KeyValue(entry.key(), entry.value()))
+        .ifPresent(own -> destinations.put(own.name(), new Destination(own, entry, place, false)));
   }
 
-  private void refuseExisting() {
-    List<byte[]> schemaKeys = pending.keySet().stream().map(schemas::schemaKey).toList();
-    for (Description owner : to.owners(schemaKeys)) {
-      Place place = requireNonNull(pending.get(owner.name()));
-      if (owner.closure() != Description.Closure.IMPORT) {
-        throw place.refused(
-            "the key belongs to "
-                + owner
-                + ", so nothing was written; use "
-                + (owner.isQueue() ? "kv queues" : "kv tables export and kv tables import")
-                + ". To restore an earlier state, use kv undo");
-      }
-      unfinished.putIfAbsent(owner, place);
+  private void lookUp() {
+    for (Description owner :
+        to.owners(pending.keySet().stream().map(schemas::schemaKey).toList())) {
+      found.putIfAbsent(owner, requireNonNull(pending.get(owner.name())));
     }
     pending.clear();
   }
@@ -113,149 +148,253 @@ final class RecordsGuard {
    * @param file reads the entries again
    */
   void finish(Consumer<EntryVisitor> file) {
-    refuseExisting();
-    unfinished.forEach(
-        (owner, place) -> {
-          if (!wholes.containsKey(owner.name())) {
-            throw place.refused(
-                "the key belongs to "
-                    + owner
-                    + ", whose import has not finished; to finish it, import the whole export"
-                    + " file");
-          }
-        });
-    if (!wholes.isEmpty()) {
+    lookUp();
+    found.forEach(this::classify);
+    if (!untouched.isEmpty()) {
+      StoredTwins twins = new StoredTwins(to, !keepsExisting, this::refuseChange);
+      file.accept(
+          (entry, place) -> {
+            if (of(untouched, entry.key()) != null) {
+              twins.add(entry, place);
+            }
+          });
+      twins.flush();
+    }
+    if (!destinations.isEmpty()) {
       try (HashFile values = new HashFile()) {
         file.accept((entry, place) -> remember(entry, place, values));
-        file.accept((entry, place) -> checkRow(entry, place, values));
-        wholes.values().forEach(whole -> checkPrefix(whole, values));
+        destinations.values().forEach(into -> addStored(into, values));
+        file.accept(
+            (entry, place) ->
+                checkRow(new KeyValue(entry.key(), entry.value()), place, "this row", values));
+        destinations.values().forEach(into -> checkEarlierRows(into, values));
+      } catch (UncheckedIOException e) {
+        throw Source.noTemporaryFile(requireNonNull(e.getCause()));
       } catch (IOException e) {
         throw Source.noTemporaryFile(e);
       }
     }
+  }
+
+  private void classify(Description owner, Place place) {
+    boolean isUnfinished = owner.closure() == Description.Closure.IMPORT;
+    if (owner.isClosed() && !isUnfinished) {
+      throw place.refused(
+          "the key belongs to " + owner + ", which kv undo has closed. " + owner.waysToOpen());
+    } else if (repairs && owner.keyField() != null) {
+      byte[] key = schemas.schemaKey(owner.name());
+      Mutation.Put schema = new Mutation.Put(key, requireNonNull(to.kv().get(key)), 0);
+      destinations.put(owner.name(), new Destination(owner, schema, place, true));
+    } else if (!isUnfinished) {
+      destinations.remove(owner.name());
+      untouched.put(owner.name(), owner);
+    } else if (!destinations.containsKey(owner.name())
+        || (!repairs && owner.closingCommand().contains(REPAIR))) {
+      throw place.refused(
+          "the key belongs to "
+              + owner
+              + ", whose import of a whole export has not finished. "
+              + owner.waysToOpen());
+    }
+  }
+
+  private void refuseChange(byte[] key, Place place) {
+    Description owner = requireNonNull(of(untouched, key));
+    throw place.refused(
+        "the entry would change "
+            + owner
+            + ", so nothing was written; "
+            + (owner.isQueue()
+                ? "use kv queues"
+                : "use kv tables export and kv tables import, or load the rows as they are "
+                    + withRepair())
+            + ". To restore an earlier state, use kv undo");
+  }
+
+  private String withRepair() {
+    return CommandText.of(Stream.concat(command.stream(), Stream.of(REPAIR)).toList());
   }
 
   private void remember(Mutation.Put entry, Place place, HashFile values) {
-    Whole whole = owner(entry.key());
-    if (whole != null) {
-      try {
-        long value = fingerprints.of(entry.value());
-        long earlier = values.putIfAbsent(entry.key(), value);
-        if (earlier == HashFile.ABSENT) {
-          checksums.merge(
-              whole.description().name(),
-              checksum(whole, new KeyValue(entry.key(), entry.value())),
-              Long::sum);
-        } else if (earlier != value) {
-          throw place.refused(
-              "this key of "
-                  + whole.description()
-                  + " appears twice in the file, with different values; import one export at a"
-                  + " time");
-        }
-      } catch (IOException e) {
-        throw Source.noTemporaryFile(e);
-      }
-    }
-  }
-
-  private void checkRow(Mutation.Put entry, Place place, HashFile values) {
-    Whole whole = owner(entry.key());
-    Rows table = whole == null ? null : whole.rows();
-    if (table != null && table.range().contains(entry.key()) && !isSound(table, entry, values)) {
+    Destination into = of(destinations, entry.key());
+    if (into == null) {
+      return;
+    } else if (!addEntry(into, new KeyValue(entry.key(), entry.value()), values)) {
       throw place.refused(
-          "this row does not match the schema and indexes of "
-              + table.description()
-              + ". If you edited the file, use kv tables export and kv tables import instead."
-              + " Otherwise, run kv tables repair on the source cluster and export again");
+          "this key of "
+              + into.description
+              + " appears twice in the file, with different values; import one export at a time");
+    }
+    if (Arrays.compareUnsigned(entry.key(), into.firstKey) < 0) {
+      into.firstKey = entry.key();
     }
   }
 
-  private boolean isSound(Rows table, Mutation.Put entry, HashFile values) {
-    Rows.Row row = table.row(new KeyValue(entry.key(), entry.value()));
+  /* Returns false if the key is known with another value. */
+  private boolean addEntry(Destination into, KeyValue entry, HashFile values) {
     try {
-      return Arrays.equals(table.keyOf(row.fields()), row.key())
-          && row.indexEntries().stream().allMatch(needed -> isInFile(needed, values));
+      long value = fingerprints.of(entry.value());
+      long earlier = values.putIfAbsent(entry.key(), value);
+      into.checksum += earlier == HashFile.ABSENT ? checksum(into, entry) : 0;
+      return earlier == HashFile.ABSENT || earlier == value;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /*
+   * The prefix may hold what an interrupted import of this file has left, and earlier parts. A table
+   * shows by its indexes that they fit. Those of a queue must precede the file, as in a split export.
+   */
+  private void addStored(Destination into, HashFile values) {
+    if (into.isStored) {
+      return;
+    }
+    to.forEach(
+        into.description.keys(),
+        false,
+        (stored, expireAt) -> {
+          if (isKnown(stored, values) || schemas.describe(stored).isPresent()) {
+            return true;
+          }
+          boolean mayBePart =
+              !stored.isLarge()
+                  && !into.isSchema(stored.key())
+                  && into.description.hasPlaceFor(stored.key())
+                  && (into.rows != null || Arrays.compareUnsigned(stored.key(), into.firstKey) < 0);
+          if (!mayBePart || !(addEntry(into, stored, values) || into.isRepaired())) {
+            throw into.place.refused(
+                into.description
+                    + " needs an empty prefix, but the key "
+                    + Shown.bytes(stored.key())
+                    + " exists; nothing was written");
+          }
+          into.hasEarlierParts = true;
+          return true;
+        });
+  }
+
+  private void checkEarlierRows(Destination into, HashFile values) {
+    if (into.hasEarlierParts && into.rows != null) {
+      to.forEach(
+          into.rows.range(),
+          false,
+          (stored, expireAt) -> {
+            checkRow(stored, into.place, "the stored row " + Shown.bytes(stored.key()), values);
+            return true;
+          });
+    }
+  }
+
+  /* A repair gives a new table even its damaged rows, because the file may be their only copy. */
+  private void checkRow(KeyValue entry, Place place, String subject, HashFile values) {
+    Destination into = of(destinations, entry.key());
+    if (into == null || !into.isRow(entry.key()) || (repairs && !into.isStored)) {
+      return;
+    }
+    Rows table = requireNonNull(into.rows);
+    Rows.Row row = table.row(entry);
+    if (!isReadable(table, row)
+        || !(repairs || row.indexEntries().stream().allMatch(needed -> isKnown(needed, values)))) {
+      throw place.refused(
+          subject
+              + " does not match the schema and indexes of "
+              + into.description
+              + ". If you edited the file, use kv tables export and kv tables import instead"
+              + (repairs ? "" : ". Otherwise, load the rows as they are " + withRepair()));
+    }
+  }
+
+  private static boolean isReadable(Rows table, Rows.Row row) {
+    try {
+      return Arrays.equals(table.keyOf(row.fields()), row.key());
     } catch (CodecException | FieldException damaged) {
       return false;
     }
   }
 
-  /* An interrupted import of the same file has left only its closed schema and entries that the file has. */
-  private void checkPrefix(Whole whole, HashFile values) {
-    to.forEach(
-        whole.description().keys(),
-        false,
-        (stored, expireAt) -> {
-          if (!isInFile(stored, values) && schemas.describe(stored).isEmpty()) {
-            throw whole
-                .place()
-                .refused(
-                    whole.description()
-                        + " needs an empty prefix, but the key "
-                        + Shown.bytes(stored.key())
-                        + " exists; nothing was written");
-          }
-          return true;
-        });
-  }
-
-  private boolean isInFile(KeyValue entry, HashFile values) {
+  private boolean isKnown(KeyValue entry, HashFile values) {
     return !entry.isLarge() && values.get(entry.key()) == fingerprints.of(entry.value());
   }
 
-  private @Nullable Whole owner(byte[] key) {
-    return schemas.nameOf(key).map(wholes::get).orElse(null);
+  private <T> @Nullable T of(Map<String, T> byName, byte[] key) {
+    return byName.isEmpty() ? null : schemas.nameOf(key).map(byName::get).orElse(null);
   }
 
-  @Nullable ImportMark reservationOf(byte[] key) {
-    Whole whole = owner(key);
-    return whole == null ? null : whole.reservation();
+  @Nullable ImportMark markOf(byte[] key) {
+    Destination into = of(destinations, key);
+    return into == null ? null : into.mark;
   }
 
-  /** Writes closed schemas, then the other entries, and finally the schemas of the file. */
+  /** This prefix, or that of the table or queue in which it lies: an undo takes only whole ones. */
+  byte[] widened(byte[] prefix) {
+    Destination into = of(destinations, prefix);
+    return into == null ? prefix : requireNonNull(into.description.keys().start());
+  }
+
+  /** Writes closed schemas, then the other entries, and finally opens the schemas. */
   void write(Consumer<EntryVisitor> file, Loading loading) {
-    if (!wholes.isEmpty()) {
+    if (!destinations.isEmpty()) {
       to.kv()
           .transact(
               tx -> {
-                wholes.values().forEach(whole -> whole.reservation().acquire(tx));
+                destinations.values().forEach(into -> into.mark.acquire(tx, into.isStored));
                 return null;
               });
     }
     file.accept(
         (entry, place) -> {
-          Whole whole = owner(entry.key());
-          if (whole == null || !whole.isSchema(entry.key())) {
+          Destination into = of(destinations, entry.key());
+          if (of(untouched, entry.key()) != null) {
+            loading.countStored();
+          } else if (into == null
+              || (into.isRepaired() ? into.isRow(entry.key()) : !into.isSchema(entry.key()))) {
             loading.visit(entry, place);
           }
         });
     loading.finish();
-    List<Mutation> schemas = new ArrayList<>();
-    List<String> repairs = new ArrayList<>();
-    for (Whole whole : wholes.values()) {
-      if (whole.description().isQueue() && differsFromFile(whole)) {
-        repairs.add(whole.description().reopenCommand());
+    open(loading);
+  }
+
+  private void open(Loading loading) {
+    List<Mutation> sound = new ArrayList<>();
+    Set<String> failures = new LinkedHashSet<>();
+    for (Destination into : destinations.values()) {
+      Description owner = into.description;
+      if (into.isRepaired()) {
+        loading.committed(
+            into.mark.openRepaired(
+                defect -> {
+                  if (!defect.kind().isRepairable()) {
+                    failures.add(
+                        owner
+                            + " is open, but has duplicate or damaged rows; list them "
+                            + CommandText.about("tables check", owner.name()));
+                  }
+                }));
+      } else if (owner.isQueue() && differsFromFile(into)) {
+        failures.add(
+            "cannot finish importing "
+                + owner
+                + ", because it was used during the import; stop its producers and workers, and open it "
+                + owner.reopenCommand());
       } else {
-        schemas.add(whole.schema());
+        sound.add(into.schema);
       }
     }
-    if (!schemas.isEmpty()) {
-      loading.commit(schemas, true);
+    if (!sound.isEmpty()) {
+      loading.commit(sound, true);
     }
-    if (!repairs.isEmpty()) {
-      throw new KvException(
-          "cannot finish importing a queue, because it was used during the import; stop its"
-              + " producers and workers, and run "
-              + String.join(" and ", repairs));
+    if (!failures.isEmpty()) {
+      throw new KvException(String.join("; ", failures));
     }
   }
 
-  /* The producers and workers of a deleted queue may still run, and they do not read the schema. */
-  private boolean differsFromFile(Whole queue) {
-    long[] rest = {requireNonNull(checksums.get(queue.description().name()))};
+  /* The producers and workers of a deleted queue may still run. */
+  private boolean differsFromFile(Destination queue) {
+    long[] rest = {queue.checksum};
     to.forEach(
-        queue.description().keys(),
+        queue.description.keys(),
         false,
         (stored, expireAt) -> {
           rest[0] -= checksum(queue, stored);
@@ -264,9 +403,9 @@ final class RecordsGuard {
     return rest[0] != 0;
   }
 
-  private long checksum(Whole whole, KeyValue entry) {
+  private long checksum(Destination into, KeyValue entry) {
     long key = fingerprints.of(entry.key()) | 1;
-    return whole.isSchema(entry.key()) || entry.isLarge()
+    return into.isSchema(entry.key()) || entry.isLarge()
         ? key
         : key * fingerprints.of(entry.value());
   }

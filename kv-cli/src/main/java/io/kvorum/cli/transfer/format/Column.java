@@ -77,6 +77,16 @@ public record Column(List<Description.Field> path) {
     return FRACTIONAL.contains(field().type());
   }
 
+  /** Whether it holds a time without a zone, which a spreadsheet reads as a number. */
+  public boolean isLocalTime() {
+    return field().type().equals("LocalTime") || field().type().equals("LocalDateTime");
+  }
+
+  /** Whether a spreadsheet can make another valid value of one of its values. */
+  public boolean isRetypable() {
+    return isVerbatim() || isWhole() || isFractional() || isLocalTime();
+  }
+
   /** Whether both hold the same field, or one holds a record around the other. */
   public boolean overlaps(Column other) {
     int common = Math.min(path.size(), other.path.size());

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.format;
 
+import io.kvorum.cli.text.Terminal;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** How entries are laid out in a file. */
 public enum FileFormat {
@@ -14,7 +16,7 @@ public enum FileFormat {
   private static final Pattern JSON_NAME = Pattern.compile("(?i).*\\.(json|jsonl|ndjson)");
 
   /** That of a new file. */
-  public static FileFormat of(String file) {
+  private static FileFormat of(String file) {
     String name = file.toLowerCase(Locale.ROOT);
     if (name.endsWith(".tsv")) {
       return TSV;
@@ -23,6 +25,14 @@ public enum FileFormat {
       return XLSX;
     }
     return name.endsWith(".csv") ? CSV : JSON;
+  }
+
+  /** The format of an export. Warns if the name suggests a workbook that no export writes. */
+  public static FileFormat of(String file, @Nullable FileFormat named, Terminal terminal) {
+    if (named == null && file.matches("(?i).*\\.(xls|xlsb|xlsm|ods|numbers)")) {
+      terminal.say("this file gets JSON lines; for a spreadsheet, end its name with .xlsx");
+    }
+    return named == null ? of(file) : named;
   }
 
   /** Whether the name of a file says that it holds JSON. */

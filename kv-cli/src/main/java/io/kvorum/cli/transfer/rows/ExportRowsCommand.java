@@ -90,7 +90,7 @@ public final class ExportRowsCommand implements Callable<Integer> {
 
   private Result write(Rows table, MvccCursor cursor, OutputStream out) throws IOException {
     RowOutput output =
-        RowOutput.of(format == null ? FileFormat.of(file) : format, table.description(), out);
+        RowOutput.of(FileFormat.of(file, format, common.terminal()), table.description(), out);
     long rows = 0;
     long expiring = 0;
     try (Progress progress = new Progress("exporting", "rows", -1)) {

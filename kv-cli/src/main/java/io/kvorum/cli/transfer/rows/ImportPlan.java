@@ -34,6 +34,7 @@ final class ImportPlan implements Closeable {
   private final String file;
   private final RowDrafts drafts;
   private final Consumer<String> errors;
+  private final Consumer<RowDrafts.Draft> changes;
 
   // The line of each primary key, and of each unique value.
   private final HashFile keys = new HashFile();
@@ -60,9 +61,16 @@ final class ImportPlan implements Closeable {
 
   /**
    * @param errors takes each error, with its line; a plan with errors must not be written
+   * @param changes takes each row that is new or different
    */
-  ImportPlan(Rows table, String file, RowDrafts drafts, Consumer<String> errors)
+  ImportPlan(
+      Rows table,
+      String file,
+      RowDrafts drafts,
+      Consumer<String> errors,
+      Consumer<RowDrafts.Draft> changes)
       throws IOException {
+    this.changes = changes;
     this.table = table;
     this.file = file;
     this.drafts = drafts;
@@ -167,6 +175,7 @@ final class ImportPlan implements Closeable {
     } else {
       changed++;
     }
+    changes.accept(draft);
     RowSpool.Change change =
         new RowSpool.Change(draft.input().place.line(), draft.bytes(), draft.input().fields);
     if (others.isEmpty()) {

@@ -6,13 +6,14 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.data.AuditedRun;
+import io.kvorum.cli.data.RowText;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TableOptions;
+import io.kvorum.cli.data.WayBack;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
-import io.kvorum.cli.transfer.entries.ImportCommand;
 import io.kvorum.cli.transfer.format.Notices;
 import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.cli.transfer.format.SourceOptions;
@@ -20,6 +21,7 @@ import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -42,6 +44,7 @@ import picocli.CommandLine.Parameters;
 public final class ImportRowsCommand implements Callable<Integer> {
 
   private static final int MAX_ERRORS_SHOWN = 100;
+  private static final int MAX_NEW_ROWS_SHOWN = 10;
 
   @Mixin private TableOptions common = new TableOptions();
   @Mixin private SourceOptions input = new SourceOptions();
@@ -49,17 +52,19 @@ public final class ImportRowsCommand implements Callable<Integer> {
 
   @Option(
       names = "--dry-run",
-      description = "list all errors and count the changes, but write nothing")
+      description = "list all errors, and the old and new values, but write nothing")
   private boolean isDryRun;
 
   @Parameters(index = "1", paramLabel = "FILE", description = "the file; - for standard input")
   private String file = "";
 
   private long errors;
+  private long newRows;
 
   @Override
   public Integer call() {
     errors = 0;
+    newRows = 0;
     return common.run(this::load);
   }
 
@@ -67,12 +72,9 @@ public final class ImportRowsCommand implements Callable<Integer> {
     TableOptions.checkOpen(table);
     try (Source source = input.open(file)) {
       Notices notices = new Notices();
-      try (ImportPlan plan =
-          new ImportPlan(
-              table,
-              source.name(),
-              new RowDrafts(table, to.maxValueBytes(), notices),
-              this::report)) {
+      try (RowDrafts drafts = new RowDrafts(table, to.maxValueBytes(), notices);
+          ImportPlan plan =
+              new ImportPlan(table, source.name(), drafts, this::report, this::preview)) {
         source.read(
             "checking",
             new RowReader(
@@ -84,6 +86,12 @@ public final class ImportRowsCommand implements Callable<Integer> {
                 plan::add));
         plan.finish();
         notices.sentences(source.name(), "the table's fields").forEach(this::say);
+        if (plan.added() > 0 && TableOptions.hasExpiringRows(to, table)) {
+          say(
+              "rows of this table expire, but files hold no expiries: "
+                  + Shown.count(plan.added(), "new row")
+                  + " will never expire");
+        }
         if (errors == 0 && !isDryRun && plan.added() + plan.changed() > 0) {
           write(to, table, source.name(), plan);
         }
@@ -103,6 +111,22 @@ public final class ImportRowsCommand implements Callable<Integer> {
     }
   }
 
+  private void preview(RowDrafts.Draft draft) {
+    Rows.Row stored = draft.stored();
+    if (!isDryRun || common.json || (stored == null && ++newRows > MAX_NEW_ROWS_SHOWN)) {
+      return;
+    }
+    Map<String, Object> fields = draft.row().fields();
+    String row = " row " + draft.row().keyText() + ": ";
+    common
+        .terminal()
+        .print(
+            Shown.sentence(
+                stored == null
+                    ? "add   " + row + RowText.brief(fields)
+                    : "change" + row + RowText.difference(stored.fields(), fields)));
+  }
+
   private void say(String sentence) {
     common.terminal().say(Shown.sentence(sentence));
   }
@@ -112,6 +136,8 @@ public final class ImportRowsCommand implements Callable<Integer> {
     KeyRange keys = table.description().keys();
     long before = to.timestamp(keys);
     long after;
+    WayBack wayBack = new WayBack(common.terminal(), requireNonNull(keys.start()), before);
+    wayBack.announce();
     AuditEvent event = TableOptions.event("import-rows", table).with("file", source);
     try (AuditedRun audit = new AuditedRun(to, event, before);
         Progress progress = new Progress("importing", "rows", plan.added() + plan.changed())) {
@@ -130,9 +156,7 @@ public final class ImportRowsCommand implements Callable<Integer> {
       after = to.timestamp(keys);
       audit.done(loading.written(), after);
     }
-    say(
-        "to revert the table to its state before the import, run kv undo with "
-            + ImportCommand.undoOptions(requireNonNull(keys.start()), before, after));
+    wayBack.conclude("the import can be reverted", after);
   }
 
   private void summarize(ImportPlan plan) {

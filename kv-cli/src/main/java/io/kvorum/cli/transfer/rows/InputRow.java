@@ -20,8 +20,8 @@ final class InputRow {
   final Place place;
   final Map<String, Object> fields = new LinkedHashMap<>();
 
-  /** The columns whose cells a spreadsheet may have read and written as numbers. */
-  final List<Column> retypable = new ArrayList<>();
+  /** The cells that a spreadsheet may have read and written as numbers or dates. */
+  final Map<Column, String> retypable = new LinkedHashMap<>();
 
   /** The records that are given field by field, in cells that are all empty; inner ones first. */
   final List<Column> blankRecords = new ArrayList<>();

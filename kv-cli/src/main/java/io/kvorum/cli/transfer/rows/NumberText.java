@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
-import java.math.BigDecimal;
 import java.math.MathContext;
-import java.math.RoundingMode;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +21,6 @@ final class NumberText {
   private static final Pattern GROUPING = Pattern.compile("[^-\\d]");
   private static final Pattern DIGITS = Pattern.compile("[-+]?\\d+");
   private static final Pattern SHORTENED = Pattern.compile("-?\\d([.,]\\d{1,14})?E\\+\\d{2,3}");
-  private static final Pattern PLAIN =
-      Pattern.compile("[-+]?\\d{1,99}([.,]\\d{1,99})?([eE][-+]?\\d{1,3})?");
 
   enum Mark {
     POINT('.', ','),
@@ -123,23 +118,5 @@ final class NumberText {
   /** Whether this is how a spreadsheet shows a long number, such as 1.23457E+15. */
   static boolean isShortened(String text) {
     return SHORTENED.matcher(text).matches();
-  }
-
-  /** Whether a spreadsheet makes the second number of the first, as 7 of 007, or 4.5 of 4.50. */
-  static boolean isRetyped(String before, String after) {
-    if (before.equals(after)
-        || !PLAIN.matcher(before).matches()
-        || !PLAIN.matcher(after).matches()) {
-      return false;
-    }
-    BigDecimal old = new BigDecimal(before.replace(',', '.'));
-    MathContext cut = new MathContext(SPREADSHEET.getPrecision(), RoundingMode.DOWN);
-    return Stream.of(SPREADSHEET, cut)
-        .anyMatch(
-            digits ->
-                old.round(digits)
-                    .stripTrailingZeros()
-                    .toPlainString()
-                    .equals(after.replace(',', '.')));
   }
 }

@@ -11,6 +11,8 @@ import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.FieldException;
 import io.kvorum.records.internal.tools.Rows;
+import java.io.Closeable;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,17 +23,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Checks rows of a file against the table's types, and against the rows that they replace. */
-final class RowDrafts {
-
-  private static final int MAX_LOST_ZEROS = 10;
-  private static final Pattern TAKEN_FOR_DATE = Pattern.compile("\\d{1,4}([-/]\\d{1,4}){1,2}");
-  private static final Pattern SAVED_DATE =
-      Pattern.compile("\\d{1,4}([-./]\\d{1,4}){2}|\\d\\d?[-. ]+\\p{L}{3}|\\p{L}{3}[- ]\\d\\d");
-  private static final Pattern DIGITS = Pattern.compile("0|[1-9]\\d{0,14}");
+final class RowDrafts implements Closeable {
 
   /**
    * A row with valid fields.
@@ -46,17 +41,17 @@ final class RowDrafts {
   private final int maxValueBytes;
   private final Notices notices;
 
-  /** Each search costs ten reads. One hit refuses the file, so its first keys are searched. */
-  private int zeroSearchesLeft = 10_000;
+  private final RetypedKeys retypedKeys;
 
-  RowDrafts(Rows table, int maxValueBytes, Notices notices) {
+  RowDrafts(Rows table, int maxValueBytes, Notices notices) throws IOException {
     this.table = table;
+    retypedKeys = new RetypedKeys(table);
     this.maxValueBytes = maxValueBytes;
     this.notices = notices;
   }
 
   /** Returns the valid rows, and notes the errors of the others in them. */
-  List<Draft> check(List<InputRow> rows) {
+  List<Draft> check(List<InputRow> rows) throws IOException {
     Map<InputRow, byte[]> keys = new LinkedHashMap<>();
     for (InputRow row : rows) {
       try {
@@ -75,7 +70,7 @@ final class RowDrafts {
             "", "the stored row is damaged; remove it with kv tables delete: " + e.getMessage());
       }
     }
-    checkLostZeros(drafts);
+    checkNewKeys(drafts);
     return drafts;
   }
 
@@ -86,7 +81,7 @@ final class RowDrafts {
         blank.set(input.fields, null);
       }
     }
-    input.retypable.forEach(column -> checkRetyped(input, column, column.get(old)));
+    input.retypable.forEach((column, cell) -> checkRetyped(input, column, cell, column.get(old)));
     Rows.Row row = draft(input, stored);
     if (row == null) {
       return Optional.empty();
@@ -111,66 +106,61 @@ final class RowDrafts {
     return merged.values().stream().allMatch(Objects::isNull);
   }
 
-  private void checkRetyped(InputRow input, Column column, @Nullable Object stored) {
-    if (stored == null || !(column.get(input.fields) instanceof String cell)) {
+  private void checkRetyped(InputRow input, Column column, String cell, @Nullable Object stored) {
+    if (!(column.get(input.fields) instanceof String value)
+        || (stored != null && value.equals(stored.toString()))) {
+      return;
+    } else if (Retyping.isError(cell)) {
+      input.refuse(
+          column,
+          cell,
+          "is a spreadsheet's error value; if it is meant as text, put it in double quotes");
+      return;
+    } else if (stored == null
+        || !column.isRetypable()
+        || !Retyping.isConversion(stored.toString(), value)) {
       return;
     }
-    boolean isRetyped = NumberText.isRetyped(stored.toString(), cell);
-    if (isRetyped && column.isFractional()) {
+    if (column.isLocalTime()) {
+      column.set(input.fields, stored);
+      notices.add(
+          input.place, "kept a stored time that the file has only rounded, as a spreadsheet does");
+    } else if (column.isFractional() && Retyping.isRounding(stored.toString(), value)) {
       column.set(input.fields, stored);
       notices.add(
           input.place,
           "kept a stored number that differs only in trailing zeros, or after 15 digits");
-    } else if (isRetyped || (column.isText() && isRespelled(stored.toString(), cell))) {
-      refuseRetyped(input, column, stored);
+    } else {
+      refuseRetyped(input, column, cell, stored);
     }
   }
 
-  /* A spreadsheet saves the text true as TRUE, and 1-2 as 02-Jan. */
-  private static boolean isRespelled(String stored, String cell) {
-    if (cell.equals("TRUE") || cell.equals("FALSE")) {
-      return cell.equalsIgnoreCase(stored) && !cell.equals(stored);
-    }
-    return TAKEN_FOR_DATE.matcher(stored).matches()
-        && SAVED_DATE.matcher(cell).matches()
-        && !stored.replaceAll("\\d", "").equals(cell.replaceAll("\\d", ""));
-  }
-
-  private static void refuseRetyped(InputRow input, Column column, Object stored) {
+  private static void refuseRetyped(InputRow input, Column column, String cell, Object stored) {
     input.refuse(
         column,
-        requireNonNull(column.get(input.fields)),
+        cell,
         "may be a spreadsheet's conversion of the stored "
             + InputRow.quoted(stored)
-            + "; if the change is intended, put it in double quotes or in a cell formatted as Text");
+            + "; export the table as .xlsx, and edit that file. If the change is intended, put the value in double quotes or in a cell formatted as Text, or use JSON");
   }
 
-  /* The key 007, saved as 7, would add a second row. */
-  private void checkLostZeros(List<Draft> drafts) {
+  /* A converted key would add a second row. A whole number is saved as it is, or as 1.23E+15. */
+  private void checkNewKeys(List<Draft> drafts) throws IOException {
     Description description = table.description();
     Column key = requireNonNull(Column.named(requireNonNull(description.keyField()), description));
-    List<InputRow> suspects = new ArrayList<>();
-    List<byte[]> padded = new ArrayList<>();
     for (Draft draft : drafts) {
-      if (zeroSearchesLeft > 0
-          && key.isText()
-          && draft.stored() == null
-          && draft.input().retypable.contains(key)
-          && DIGITS.matcher(draft.row().keyText()).matches()) {
-        zeroSearchesLeft--;
-        for (int zeros = 1; zeros <= MAX_LOST_ZEROS; zeros++) {
-          suspects.add(draft.input());
-          padded.add(table.key("0".repeat(zeros) + draft.row().keyText()));
-        }
+      String cell = draft.input().retypable.get(key);
+      if (cell != null && draft.stored() == null && key.isText()) {
+        retypedKeys
+            .originalOf(String.valueOf(key.get(draft.input().fields)))
+            .ifPresent(stored -> refuseRetyped(draft.input(), key, cell, stored));
       }
     }
-    Iterator<InputRow> suspect = suspects.iterator();
-    for (Rows.Row twin : table.getAll(padded)) {
-      InputRow input = suspect.next();
-      if (twin != null) {
-        refuseRetyped(input, key, twin.keyText());
-      }
-    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    retypedKeys.close();
   }
 
   /* The table stops at the first wrong field. A valid stand-in lets it go on to the next. */

@@ -85,7 +85,8 @@ interface RowOutput {
       implements RowOutput {
 
     private static final Pattern RETYPED =
-        Pattern.compile("0\\d+|\\d{12,}|\\d+([-.,/:eE]\\d+){1,2}|(?i:true|false)");
+        Pattern.compile(
+            "0\\d+|-?\\d{12,}|-?\\d+([-.,/:eE]-?\\d+){1,2}|[-\\dT:]+\\.\\d{4,}|(?i:true|false)");
 
     @Override
     public void add(Rows.Row row) throws IOException {
@@ -93,7 +94,7 @@ interface RowOutput {
       for (Column column : columns) {
         Object value = column.get(fields);
         String cell = cell(key, column, value);
-        if ((column.isText() || column.isWhole()) && RETYPED.matcher(cell).matches()) {
+        if (column.isRetypable() && RETYPED.matcher(cell).matches()) {
           fragile.add(column.field().name());
         }
         out.print(value instanceof Json.Numeral ? cell : SpreadsheetCell.guarded(cell));
@@ -109,7 +110,7 @@ interface RowOutput {
           : List.of(
               "a spreadsheet may change values of "
                   + String.join(", ", fragile)
-                  + " in this file, such as 007 to 7; for a spreadsheet, export .xlsx");
+                  + " in this file, such as 007 to 7, or 1.085 to 1085; for a spreadsheet, export .xlsx");
     }
   }
 

@@ -107,14 +107,17 @@ final class RowReader implements Source.Content {
                     ? "; complete or delete the line"
                     : "; put a cell that contains the separator in double quotes"));
       }
-      columns.forEach((index, column) -> setText(row, column, cells.get(index), values));
+      columns.forEach(
+          (index, column) -> setText(row, column, cells.get(index), header.separator(), values));
       end(row);
     }
   }
 
-  private void setText(InputRow row, Column column, CsvRows.Cell cell, CellValues values) {
-    if (!cell.isQuoted()) {
-      row.retypable.add(column);
+  private void setText(
+      InputRow row, Column column, CsvRows.Cell cell, char separator, CellValues values) {
+    // A spreadsheet also quotes the number 1,25 if commas separate the cells.
+    if (!cell.isQuoted() || cell.text().indexOf(separator) >= 0) {
+      row.retypable.put(column, SpreadsheetCell.unguarded(cell.text()));
     }
     if (cell.isTrimmed() && column.isText()) {
       notices.add(row.place, "trimmed the spaces around a cell; between double quotes they stay");
@@ -152,7 +155,7 @@ final class RowReader implements Source.Content {
         Column column = columns.get(cell.column());
         if (column != null) {
           if (cell.kind() != SheetRows.Kind.TEXT) {
-            row.retypable.add(column);
+            row.retypable.put(column, cell.text());
           }
           set(row, column, cell.text(), () -> values.ofSheet(column, cell, epoch));
         }

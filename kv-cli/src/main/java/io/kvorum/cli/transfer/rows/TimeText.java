@@ -19,11 +19,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Turns dates and times, as spreadsheets write them, into ISO 8601. Other text is returned
- * unchanged. A value in doubt causes an {@link IllegalArgumentException} with the reason.
- *
- * @param order null if the user has not named one; likewise the zone
+ * unchanged. A value in doubt causes an {@link IllegalArgumentException} with the reason. One
+ * thread.
  */
-record TimeText(@Nullable Order order, @Nullable ZoneId zone) {
+final class TimeText {
 
   /** The order of day and month in 01/02/2030. */
   enum Order {
@@ -46,6 +45,20 @@ record TimeText(@Nullable Order order, @Nullable ZoneId zone) {
 
   /** Excel counts a 29 February 1900, and other spreadsheets do not. */
   private static final LocalDate FIRST_CERTAIN_DAY = LocalDate.of(1900, 3, 1);
+
+  private final @Nullable Order order;
+  private final @Nullable ZoneId zone;
+
+  /** The order that the file's earlier dates have shown. */
+  private @Nullable Order seen;
+
+  /**
+   * @param order null if the user has not named one; likewise the zone
+   */
+  TimeText(@Nullable Order order, @Nullable ZoneId zone) {
+    this.order = order;
+    this.zone = zone;
+  }
 
   /** The text of a workbook's date cell, which counts days. Less than a day is a time of day. */
   static String ofSerial(String days, LocalDate epoch) {
@@ -126,7 +139,20 @@ record TimeText(@Nullable Order order, @Nullable ZoneId zone) {
           "is ambiguous: it can begin with the day or the month; add --date-order dmy"
               + " or --date-order mdy");
     }
-    return isDayFirst ? LocalDate.of(third, second, first) : LocalDate.of(third, first, second);
+    LocalDate date =
+        isDayFirst ? LocalDate.of(third, second, first) : LocalDate.of(third, first, second);
+    if (first != second && !parts.group(2).equals(".")) {
+      checkOrder(isDayFirst ? Order.DMY : Order.MDY);
+    }
+    return date;
+  }
+
+  private void checkOrder(Order own) {
+    if (seen != null && seen != own) {
+      throw new IllegalArgumentException(
+          "has day and month in another order than an earlier date; write all dates in one order");
+    }
+    seen = own;
   }
 
   private ZonedDateTime zoned(LocalDateTime local, @Nullable String offset) {

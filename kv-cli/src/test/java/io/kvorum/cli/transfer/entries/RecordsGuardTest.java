@@ -105,7 +105,7 @@ final class RecordsGuardTest extends OneNodeFixture {
         RunningMember to = RunningMember.reach(List.of(address), new TlsFiles().dialling(), null)) {
       Consumer<EntryVisitor> file =
           visitor -> source.read("reading", 1 << 20, new Notices(), visitor);
-      RecordsGuard guard = new RecordsGuard(to);
+      RecordsGuard guard = new RecordsGuard(to, List.of("import", export.toString()), false, false);
       file.accept(guard::add);
       guard.finish(file);
       afterCheck.run();
@@ -114,7 +114,7 @@ final class RecordsGuardTest extends OneNodeFixture {
             beforeEntries.run();
             file.accept(visitor);
           },
-          new Loading(to, false, guard::reservationOf));
+          new Loading(to, false, guard::markOf));
     }
   }
 }

@@ -129,6 +129,7 @@ public final class Schema {
                   kind.equals("queue"),
                   allKeys(name),
                   closure(json),
+                  closingCommand(json),
                   null,
                   List.of(),
                   List.of()));
@@ -144,17 +145,18 @@ public final class Schema {
         isQueue,
         allKeys(name),
         closure(json),
+        closingCommand(json),
         isQueue ? null : row.newestName(List.of(keyField())),
         row.describeFields(),
-        indexes.values().stream()
-            .map(
-                index ->
-                    new Description.Index(
-                        index.name(),
-                        index.paths().stream().map(row::newestName).toList(),
-                        index.isUnique(),
-                        index.isReady()))
-            .toList());
+        indexes.values().stream().map(this::describe).toList());
+  }
+
+  public Description.Index describe(Index index) {
+    return new Description.Index(
+        index.name(),
+        index.paths().stream().map(row::newestName).toList(),
+        index.isUnique(),
+        index.isReady());
   }
 
   public boolean isOrderedQueue() {
@@ -164,6 +166,11 @@ public final class Schema {
   /** The stored name of a table's primary key. */
   public String keyField() {
     return Json.string(json.get("key")).split("\\(", 2)[0];
+  }
+
+  private static List<String> closingCommand(Map<String, Object> json) {
+    String[] owner = String.valueOf(json.get("undoOwner")).split(" ", 2);
+    return owner.length == 1 ? List.of() : Json.strings(Json.parse(owner[1]));
   }
 
   private static Description.Closure closure(Map<String, Object> json) {
@@ -183,9 +190,8 @@ public final class Schema {
           name,
           "temporarily closed, because "
               + describe().closedBy()
-              + " is writing to it. If that command was interrupted, run it again. To keep the"
-              + " data as it is instead, run "
-              + describe().reopenCommand());
+              + " is writing to it. "
+              + describe().waysToOpen());
     }
     return this;
   }

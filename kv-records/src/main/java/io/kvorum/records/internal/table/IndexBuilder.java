@@ -82,7 +82,9 @@ public final class IndexBuilder {
         pause(e);
       } catch (DuplicateKeyException | InvalidArgumentException | CodecException e) {
         drop(index.name(), index::equals);
-        throw e;
+        throw e instanceof DuplicateKeyException first
+            ? new DuplicateKeyException(first, schema.describe(index))
+            : e;
       }
     }
   }

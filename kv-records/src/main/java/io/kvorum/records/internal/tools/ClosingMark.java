@@ -4,7 +4,9 @@ package io.kvorum.records.internal.tools;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Schema;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -24,9 +26,14 @@ final class ClosingMark {
   private final ReplicatedKv kv;
   private final String name;
   private final Description.Closure kind;
-  private final String owner = UUID.randomUUID().toString();
+  private final String owner;
 
-  ClosingMark(ReplicatedKv kv, String name, Description.Closure kind) {
+  /**
+   * @param command the words after {@code kv} that finish the work after an interruption, if any
+   */
+  ClosingMark(ReplicatedKv kv, String name, Description.Closure kind, String... command) {
+    // Release 0.6 replaces and removes the owner, but would keep a field of its own.
+    owner = UUID.randomUUID() + (command.length == 0 ? "" : " " + Json.text(List.of(command)));
     this.kv = kv;
     this.name = name;
     this.kind = kind;

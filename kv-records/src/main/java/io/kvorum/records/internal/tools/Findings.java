@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.tools;
 
+import io.kvorum.api.internal.CommandText;
 import io.kvorum.records.internal.Description;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,12 +57,7 @@ public final class Findings {
       if (each.isClosed()) {
         found.add(
             finding(
-                Kind.CLOSED,
-                each,
-                "is closed by %2$s. If that command is no longer running, repeat it with the same %3$s, or keep the present data with %4$s.",
-                each.closedBy(),
-                inputToRepeat(each),
-                each.reopenCommand()));
+                Kind.CLOSED, each, "is closed by %2$s. %3$s.", each.closedBy(), each.waysToOpen()));
       } else if (each.isQueue()) {
         addQueue(each, found);
       } else {
@@ -70,8 +66,9 @@ public final class Findings {
               finding(
                   Kind.STALLED_INDEX,
                   each,
-                  "has the index \"%2$s\", whose build has stopped. Start a version of the service that declares it, or run kv tables repair %1$s.",
-                  index));
+                  "has the index \"%2$s\", whose build has stopped. Start a version of the service that declares it, or complete it %3$s.",
+                  index,
+                  CommandText.about("tables repair", each.name())));
         }
       }
     }
@@ -82,14 +79,6 @@ public final class Findings {
   /** Searches for tables and queues with a bounded effort. */
   public Schemas.Search search() {
     return schemas.search(MAX_SCANS);
-  }
-
-  private static String inputToRepeat(Description closed) {
-    if (closed.closure() == Description.Closure.IMPORT) {
-      return "file";
-    }
-    String overwrite = closed.closure() == Description.Closure.RESET ? " --overwrite" : "";
-    return "moment (kv undo --prefix " + closed.name() + "/" + overwrite + " --timestamp TS)";
   }
 
   private void addQueue(Description queue, List<Finding> found) {
@@ -105,19 +94,21 @@ public final class Findings {
           finding(
               Kind.OVERDUE_JOBS,
               queue,
-              "has a job that was due %2$d minutes ago, and a depth of %3$d. Look for failing or blocked jobs with kv queues jobs %1$s, or add workers.",
+              "has a job that was due %2$d minutes ago, and a depth of %3$d. Look for failing or blocked jobs %4$s, or add workers.",
               status.age().toMinutes(),
-              status.depth()));
+              status.depth(),
+              CommandText.about("queues jobs", queue.name(), "--limit", "20")));
     }
     if (status.deadLetters() > 0) {
       found.add(
           finding(
               Kind.DEAD_LETTERS,
               queue,
-              "has %2$s. See the causes with kv queues jobs %1$s --state dead, then use kv queues retry or discard.",
-              status.deadLetters() == 1
-                  ? "a dead letter"
-                  : status.deadLetters() + " dead letters"));
+              "has %2$s. See the causes %3$s. Then retry the jobs %4$s, or delete them %5$s.",
+              status.deadLetters() == 1 ? "a dead letter" : status.deadLetters() + " dead letters",
+              CommandText.about("queues jobs", queue.name(), "--state", "dead"),
+              CommandText.about("queues retry", queue.name(), "--all"),
+              CommandText.about("queues discard", queue.name(), "--all")));
     }
   }
 

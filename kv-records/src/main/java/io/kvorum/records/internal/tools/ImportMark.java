@@ -15,16 +15,21 @@ public final class ImportMark {
   private final Schema schema;
   private final ClosingMark mark;
 
-  ImportMark(ReplicatedKv kv, Schema schema) {
+  ImportMark(ReplicatedKv kv, Schema schema, String... command) {
     this.schema = schema;
-    mark = new ClosingMark(kv, schema.name, KIND);
+    mark = new ClosingMark(kv, schema.name, KIND, command);
   }
 
-  /** Stores a closed schema. Throws if a schema exists, unless another import has closed it. */
-  public void acquire(Transaction tx) {
+  /**
+   * Stores a closed schema. Throws if a schema exists, unless another import has closed it.
+   *
+   * @param isStored whether this schema was read from the store, where it may still be open
+   */
+  public void acquire(Transaction tx, boolean isStored) {
     byte[] key = Schema.key(schema.name);
     byte[] stored = tx.get(key);
     if (stored != null
+        && !(isStored && schema.wasReadFrom(stored))
         && Schema.describe(schema.name, stored)
             .filter(found -> found.closure() == KIND)
             .isEmpty()) {
@@ -33,6 +38,12 @@ public final class ImportMark {
           "cannot import: a table or queue with this name was created after the import started");
     }
     tx.put(key, mark.on(schema));
+  }
+
+  /** Repairs the indexes of the table, and opens it. Returns the timestamp of that commit. */
+  public long openRepaired(Defect.Listener listener) {
+    mark.repair(schema, listener);
+    return mark.release(Schema::openBytes);
   }
 
   /** Throws if another command has taken over. */

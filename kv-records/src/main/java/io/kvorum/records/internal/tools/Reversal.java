@@ -41,13 +41,13 @@ public final class Reversal {
   /** Null if the undo deletes the table. */
   private final @Nullable Schema result;
 
-  Reversal(ReplicatedKv kv, String name, History history, boolean overwrites) {
+  Reversal(ReplicatedKv kv, String name, History history, boolean overwrites, String... command) {
     this.kv = kv;
     this.name = name;
     this.history = history;
     closure =
         new ClosingMark(
-            kv, name, overwrites ? Description.Closure.RESET : Description.Closure.MERGE);
+            kv, name, overwrites ? Description.Closure.RESET : Description.Closure.MERGE, command);
     present = parse(name, history.now());
     Schema old = parse(name, history.before());
     Schema after = parse(name, history.after());

@@ -9,10 +9,12 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.LargeValueException;
+import io.kvorum.api.MvccCursor;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
@@ -33,6 +35,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -109,6 +112,55 @@ public final class Rows {
     List<@Nullable Row> rows = new ArrayList<>();
     wanted.forEach(key -> rows.add(found.get(ByteBuffer.wrap(key))));
     return rows;
+  }
+
+  /** Whether a row exists, in a transaction. */
+  public boolean exists(Transaction tx, byte[] key) {
+    return tx.get(store.rowKey(key)) != null;
+  }
+
+  /** When a row expires, as a cursor reports it; 0 if it never does, or does not exist. */
+  public long expireAt(byte[] key) {
+    try (MvccCursor cursor =
+        CallCursor.of(store.kv.openCursor(KeyRange.only(store.rowKey(key)), options))) {
+      return cursor.next() ? cursor.expireAt() : 0;
+    }
+  }
+
+  /**
+   * Computes the values that rows would have in a unique index on these fields. A row with a null
+   * in them has none, and neither has a damaged one.
+   *
+   * @param fields paths such as {@code address.city}
+   * @throws FieldException if a field cannot be indexed
+   */
+  public Function<Row, Optional<byte[]>> uniqueValuesOf(List<String> fields) {
+    Index index =
+        new Index(
+            schema.name, "", "0", fields.stream().map(this::indexedPath).toList(), true, false);
+    return row ->
+        Optional.of(row.entry)
+            .filter(entry -> !entry.isLarge())
+            .map(entry -> RowStore.entryOf(schema, index, row.key(), entry.value()))
+            .filter(Index.Entry::isExclusive)
+            .map(Index.Entry::key);
+  }
+
+  private List<String> indexedPath(String field) {
+    List<String> path = new ArrayList<>();
+    Shape shape = schema.row;
+    for (String step : field.split("\\.", -1)) {
+      String stored =
+          shape.storedName(step).orElseThrow(() -> new FieldException(field, "does not exist"));
+      path.add(stored);
+      shape = shape.field(stored);
+    }
+    Scalar<?> type = Scalar.named(String.valueOf(shape.type));
+    if (type == null || type.order() == null) {
+      throw new FieldException(
+          field, "cannot be indexed, because it is not a single sortable value");
+    }
+    return path;
   }
 
   /** The rows in the order of their primary keys. */

@@ -149,9 +149,13 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
     return new Rows(kv, options, parse(schema));
   }
 
-  /** Prepares the import of the table or queue whose schema this entry is. Reads nothing. */
-  public ImportMark importMark(KeyValue entry) {
-    return new ImportMark(kv, parse(entry));
+  /**
+   * Prepares the import of the table or queue whose schema this entry is. Reads nothing.
+   *
+   * @param command see {@link Description#closingCommand}
+   */
+  public ImportMark importMark(KeyValue entry, String... command) {
+    return new ImportMark(kv, parse(entry), command);
   }
 
   private Schema parse(KeyValue entry) {
@@ -186,9 +190,14 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
     return rows;
   }
 
-  /** Plans the undo of a table or queue. Reads nothing. */
-  public Reversal reversal(String name, Reversal.History schemas, boolean overwrites) {
-    return new Reversal(kv, name, schemas, overwrites);
+  /**
+   * Plans the undo of a table or queue. Reads nothing.
+   *
+   * @param command see {@link Description#closingCommand}
+   */
+  public Reversal reversal(
+      String name, Reversal.History schemas, boolean overwrites, String... command) {
+    return new Reversal(kv, name, schemas, overwrites, command);
   }
 
   private Schema table(String name) {

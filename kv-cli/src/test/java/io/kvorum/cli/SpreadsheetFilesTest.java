@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.KvEntry;
+import io.kvorum.records.Table;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Exports that LibreOffice has opened and saved; the folder of the files says how. */
+@Tag("slow")
+@Timeout(300)
+@SuppressWarnings("NullAway.Init")
+final class SpreadsheetFilesTest extends OneNodeFixture {
+
+  record Sample(
+      String id,
+      @Nullable String note,
+      @Nullable BigDecimal amount,
+      @Nullable Double rate,
+      @Nullable Long count,
+      @Nullable LocalDateTime seen,
+      @Nullable LocalTime opens) {}
+
+  private static final Path FILES = Path.of("src/test/resources/libreoffice");
+
+  private Path dir;
+  private Table<String, Sample> table;
+  private List<Sample> exported;
+
+  @BeforeEach
+  void fill(@TempDir Path files) {
+    dir = files;
+    kv.deletePrefix("samples/".getBytes(UTF_8));
+    table = Table.builder("samples", Sample.class, "id", String.class).open(kv);
+    run(0, "tables import samples " + FILES.resolve("export.csv"));
+    exported = rows();
+  }
+
+  private List<Sample> rows() {
+    return table.entries().map(KvEntry::getValue).stream().toList();
+  }
+
+  private Run load(String name, String text) throws IOException {
+    return run("tables import " + name + " " + Files.writeString(dir.resolve("rows.csv"), text));
+  }
+
+  @Test
+  void theFilesStemFromTodaysExportWhichWarns() {
+    assertThat(run(0, "tables export samples " + dir.resolve("a.csv")).err())
+        .contains("note", "amount", "rate", "count", "seen", "opens");
+    assertThat(dir.resolve("a.csv")).hasSameBinaryContentAs(FILES.resolve("export.csv"));
+  }
+
+  /* One refused cell would hide the others, so the refused lines are deleted until none is left. */
+  @ParameterizedTest
+  @ValueSource(strings = {"de", "de-commas", "de-special", "en", "en-special", "en-ansi"})
+  void noLineChangesOrAddsARow(String saved) throws IOException {
+    List<String> lines = new ArrayList<>(Files.readAllLines(FILES.resolve(saved + ".csv")));
+    Run run = load("samples", String.join("\n", lines));
+    assertThat(run.code()).isEqualTo(2);
+    while (run.code() != 0) {
+      List<Integer> refused =
+          Pattern.compile("line (\\d+): field ")
+              .matcher(run.err())
+              .results()
+              .map(error -> Integer.valueOf(error.group(1)))
+              .toList();
+      assertThat(refused).as(run.err()).isNotEmpty();
+      refused.forEach(number -> lines.set(number - 1, ""));
+      run = load("samples", String.join("\n", lines));
+    }
+    assertThat(lines).filteredOn(line -> !line.isEmpty()).hasSizeGreaterThan(exported.size() / 4);
+    assertThat(rows()).isEqualTo(exported);
+  }
+
+  @Test
+  void anExportedWorkbookSurvivesAndOneThatWasMadeOfCsvIsRefused() {
+    for (String locale : List.of("de", "en")) {
+      assertThat(run(0, "tables import samples --json " + FILES.resolve(locale + ".xlsx")).out())
+          .contains("\"unchanged\":" + exported.size());
+      run(2, "tables import samples " + FILES.resolve(locale + "-of-csv.xlsx"));
+    }
+    assertThat(rows()).isEqualTo(exported);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      note   | 7          | 007
+      note   | 1.5        | 1.50
+      note   | 2030-01-02 | 2030-02-01
+      note   | 2030-01-02 | 1930-01-02
+      note   | 1.2.10     | 1.10.2
+      note   | 10%        | 11%
+      note   | 12:30      | 12:31
+      note   | TRUE       | true
+      note   | why        | why?
+      amount | 1.085      | 1.09
+      amount | 1.25       | 1.250
+      amount | 1.085      | "1085"
+      rate   | 1.0E-12    | 0
+      count  | 1234567891 | 1234567890
+      seen   | 2030-01-02T10:00:15.123456 | 2030-01-02T10:00:15
+      """)
+  void anEditIsStored(String field, String before, String after) throws IOException {
+    assertThat(load("samples", "id," + field + "\nnew,\"" + before + "\"").code()).isZero();
+    assertThat(load("samples --json", "id," + field + "\nnew," + after).out())
+        .contains("\"changed\":1");
+  }
+
+  @Test
+  void newKeysAreAddedUnlessTheyAreConvertedOnes() throws IOException {
+    assertThat(load("samples --json", "id,note\n8,a\n2031-01-02,b\n\"7\",c").out())
+        .contains("\"added\":3");
+    assertThat(load("samples", "id,note\n1085,a").code()).isEqualTo(2);
+  }
+
+  @Test
+  void errorValuesAndMixedDatesAreRefused() throws IOException {
+    assertThat(load("samples", "id,note\nnew,#N/A").code()).isEqualTo(2);
+    assertThat(load("samples", "id,note\nnew,\"#N/A\"").code()).isZero();
+    assertThat(load("samples", "id,seen\na,13/02/2030\nb,02/13/2030").err())
+        .contains("line 3: field seen");
+    assertThat(load("samples", "id,seen\na,13/02/2030\nb,02/02/2030").code()).isZero();
+  }
+
+  @Test
+  void aDryRunShowsOldAndNewValues() throws IOException {
+    load("samples", "id,note\nann,Oslo");
+    assertThat(load("samples --dry-run", "id,note\nann,Rome\nbob,Pisa").out().lines())
+        .satisfiesExactly(
+            line -> assertThat(line).contains("ann", "note \"Oslo\" -> \"Rome\""),
+            line -> assertThat(line).contains("bob", "\"note\":\"Pisa\""));
+    assertThat(table.get("bob")).isNull();
+  }
+
+  @Test
+  void aPutTellsAddingFromChanging() {
+    assertThat(run(0, "tables put samples --json {\"id\":\"ann\",\"note\":\"a\"}").out())
+        .contains("\"added\":true");
+    assertThat(run(0, "tables put samples --json {\"id\":\"ann\",\"note\":\"b\"}").out())
+        .contains("\"added\":false");
+    assertThat(run(0, "tables put samples {\"id\":\"anm\",\"note\":\"c\"}").err())
+        .contains("added", "amount, rate")
+        .doesNotContain("note");
+  }
+
+  @Test
+  void expiriesAreShownAndTheirAbsenceInNewRowsIsReported() throws IOException {
+    assertThat(load("samples", "id,note\na,a").err() + run(0, "tables get samples a").err())
+        .doesNotContain("expir");
+    table.expireAfter("a", Duration.ofHours(1));
+    assertThat(run(0, "tables get samples a").err())
+        .contains(table.expiryOf("a").orElseThrow().toString());
+    assertThat(run(0, "get samples/row/a").err())
+        .contains(table.expiryOf("a").orElseThrow().toString());
+    assertThat(load("samples", "id,note\na,b").err()).doesNotContain("expir");
+    assertThat(load("samples", "id,note\nb,b\nc,c").err()).contains("2 new rows will never expire");
+    assertThat(run(0, "tables put samples {\"id\":\"d\"}").err()).contains("never expire");
+  }
+}
