@@ -5,12 +5,15 @@ import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.Ranges;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,41 +27,78 @@ final class IndexWalk extends Spliterators.AbstractSpliterator<IndexWalk.Hit> {
   private final RangeReader reader;
   private final boolean reverse;
   private final int batch;
+
+  /** A stream holds about a MiB of values. The caller of a page holds all of them anyway. */
+  private final boolean isStream;
+
   private final Queue<Hit> fetched = new ArrayDeque<>();
   private @Nullable KeyRange rest;
+  private @Nullable BiPredicate<KeyValue, byte[]> counts; // known after the first read
 
   /** A body may move an entry ahead of the walk. The limit of a transaction bounds this set. */
   private final Set<ByteBuffer> seenInTransaction = new HashSet<>();
 
-  IndexWalk(ListingIndex index, RangeReader reader, KeyRange range, boolean reverse, int batch) {
+  IndexWalk(
+      ListingIndex index,
+      RangeReader reader,
+      KeyRange range,
+      boolean reverse,
+      int batch,
+      boolean isStream) {
     super(Long.MAX_VALUE, EntryPages.KIND);
     this.index = index;
     this.reader = reader.pinned(index.scope());
     this.reverse = reverse;
     this.batch = batch;
+    this.isStream = isStream;
     rest = range;
   }
 
   @Override
   public boolean tryAdvance(Consumer<? super Hit> action) {
     while (fetched.isEmpty() && rest != null) {
-      List<KeyValue> found = reader.scan(rest, reverse, batch);
-      List<@Nullable KeyValue> resolved = index.resolve(found, reader::getAll);
-      for (int i = 0; i < found.size(); i++) {
-        KeyValue entry = resolved.get(i);
-        if (entry != null
-            && (reader instanceof RangeReader.OfStore
-                || seenInTransaction.add(ByteBuffer.wrap(entry.key())))) {
-          fetched.add(new Hit(found.get(i).key(), entry));
-        }
-      }
-      rest = found.size() < batch ? null : Ranges.after(rest, found.get(batch - 1).key(), reverse);
+      fetch(rest);
     }
     if (fetched.isEmpty()) {
       return false;
     }
     action.accept(fetched.remove());
     return true;
+  }
+
+  private void fetch(KeyRange range) {
+    List<KeyValue> found = reader.scan(range, reverse, batch);
+    List<byte[]> keys = new ArrayList<>();
+    if (counts == null) {
+      keys.add(index.stateKey());
+    }
+    found.forEach(entry -> keys.add(targetOf(entry)));
+    Iterator<byte @Nullable []> values =
+        (isStream ? reader.leadingValues(keys) : reader.values(keys)).iterator();
+    if (counts == null) {
+      counts = index.confirmation(values.next());
+    }
+    int resolved = 0;
+    while (values.hasNext()) {
+      KeyValue entry = found.get(resolved++);
+      byte[] value = values.next();
+      byte[] target = targetOf(entry);
+      if (value != null
+          && counts.test(entry, value)
+          && (reader instanceof RangeReader.OfStore
+              || seenInTransaction.add(ByteBuffer.wrap(target)))) {
+        fetched.add(new Hit(entry.key(), new KeyValue(target, value)));
+      }
+    }
+    if (resolved == found.size() && resolved < batch) {
+      rest = null;
+    } else if (resolved > 0) {
+      rest = Ranges.after(range, found.get(resolved - 1).key(), reverse);
+    }
+  }
+
+  private byte[] targetOf(KeyValue entry) {
+    return MapFormat.concat(index.targetPrefix(), entry.value());
   }
 
   /* A parallel stream would go on reading in other threads, which no transaction checks. */

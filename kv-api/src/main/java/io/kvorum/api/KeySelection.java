@@ -2,6 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.OrderedCodec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -108,6 +109,13 @@ final class KeySelection {
 
   @Nullable ListingIndex index() {
     return index;
+  }
+
+  /** The key of the only index entry that can be selected; null if there can be more. */
+  byte @Nullable [] uniqueKey() {
+    return index != null && bounds.equals(KeyRange.all()) && index.isUniqueKey(prefix)
+        ? prefix
+        : null;
   }
 
   /** The range to scan. */

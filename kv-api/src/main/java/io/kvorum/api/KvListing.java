@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvListing<T> {
 
-  /** Small, because an index does not tell how large the values are. */
+  /** Small, because a stream scans the entries again whose large values it has not yet read. */
   private static final int INDEX_BATCH = 64;
 
   private final ReplicatedKv kv;
@@ -123,11 +123,24 @@ public final class KvListing<T> {
    * @since 0.6
    */
   public @Nullable T first() {
+    ListingIndex index = keys.index();
+    byte[] unique = keys.uniqueKey();
+    KeyValue found =
+        index == null || unique == null
+            ? firstOfRange()
+            : new UniqueLookup(index, unique).find(reader, this::firstOfRange);
+    return found == null ? null : toItem.apply(found);
+  }
+
+  private @Nullable KeyValue firstOfRange() {
     List<KeyValue> found =
         keys.index() == null
             ? scan(keys.range(), 1)
-            : hits(keys.index(), keys.range(), 1).limit(1).map(IndexWalk.Hit::entry).toList();
-    return found.isEmpty() ? null : toItem.apply(found.get(0));
+            : hits(keys.index(), keys.range(), 1, false)
+                .limit(1)
+                .map(IndexWalk.Hit::entry)
+                .toList();
+    return found.isEmpty() ? null : found.get(0);
   }
 
   /**
@@ -154,7 +167,7 @@ public final class KvListing<T> {
     KeyRange rest = tokens.remaining(token).intersection(keys.range());
     int wanted = Math.max(limit, limit + 1); // one more shows whether a page follows
     if (keys.index() != null) {
-      List<IndexWalk.Hit> hits = hits(keys.index(), rest, wanted).limit(wanted).toList();
+      List<IndexWalk.Hit> hits = hits(keys.index(), rest, wanted, false).limit(wanted).toList();
       String next = hits.size() > limit ? tokens.after(hits.get(limit - 1).position()) : null;
       return new KvPage<>(
           hits.stream().limit(limit).map(IndexWalk.Hit::entry).<T>map(toItem).toList(), next);
@@ -188,14 +201,17 @@ public final class KvListing<T> {
         : stored(range).limit(limit).toList();
   }
 
-  private Stream<IndexWalk.Hit> hits(ListingIndex index, KeyRange range, int batch) {
+  private Stream<IndexWalk.Hit> hits(
+      ListingIndex index, KeyRange range, int batch, boolean isStream) {
     return StreamSupport.stream(
-        () -> new IndexWalk(index, reader, range, reverse, batch), EntryPages.KIND, false);
+        () -> new IndexWalk(index, reader, range, reverse, batch, isStream),
+        EntryPages.KIND,
+        false);
   }
 
   private Stream<KeyValue> stored(KeyRange range) {
     if (keys.index() != null) {
-      return hits(keys.index(), range, INDEX_BATCH).map(IndexWalk.Hit::entry);
+      return hits(keys.index(), range, INDEX_BATCH, true).map(IndexWalk.Hit::entry);
     }
     return StreamSupport.stream(() -> reader.walk(range, reverse), EntryPages.KIND, false)
         .filter(entry -> keys.includes(entry.key()));

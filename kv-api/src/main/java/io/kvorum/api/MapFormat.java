@@ -5,6 +5,7 @@ import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
 
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -14,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -188,7 +190,8 @@ final class MapFormat<K, V> {
       asked.putIfAbsent(ByteBuffer.wrap(bytes), key);
     }
     Map<K, V> found = new LinkedHashMap<>();
-    for (KeyValue entry : read.apply(stored)) {
+    Queue<KeyValue> encoded = new ArrayDeque<>(read.apply(stored)); // freed as they are decoded
+    for (KeyValue entry = encoded.poll(); entry != null; entry = encoded.poll()) {
       found.put(asked.get(ByteBuffer.wrap(entry.key())), toValue(entry.key(), entry.value()));
     }
     return found;

@@ -2,10 +2,17 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.IndexReads;
+import io.kvorum.api.internal.Prefetching;
 import io.kvorum.api.internal.Ranges;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Spliterator;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The state that a {@link KvListing} reads: that of a store, or of a transaction. */
 sealed interface RangeReader {
@@ -21,6 +28,21 @@ sealed interface RangeReader {
 
   List<KeyValue> getAll(List<byte[]> keys);
 
+  /** For each key its value, or null. */
+  default List<byte @Nullable []> values(List<byte[]> keys) {
+    Map<ByteBuffer, KeyValue> found = new HashMap<>();
+    getAll(keys).forEach(entry -> found.put(ByteBuffer.wrap(entry.key()), entry));
+    List<byte @Nullable []> values = new ArrayList<>();
+    for (byte[] key : keys) {
+      KeyValue entry = found.get(ByteBuffer.wrap(key));
+      values.add(entry == null ? null : entry.value());
+    }
+    return values;
+  }
+
+  /** As {@link #values}, but may end after about a MiB. */
+  List<byte @Nullable []> leadingValues(List<byte[]> keys);
+
   /** A reader whose calls within the range all see the same state. */
   RangeReader pinned(KeyRange range);
 
@@ -28,6 +50,14 @@ sealed interface RangeReader {
     @Override
     public List<KeyValue> getAll(List<byte[]> keys) {
       return kv.getAll(keys, options);
+    }
+
+    @Override
+    public List<byte @Nullable []> leadingValues(List<byte[]> keys) {
+      return GuardedKv.unguarded(kv) instanceof IndexReads reads
+              && options instanceof ReadOptions.At at
+          ? reads.leadingValues(keys, at.timestamp())
+          : values(keys);
     }
 
     @Override
@@ -59,6 +89,8 @@ sealed interface RangeReader {
 
   record OfTransaction(Transaction transaction) implements RangeReader {
 
+    private static final long LEADING_BYTES = 1 << 20;
+
     // A count fetches values too. Its batches grow only while these are small.
     private static final int FIRST_BATCH = 4;
     private static final int GROWTH = 8;
@@ -68,6 +100,25 @@ sealed interface RangeReader {
     @Override
     public List<KeyValue> getAll(List<byte[]> keys) {
       return transaction.getAll(keys);
+    }
+
+    @Override
+    public List<byte @Nullable []> leadingValues(List<byte[]> keys) {
+      if (!(transaction instanceof Prefetching ahead)) {
+        return values(keys);
+      }
+      ahead.prefetch(() -> keys, List.of());
+      List<byte @Nullable []> values = new ArrayList<>();
+      long bytes = 0;
+      for (byte[] key : keys) {
+        if (bytes >= LEADING_BYTES || (!values.isEmpty() && ahead.needsRequest(key))) {
+          break;
+        }
+        byte[] value = transaction.get(key);
+        values.add(value);
+        bytes += value == null ? 0 : value.length;
+      }
+      return values;
     }
 
     @Override

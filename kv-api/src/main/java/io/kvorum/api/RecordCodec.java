@@ -1,80 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import java.io.ByteArrayOutputStream;
+import io.kvorum.api.internal.OrderedCodec;
+import io.kvorum.api.internal.RecordEncoder;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
-import java.math.BigDecimal;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/*
- * Implementation notes. The bytes are those of the components, one after the other. Fixed lengths
- * need no mark of their end. In a component of variable length each byte 00 becomes 00 FF, and 00
- * 01 ends the component. So a shorter text sorts before every text that begins with it, as it does
- * outside a record.
- *
- * A boolean is the byte 00 or 01, an enum its name as a text. A null has the lowest bytes of its type:
- * zeros, or an empty component. Only a record with a null ends with a bit set of its null
- * components, the lowest bit first and without trailing zero bytes.
+/**
+ * Records whose bytes sort by the first component, then by the second, and so on, see {@link
+ * RecordEncoder}.
  */
-
-/** Records whose bytes sort by the first component, then by the second, and so on. */
 final class RecordCodec<R extends Record> implements Codec<R> {
-
-  private static final byte ESCAPED = (byte) 0xFF;
-  private static final byte END = 1;
-
-  private static final Map<Class<?>, Codec<?>> CODECS =
-      Map.ofEntries(
-          Map.entry(String.class, OrderedCodec.UTF_8),
-          Map.entry(byte[].class, OrderedCodec.BYTES),
-          Map.entry(boolean.class, OrderedCodec.BOOLEAN),
-          Map.entry(Boolean.class, OrderedCodec.BOOLEAN),
-          Map.entry(int.class, OrderedCodec.INT32),
-          Map.entry(Integer.class, OrderedCodec.INT32),
-          Map.entry(long.class, OrderedCodec.INT64),
-          Map.entry(Long.class, OrderedCodec.INT64),
-          Map.entry(double.class, OrderedCodec.FLOAT64),
-          Map.entry(Double.class, OrderedCodec.FLOAT64),
-          Map.entry(BigDecimal.class, DecimalCodec.INSTANCE),
-          Map.entry(LocalDate.class, OrderedCodec.DATE),
-          Map.entry(Duration.class, OrderedCodec.DURATION),
-          Map.entry(UUID.class, OrderedCodec.UUIDS),
-          Map.entry(Instant.class, OrderedCodec.INSTANT));
 
   /** One component: how it is read from a record, and how it is written. */
   private record Part(String name, Method accessor, Codec<Object> codec) {
 
     int length() {
-      return codec instanceof OrderedCodec<Object> ordered ? ordered.length() : -1;
-    }
-
-    /** The bytes in the place of a null. */
-    byte[] lowest() {
-      return new byte[Math.max(0, length())];
+      return RecordEncoder.lengthOf(codec);
     }
 
     @Nullable Object of(Object record) {
       return call(() -> accessor.invoke(record));
-    }
-
-    byte[] encode(@Nullable Object component) {
-      return component == null ? lowest() : codec.encode(component);
     }
 
     /** Checks the type of a component that does not come from a record. */
@@ -94,23 +52,9 @@ final class RecordCodec<R extends Record> implements Codec<R> {
       return component;
     }
 
-    void write(byte[] bytes, ByteArrayOutputStream out) {
-      if (length() >= 0) {
-        out.writeBytes(bytes);
-        return;
-      }
-      for (byte b : bytes) {
-        out.write(b);
-        if (b == 0) {
-          out.write(ESCAPED);
-        }
-      }
-      out.write(0);
-      out.write(END);
-    }
-
     boolean isNull(byte[] bytes) {
-      return !accessor.getReturnType().isPrimitive() && Arrays.equals(bytes, lowest());
+      return !accessor.getReturnType().isPrimitive()
+          && Arrays.equals(bytes, RecordEncoder.lowest(codec));
     }
   }
 
@@ -162,7 +106,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     Codec<?> codec =
         part.isRecord()
             ? of(part.asSubclass(Record.class), path)
-            : part.isEnum() ? byName(part) : CODECS.get(part);
+            : part.isEnum() ? byName(part) : RecordEncoder.codecOf(part);
     if (codec == null) {
       throw new InvalidArgumentException(
           "component "
@@ -199,17 +143,12 @@ final class RecordCodec<R extends Record> implements Codec<R> {
 
   @Override
   public byte[] encode(R value) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    RecordEncoder out = new RecordEncoder();
     R record = constructor.getDeclaringClass().cast(value);
-    BitSet nulls = new BitSet();
-    for (int i = 0; i < parts.size(); i++) {
-      Part part = parts.get(i);
-      Object component = part.of(record);
-      nulls.set(i, component == null);
-      part.write(part.encode(component), out);
+    for (Part part : parts) {
+      out.add(part.codec(), part.of(record));
     }
-    out.writeBytes(nulls.toByteArray());
-    return out.toByteArray();
+    return out.finish();
   }
 
   /**
@@ -247,18 +186,18 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     while (last > 0 && components[last] == null) {
       last--;
     }
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    RecordEncoder out = new RecordEncoder();
     for (int i = 0; i < components.length; i++) {
       Part part = parts.get(first + i);
       Object component = part.checked(components[i]);
       Codec<?> codec = part.codec();
       if (isBound && i == last && component != null && codec instanceof RecordCodec<?> nested) {
-        part.write(nested.encodeBound(component), out);
+        out.add(Codec.bytes(), nested.encodeBound(component));
       } else {
-        part.write(part.encode(component), out);
+        out.add(part.codec(), component);
       }
     }
-    return out.toByteArray();
+    return out.components();
   }
 
   boolean isInstance(@Nullable Object value) {
@@ -292,13 +231,13 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     List<byte[]> encoded = new ArrayList<>(parts.size());
     int at = 0;
     for (Part part : parts) {
-      int end = part.length() >= 0 ? at + part.length() : end(bytes, at);
+      int end = part.length() >= 0 ? at + part.length() : RecordEncoder.endOfEscaped(bytes, at);
       if (end > bytes.length) {
         throw new InvalidArgumentException(
             "cannot decode the record: the data is truncated in component " + part.name());
       }
       byte[] own = Arrays.copyOfRange(bytes, at, end);
-      encoded.add(part.length() >= 0 ? own : plain(own));
+      encoded.add(part.length() >= 0 ? own : RecordEncoder.unescape(own));
       at = part.length() >= 0 ? end : end + 2;
     }
     return new Split(encoded, nulls(Arrays.copyOfRange(bytes, at, bytes.length), encoded));
@@ -315,35 +254,6 @@ final class RecordCodec<R extends Record> implements Codec<R> {
               + " type declares");
     }
     return nulls;
-  }
-
-  /**
-   * Where the component that begins at {@code from} ends; beyond the last byte if it has no end
-   * mark.
-   */
-  private static int end(byte[] bytes, int from) {
-    int at = from;
-    while (at + 1 < bytes.length && !(bytes[at] == 0 && bytes[at + 1] == END)) {
-      at += bytes[at] == 0 ? 2 : 1;
-    }
-    return at + 1 < bytes.length ? at : bytes.length + 1;
-  }
-
-  /** The bytes of a component without its escapes and end mark. */
-  private static byte[] plain(byte[] bytes) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream(bytes.length);
-    for (int i = 0; i < bytes.length; i++) {
-      out.write(bytes[i]);
-      if (bytes[i] == 0) {
-        i++;
-        if (i == bytes.length || bytes[i] != ESCAPED) {
-          throw new InvalidArgumentException(
-              "cannot decode the record: the bytes are damaged, or were written with"
-                  + " another codec (invalid escape sequence)");
-        }
-      }
-    }
-    return out.toByteArray();
   }
 
   /** A call by reflection. */

@@ -75,7 +75,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Table<K, R extends Record> {
 
-  /** Bulk writes fetch this many rows ahead, which a transaction can usually keep. */
+  /** Bulk calls ask for at most this many rows ahead. A transaction bounds their bytes. */
   private static final int PREFETCHED_ROWS = 500;
 
   /** Everything that depends on the stored schema. */
@@ -198,8 +198,8 @@ public final class Table<K, R extends Record> {
               + index
               + "\", use entriesBy");
     }
-    List<KvEntry<K, R>> found = entriesBy(index).under(values).page(null, 1).items();
-    return found.isEmpty() ? null : found.get(0).getValue();
+    KvEntry<K, R> found = entriesBy(index).under(values).first();
+    return found == null ? null : found.getValue();
   }
 
   /**
@@ -349,12 +349,13 @@ public final class Table<K, R extends Record> {
     }
     transact(
         tx -> {
+          int window = PREFETCHED_ROWS;
+          int fetched = 0;
           for (int i = 0; i < encoded.size(); i++) {
-            if (i % PREFETCHED_ROWS == 0) {
-              opened()
-                  .store
-                  .prefetchWrites(
-                      tx, encoded.subList(i, Math.min(i + PREFETCHED_ROWS, encoded.size())));
+            if (i == fetched) {
+              int end = Math.min(i + window, encoded.size());
+              fetched += opened().store.prefetchWrites(tx, encoded.subList(i, end));
+              window = Math.min(PREFETCHED_ROWS, 4 * (fetched - i)); // few, if the rows are large
             }
             RowStore.Encoded row = encoded.get(i);
             RowStore.Row stored = opened().store.read(tx, row.primaryKey());

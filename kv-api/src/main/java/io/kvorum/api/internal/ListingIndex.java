@@ -5,7 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvListing;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** A secondary index of a map, through which a {@link KvListing} reads. Tables implement it. */
@@ -14,18 +14,26 @@ public interface ListingIndex {
   /** The prefix of all entries of the index. */
   byte[] prefix();
 
-  /** A range that covers the index and every key that {@link #resolve} reads. */
+  /** A range that covers the index, its targets and its {@link #stateKey}. */
   KeyRange scope();
+
+  /** The prefix of the map. An entry's value after this prefix is the key of its target. */
+  byte[] targetPrefix();
+
+  /** The key that says whether the index can be used. Every read includes it. */
+  byte[] stateKey();
+
+  /** Whether this is the whole key of an entry, and the beginning of no other. */
+  boolean isUniqueKey(byte[] key);
 
   /** The bytes of the components from number {@code first} on, as they stand in an entry's key. */
   byte[] encode(int first, List<@Nullable Object> components);
 
   /**
-   * For each index entry, the stored entry of the map; null to skip it. Every read of the listing
-   * calls this at least once, even if it finds nothing.
+   * Tells whether an entry counts, given the value of its target. Throws if the index cannot be
+   * used.
    *
-   * @param getAll reads the state from which the entries come
+   * @param state the value of {@link #stateKey} in the state from which the entries come
    */
-  List<@Nullable KeyValue> resolve(
-      List<KeyValue> entries, Function<List<byte[]>, List<KeyValue>> getAll);
+  BiPredicate<KeyValue, byte[]> confirmation(byte @Nullable [] state);
 }

@@ -9,9 +9,15 @@ public interface Prefetching {
 
   /**
    * Fetches keys that the body is about to read, if they are on other nodes. They do not join the
-   * read set.
+   * read set. Each group is asked once, for as many of the leading keys as fit into about a MiB.
    *
    * @param optional fetched only if they need no request of their own
    */
   void prefetch(Supplier<List<byte[]>> keys, List<byte[]> optional);
+
+  /** As {@link #prefetch}, for a key and its target, see {@link IndexReads#getAllWithTarget}. */
+  void prefetchWithTarget(byte[] key, byte[] targetPrefix, List<byte[]> optional);
+
+  /** Whether a read of this key would ask another node. */
+  boolean needsRequest(byte[] key);
 }

@@ -7,19 +7,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.Table;
-import io.kvorum.rules.Prerequisites;
 import io.kvorum.testkit.simulation.Simulated;
-import io.kvorum.testkit.simulation.kernel.Kernel;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
@@ -97,7 +95,7 @@ class BulkTest {
             assertThat(table.in(tx).entries().map(KvEntry::getKey).first()).isZero();
             table.in(tx).remove(0);
             if (runs.incrementAndGet() == 1) {
-              inAnotherThread(() -> table.remove(1));
+              Instances.inAnotherThread(() -> table.remove(1));
             }
           });
 
@@ -106,16 +104,7 @@ class BulkTest {
   }
 
   private static AtomicInteger countRequests() {
-    Kernel kernel;
-    try {
-      kernel = Kernel.current();
-    } catch (IllegalStateException onRealNodes) {
-      throw new Prerequisites.KnownGap("only the simulation counts requests");
-    }
-    AtomicInteger requests = new AtomicInteger();
-    kernel.countCalls("request", "RemoteKeys.ask");
-    kernel.onCount("request", requests::incrementAndGet);
-    return requests;
+    return Instances.countCalls("RemoteKeys.ask");
   }
 
   @ParameterizedTest
@@ -142,7 +131,7 @@ class BulkTest {
             requestsOfRuns.add(requests.get());
             map.in(tx).put(9, "done");
             // Key 3 is fetched for the retry, but is no conflict of it.
-            inAnotherThread(() -> map.put(isRetry ? 3 : 1, "new"));
+            Instances.inAnotherThread(() -> map.put(isRetry ? 3 : 1, "new"));
           });
 
       assertThat(requestsOfRuns).containsExactly(4, expected);
@@ -162,7 +151,8 @@ class BulkTest {
             requests.set(0);
             if (map.in(tx).get(0) == null) {
               assertThat(map.in(tx).getAll(List.of(1, 2, 3))).isEmpty();
-              inAnotherThread(() -> map.putAll(Map.of(0, "full", 1, grown, 2, grown, 3, "last")));
+              Instances.inAnotherThread(
+                  () -> map.putAll(Map.of(0, "full", 1, grown, 2, grown, 3, "last")));
             } else {
               assertThat(map.in(tx).get(3)).isEqualTo("last");
             }
@@ -172,10 +162,6 @@ class BulkTest {
       assertThat(requests).hasValue(2);
       assertThat(map.get(9)).isEqualTo("after full");
     }
-  }
-
-  private static void inAnotherThread(Runnable write) {
-    CompletableFuture.runAsync(write, task -> new Thread(task).start()).join();
   }
 
   @Test
@@ -206,6 +192,66 @@ class BulkTest {
                                 assertThat(in.expiryOf(id)).isEmpty();
                               })))
           .isEqualTo(1);
+    }
+  }
+
+  record Page(int id, int group, String text) {}
+
+  private static Table<Integer, Page> pages(ReplicatedKv kv) {
+    return Table.builder("t", Page.class, "id", Integer.class).index("group", "group").open(kv);
+  }
+
+  /** Each case has more bytes than a transaction keeps. */
+  @ParameterizedTest
+  @CsvSource({"CLIENTS, 50, 100000", "SPREAD, 50, 100000", "CLIENTS, 2, 4300000"})
+  void aBulkCallFetchesEachLargeRowOnce(Instances.Setup setup, int count, int length) {
+    try (Instances instances = new Instances(setup)) {
+      Table<Integer, Page> table = pages(instances.kv(2));
+      List<Integer> ids = IntStream.range(0, count).boxed().toList();
+      table.putAll(ids.stream().map(id -> new Page(id, 0, "x".repeat(length))).toList());
+      AtomicInteger requests = countRequests();
+      AtomicInteger entries = Instances.countCalls("Protos.stored");
+      List<Consumer<Table<Integer, Page>>> calls =
+          List.of(
+              in -> assertThat(in.getAll(ids).size()).isEqualTo(count),
+              in -> in.putAll(ids.stream().map(id -> new Page(id, 0, "new")).toList()));
+
+      for (Consumer<Table<Integer, Page>> call : calls) {
+        Instances.atomically(
+            instances.kv(2),
+            tx -> {
+              Table<Integer, Page> in = table.in(tx);
+              requests.set(0);
+              entries.set(0);
+              call.accept(in);
+              assertThat(entries.get()).as("the rows and the schema").isBetween(count, count + 1);
+              assertThat(requests.get()).isLessThanOrEqualTo(6);
+            });
+      }
+      assertThat(table.getAll(ids).values()).map(Page::text).hasSize(count).containsOnly("new");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Instances.Setup.class)
+  void aStreamByAnIndexReadsLargeRowsAsItIsConsumed(Instances.Setup setup) {
+    try (Instances instances = new Instances(setup)) {
+      Table<Integer, Page> table = pages(instances.kv(2));
+      List<Integer> ids = IntStream.range(0, 12).boxed().toList();
+      table.putAll(ids.stream().map(id -> new Page(id, 0, "x".repeat(300_000))).toList());
+      AtomicInteger rows = Instances.countCalls("ParsedRows.get");
+      Consumer<Table<Integer, Page>> check =
+          view -> {
+            KvListing<Integer> keys = view.entriesBy("group").map(KvEntry::getKey);
+            rows.set(0);
+            assertThat(keys.stream().findFirst()).contains(0);
+            assertThat(rows.get()).isBetween(1, 4);
+            assertThat(keys.stream()).containsExactlyElementsOf(ids);
+            assertThat(keys.reverse().count()).isEqualTo(ids.size());
+          };
+
+      check.accept(table);
+      Instances.atomically(instances.kv(2), tx -> check.accept(table.in(tx)));
     }
   }
 }

@@ -11,17 +11,21 @@ import io.kvorum.api.Transaction;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
+import io.kvorum.rules.Prerequisites;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.ThrowawayGroup;
+import io.kvorum.testkit.simulation.kernel.Kernel;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -133,5 +137,23 @@ final class Instances implements AutoCloseable {
       assertThat(end - System.nanoTime()).as("the condition holds in time").isPositive();
       Thread.sleep(50);
     }
+  }
+
+  static void inAnotherThread(Runnable write) {
+    CompletableFuture.runAsync(write, task -> new Thread(task).start()).join();
+  }
+
+  /** Counts the calls of a method of the product from now on. */
+  static AtomicInteger countCalls(String method) {
+    Kernel kernel;
+    try {
+      kernel = Kernel.current();
+    } catch (IllegalStateException onRealNodes) {
+      throw new Prerequisites.KnownGap("only the simulation counts calls");
+    }
+    AtomicInteger calls = new AtomicInteger();
+    kernel.countCalls(method, method);
+    kernel.onCount(method, calls::incrementAndGet);
+    return calls;
   }
 }

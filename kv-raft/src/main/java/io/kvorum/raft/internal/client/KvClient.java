@@ -26,6 +26,8 @@ import io.kvorum.api.UpdateResult;
 import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.CallSteps;
+import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.IndexReads;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.api.internal.Ranges;
 import io.kvorum.api.internal.StackReserve;
@@ -74,7 +76,8 @@ import org.jspecify.annotations.Nullable;
  * The replicated store with one timeout: checks each call, times it, and sends it to the groups
  * that hold its keys. A call for one group of many costs what it costs in a store of one group.
  */
-public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.Source, CallSteps {
+public final class KvClient
+    implements ReplicatedKv, StoreLifeCycle, LeaseLog.Source, CallSteps, IndexReads {
 
   private static final byte[] NO_BYTES = {};
   private static final byte[] FIRST_KEY = {0};
@@ -559,6 +562,39 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
     List<byte[]> keys = List.copyOf(given);
     Deadline deadline = deadline();
     return times.time(Call.GET, () -> getAll(keys, options, deadline));
+  }
+
+  @Override
+  public List<KeyValue> getAllWithTarget(List<byte[]> keys, byte[] targetPrefix) {
+    Deadline deadline = deadline();
+    return times.time(Call.GET, () -> getAllWithTarget(keys, targetPrefix, deadline));
+  }
+
+  /* A body must note each key before it is read, so it cannot leave the guess to a member. */
+  private List<KeyValue> getAllWithTarget(List<byte[]> keys, byte[] prefix, Deadline deadline) {
+    if (!CurrentTransaction.isRunning(router.storeId())) {
+      Optional<List<KeyValue>> found =
+          router.read(deadline, routing -> new Lookups(routing, deadline).atMember(keys, prefix));
+      if (found.isPresent()) {
+        return found.get();
+      }
+    }
+    List<byte[]> all =
+        router.read(deadline, routing -> new Lookups(routing, deadline).withGuess(keys, prefix));
+    return getAll(all, DefaultRead.OPTIONS, deadline);
+  }
+
+  @Override
+  public List<byte @Nullable []> leadingValues(List<byte[]> keys, long timestamp) {
+    keys.forEach(ArgumentChecks::readKey);
+    ReadOptions.At at = new ReadOptions.At(timestamp);
+    Deadline deadline = deadline();
+    StoreReads.ofKeys(router.storeId(), keys, at); // a body checks the keys of its listings
+    return times.time(
+        Call.GET,
+        () ->
+            router.read(
+                deadline, routing -> new Lookups(routing, deadline).leadingValues(keys, at)));
   }
 
   /* A body may read each group at a timestamp of its own. */

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.internal.RecordEncoder;
 import io.kvorum.records.internal.Json;
 import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -102,24 +102,23 @@ public record Index(
     return new Entry(key.toByteArray(), isExclusive);
   }
 
+  /** Whether a key that {@link #append} has built is that of an exclusive entry. */
+  public boolean isExclusiveKey(byte[] key) {
+    int values = 0;
+    for (int at = prefix().length; at < key.length; values++) {
+      if (key[at] == 0) {
+        return false; // a null
+      }
+      at = RecordEncoder.endOfEscaped(key, at + 1) + 2;
+    }
+    return isUnique && values == paths.size();
+  }
+
   /** Appends one value to the key of an entry. No value's bytes begin with those of another. */
   public static void append(ByteArrayOutputStream key, Scalar<?> type, @Nullable Object node) {
     key.write(node == null ? 0 : 1);
     if (node != null) {
-      appendEscaped(key, type.sortKey(node));
+      RecordEncoder.appendEscaped(key, type.sortKey(node));
     }
-  }
-
-  /** Appends bytes of variable length, and marks their end. */
-  public static void appendEscaped(ByteArrayOutputStream key, byte[] plain) {
-    ByteBuffer escaped = ByteBuffer.allocate(2 * plain.length + 2);
-    for (byte b : plain) {
-      escaped.put(b);
-      if (b == 0) {
-        escaped.put((byte) 0xFF);
-      }
-    }
-    escaped.put((byte) 0).put((byte) 1);
-    key.write(escaped.array(), 0, escaped.position());
   }
 }

@@ -21,7 +21,6 @@ import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.Json;
-import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.DeclaredIndex;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
@@ -36,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -168,10 +168,12 @@ public final class RowStore {
   }
 
   /**
-   * At a client, fetches the keys that the writes of these rows will read, in one or two round
-   * trips.
+   * At a client, fetches the keys that the writes of the leading rows will read, in one or two
+   * round trips.
+   *
+   * @return the number of these rows, at least 1
    */
-  public void prefetchWrites(Transaction tx, List<Encoded> rows) {
+  public int prefetchWrites(Transaction tx, List<Encoded> rows) {
     prefetch(
         tx,
         () -> {
@@ -182,11 +184,18 @@ public final class RowStore {
           }
           return keys.build();
         });
-    if (rows.size() > 1) { // the entries of the replaced rows
+    int fetched = 1;
+    while (fetched < rows.size()
+        && !(tx instanceof Prefetching ahead
+            && ahead.needsRequest(rowKey(rows.get(fetched).primaryKey())))) {
+      fetched++;
+    }
+    List<Encoded> leading = rows.subList(0, fetched);
+    if (fetched > 1) { // the entries of the replaced rows
       prefetch(
           tx,
           () ->
-              rows.stream()
+              leading.stream()
                   .map(Encoded::primaryKey)
                   .flatMap(
                       primaryKey -> {
@@ -196,6 +205,7 @@ public final class RowStore {
                             : exclusiveKeys(primaryKey, () -> Json.parse(old));
                       }));
     }
+    return fetched;
   }
 
   /* A guess, by the last schema seen. The write itself reports a row that does not fit. */
@@ -481,7 +491,7 @@ public final class RowStore {
     }
   }
 
-  /** Reads the entries, their rows and the state of the index in one snapshot. */
+  /** An index as a listing reads it: the rows are its targets, and the schema is its state. */
   private final class Lookup implements ListingIndex {
     private final ValueEncoder encoder;
     private final Function<byte[], Map<String, Object>> parser;
@@ -509,28 +519,28 @@ public final class RowStore {
     }
 
     @Override
-    public List<@Nullable KeyValue> resolve(
-        List<KeyValue> entries, Function<List<byte[]>, List<KeyValue>> getAll) {
-      List<byte[]> wanted = new ArrayList<>();
-      entries.forEach(entry -> wanted.add(rowKey(entry.value())));
-      wanted.add(schemaKey);
-      ValuesByKey found = new ValuesByKey(getAll.apply(wanted));
-      Schema schema = schema(found.get(schemaKey));
+    public byte[] targetPrefix() {
+      return rowPrefix;
+    }
+
+    @Override
+    public byte[] stateKey() {
+      return schemaKey;
+    }
+
+    @Override
+    public boolean isUniqueKey(byte[] key) {
+      return key.length <= MvccStore.MAX_KEY_BYTES && index.isExclusiveKey(key);
+    }
+
+    @Override
+    public BiPredicate<KeyValue, byte[]> confirmation(byte @Nullable [] state) {
+      Schema schema = schema(state);
       if (!index.equals(schema.indexes.get(index.name()))) {
         throw dropped(index.name());
       }
-      List<@Nullable KeyValue> confirmed = new ArrayList<>();
-      for (KeyValue entry : entries) {
-        byte[] key = rowKey(entry.value());
-        byte[] row = found.get(key);
-        boolean counts =
-            row != null
-                && confirms(
-                    entryOf(schema, index, entry.value(), () -> parser.apply(requireNonNull(row))),
-                    entry.key());
-        confirmed.add(counts ? new KeyValue(key, requireNonNull(row)) : null);
-      }
-      return confirmed;
+      return (entry, row) ->
+          confirms(entryOf(schema, index, entry.value(), () -> parser.apply(row)), entry.key());
     }
   }
 }

@@ -5,43 +5,16 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.internal.KeyText;
+import io.kvorum.api.internal.RecordEncoder;
 import io.kvorum.records.internal.Json;
-import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.Scalar;
 import io.kvorum.records.internal.schema.Shape;
 import io.kvorum.records.internal.table.PrimaryKey;
-import java.io.ByteArrayOutputStream;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.LocalDate;
-import java.util.BitSet;
-import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes primary keys from their JSON, to the same bytes as {@link PrimaryKey} does from Java. */
 final class StoredKey {
-
-  /** The lengths of those components of {@link Codec#ofRecord} that need no end mark. */
-  private static final Map<Class<?>, Integer> FIXED_LENGTHS =
-      Map.of(
-          Boolean.class,
-          1,
-          Integer.class,
-          4,
-          Long.class,
-          8,
-          Double.class,
-          8,
-          LocalDate.class,
-          8,
-          Duration.class,
-          12,
-          Instant.class,
-          12,
-          UUID.class,
-          16);
 
   private final Shape shape;
   private final @Nullable Scalar<?> scalar;
@@ -83,34 +56,18 @@ final class StoredKey {
 
   /* The components of a key never change, so the shape has them in their declared order. */
   private static byte[] encodeRecord(Shape record, Object node) {
-    ByteArrayOutputStream key = new ByteArrayOutputStream();
-    BitSet nulls = new BitSet();
-    int position = 0;
+    RecordEncoder key = new RecordEncoder();
     for (String name : record.typedFields()) {
       Shape field = record.field(name);
       Scalar<?> type = Scalar.named(requireNonNull(field.type));
       Object value = Json.object(node).get(name);
-      int length = type == null ? 0 : FIXED_LENGTHS.getOrDefault(type.type(), 0);
-      nulls.set(position++, value == null);
-      byte[] bytes =
-          value == null
-              ? new byte[length]
-              : type == null ? encodeRecord(field, value) : encodeComponent(type, value);
-      if (length == 0) {
-        Index.appendEscaped(key, bytes);
+      if (type == null) {
+        key.add(Codec.bytes(), value == null ? null : encodeRecord(field, value));
       } else {
-        key.writeBytes(bytes);
+        Codec<Object> codec = requireNonNull(RecordEncoder.codecOf(type.type()));
+        key.add(codec, value == null ? null : type.fromJson(value));
       }
     }
-    key.writeBytes(nulls.toByteArray());
-    return key.toByteArray();
-  }
-
-  private static byte[] encodeComponent(Scalar<?> type, Object node) {
-    Object value = type.fromJson(node);
-    if (value instanceof Boolean flag) {
-      return new byte[] {(byte) (flag ? 1 : 0)};
-    }
-    return value instanceof Integer number ? Codec.int32().encode(number) : type.sortKey(node);
+    return key.finish();
   }
 }

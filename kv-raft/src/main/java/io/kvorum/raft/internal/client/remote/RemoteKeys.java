@@ -14,8 +14,10 @@ import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One read of a list of keys from a remote group. It takes one round trip, and one more for each
@@ -31,13 +33,21 @@ final class RemoteKeys {
   private final List<byte[]> keys;
   private final Deadline deadline;
   private final List<StoredEntry> found = new ArrayList<>();
+  private byte @Nullable [] targetPrefix;
   private int done;
+  private int window = REQUEST_KEYS;
   private boolean sendsLists = true;
 
   RemoteKeys(Failover members, List<byte[]> keys, Deadline deadline) {
     this.members = members;
     this.keys = keys;
     this.deadline = deadline;
+  }
+
+  /** Also reads the target of the first key, if it fits into the first page; null: no target. */
+  RemoteKeys withTarget(byte @Nullable [] prefix) {
+    targetPrefix = prefix;
+    return this;
   }
 
   /** Reads at a timestamp that the member finds for all of the keys. */
@@ -65,10 +75,17 @@ final class RemoteKeys {
     return readRest(() -> Protos.applied(ts));
   }
 
-  /** As {@link #readAt}, but ends after one round trip. */
-  ReadAhead.Page firstPage(long ts) {
-    take(ask(Protos.applied(ts)));
-    return new ReadAhead.Page(keys.subList(0, done), found);
+  /** Ends after one round trip. */
+  ReadAhead.Page firstPage(ReadProto.Builder read) {
+    take(ask(read));
+    List<byte[]> covered = new ArrayList<>(keys.subList(0, Math.min(done, keys.size())));
+    if (done > keys.size() && !found.isEmpty()) {
+      byte[] last = found.get(found.size() - 1).entry().key(); // the target, if that has a value
+      if (keys.stream().noneMatch(key -> Arrays.equals(key, last))) {
+        covered.add(last);
+      }
+    }
+    return new ReadAhead.Page(covered, found);
   }
 
   private List<StoredEntry> readRest(Supplier<ReadProto.Builder> read) {
@@ -80,9 +97,7 @@ final class RemoteKeys {
 
   private int endOfRequest() {
     int end = done;
-    for (long bytes = 0;
-        end < keys.size() && end - done < REQUEST_KEYS && bytes < REQUEST_BYTES;
-        end++) {
+    for (long bytes = 0; end < keys.size() && end - done < window && bytes < REQUEST_BYTES; end++) {
       bytes += keys.get(end).length;
     }
     return end;
@@ -92,6 +107,9 @@ final class RemoteKeys {
     read.setKey(Protos.bytes(keys.get(done)));
     if (sendsLists) {
       keys.subList(done, endOfRequest()).forEach(key -> read.addKeyList(Protos.bytes(key)));
+      if (targetPrefix != null && read.getKeyListCount() == keys.size()) {
+        read.setTargetPrefix(Protos.bytes(targetPrefix));
+      }
     }
     ResultProto page = members.await(CallProto.Builder::setGet, read, deadline);
     long unused = members.reached(page.getTimestamp());
@@ -106,6 +124,8 @@ final class RemoteKeys {
           Protos.stored(
               sendsLists ? entry : entry.toBuilder().setKey(Protos.bytes(keys.get(done))).build()));
     }
-    done += Math.max(1, page.getKeysRead());
+    int read = Math.max(1, page.getKeysRead());
+    done += read;
+    window = Math.min(REQUEST_KEYS, 8 * read); // pages of large values leave most keys unread
   }
 }

@@ -10,6 +10,8 @@ import io.kvorum.api.internal.Ranges;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.LargeReads;
+import io.kvorum.raft.internal.client.group.ReadAhead;
+import io.kvorum.raft.internal.client.group.RemoteLookups;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
@@ -23,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The reads of a remote group. The member finds the timestamp and reads in the same round trip. */
-final class RemoteReads extends GroupReads {
+final class RemoteReads extends GroupReads implements RemoteLookups {
 
   private final Failover members;
   private final RemoteTimestamps timestamps;
@@ -55,6 +57,18 @@ final class RemoteReads extends GroupReads {
   @Override
   public List<KeyValue> getAll(List<byte[]> keys, ReadOptions options, Deadline deadline) {
     return StoredEntry.plain(new RemoteKeys(members, keys, deadline).read(timestamps, options));
+  }
+
+  @Override
+  public List<KeyValue> getAllWithTarget(
+      List<byte[]> keys, byte[] targetPrefix, ReadOptions options, Deadline deadline) {
+    return StoredEntry.plain(
+        new RemoteKeys(members, keys, deadline).withTarget(targetPrefix).read(timestamps, options));
+  }
+
+  @Override
+  public ReadAhead.Page firstPage(List<byte[]> keys, ReadOptions.At at, Deadline deadline) {
+    return new RemoteKeys(members, keys, deadline).firstPage(timestamps.read(at, deadline));
   }
 
   private CompletableFuture<Failover.Answered> ask(

@@ -97,8 +97,10 @@ final class RemoteStore implements StoreReader, ReadAhead {
   }
 
   @Override
-  public Page firstPage(List<byte[]> keys, long ts) {
-    return new RemoteKeys(members, keys, ofQuestion.get()).firstPage(ts);
+  public Page firstPage(List<byte[]> keys, byte @Nullable [] targetPrefix, long ts) {
+    return new RemoteKeys(members, keys, ofQuestion.get())
+        .withTarget(targetPrefix)
+        .firstPage(Protos.applied(ts));
   }
 
   @Override

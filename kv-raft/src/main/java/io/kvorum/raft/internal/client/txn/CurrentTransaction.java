@@ -67,6 +67,11 @@ public record CurrentTransaction(
     }
   }
 
+  /** Whether the body of one of this store's transactions runs in this thread. */
+  public static boolean isRunning(StoreId store) {
+    return transactionOf(store) != null;
+  }
+
   /** The innermost transaction of a store whose body runs in this thread; null if there is none. */
   static @Nullable TransactionAttempt transactionOf(StoreId store) {
     for (CurrentTransaction body = INNERMOST.get(); body != null; body = body.outer) {

@@ -160,6 +160,22 @@ public final class DistributedTransaction extends TransactionAttempt {
             });
   }
 
+  @Override
+  public void prefetchWithTarget(byte[] key, byte[] targetPrefix, List<byte[]> optional) {
+    if (needsRequest(key)) {
+      List<byte[]> own = byGroup(optional).getOrDefault(routes.groupOf(key), List.of());
+      partFor(key).prefetchWithTarget(key, targetPrefix, own);
+    }
+  }
+
+  @Override
+  public boolean needsRequest(byte[] key) {
+    thread.check();
+    String group = routes.groupOf(key);
+    OpenTransaction part = parts.get(group);
+    return part == null ? snapshots.store(group).isRemote() : part.needsRequest(key);
+  }
+
   private Map<String, List<byte[]>> byGroup(Collection<byte[]> keys) {
     return keys.stream()
         .collect(Collectors.groupingBy(routes::groupOf, TreeMap::new, Collectors.toList()));

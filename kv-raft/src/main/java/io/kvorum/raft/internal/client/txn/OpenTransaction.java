@@ -347,6 +347,20 @@ public final class OpenTransaction extends TransactionAttempt {
   }
 
   @Override
+  public void prefetchWithTarget(byte[] key, byte[] targetPrefix, List<byte[]> optional) {
+    if (needsRequest(key)) {
+      boolean isHere = isOfGroup.test(KeyRange.prefix(targetPrefix));
+      snapshot.prefetchWithTarget(key, isHere ? targetPrefix : null, optional);
+    }
+  }
+
+  @Override
+  public boolean needsRequest(byte[] key) {
+    thread.check();
+    return store.isRemote() && !writes.containsKey(key) && !snapshot.has(key);
+  }
+
+  @Override
   public List<KeyValue> getAll(Collection<byte[]> keys) {
     thread.check();
     ArgumentChecks.notNull(keys, "keys");

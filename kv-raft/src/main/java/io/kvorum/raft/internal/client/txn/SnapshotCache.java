@@ -39,6 +39,10 @@ final class SnapshotCache {
   private final long readTs;
   private final Map<ByteBuffer, Optional<StoredEntry>> known = new LinkedHashMap<>(16, 0.75f, true);
   private List<byte[]> expected = List.of();
+
+  /** One entry of more than half the cache is kept beside the others, and evicts only its like. */
+  private @Nullable ByteBuffer oversized;
+
   private long maxBytes = MAX_BYTES;
   private long bytes;
   private long fetchedBytes;
@@ -90,11 +94,31 @@ final class SnapshotCache {
     return found;
   }
 
+  /** Fetches one page at most, and only so far ahead that the cache keeps all of it. */
   void prefetch(List<byte[]> keys, List<byte[]> optional) {
-    if (!areKnown(keys)) {
-      List<byte[]> wanted = Stream.concat(keys.stream(), optional.stream()).toList();
-      fetch(missing(wanted, stored -> {}), this::keep);
+    List<byte[]> missing = new ArrayList<>();
+    long cachedBytes = 0;
+    for (int i = 0; i < keys.size() && cachedBytes < maxBytes / 4; i++) {
+      ByteBuffer key = ByteBuffer.wrap(keys.get(i));
+      Optional<StoredEntry> cached = known.get(key);
+      if (cached == null) {
+        missing.add(keys.get(i));
+      } else {
+        cachedBytes += size(key, cached);
+      }
     }
+    if (!missing.isEmpty()) {
+      fetchPage(Stream.concat(optional.stream(), missing.stream()), null);
+    }
+  }
+
+  /** For a key that is not cached. */
+  void prefetchWithTarget(byte[] key, byte @Nullable [] targetPrefix, List<byte[]> optional) {
+    fetchPage(Stream.concat(Stream.of(key), optional.stream()), targetPrefix);
+  }
+
+  boolean has(byte[] key) {
+    return known.containsKey(ByteBuffer.wrap(key));
   }
 
   List<KeyValue> scan(KeyRange range, boolean reverse, int limit) {
@@ -142,22 +166,25 @@ final class SnapshotCache {
   }
 
   private void fetchExpectedWith(Collection<byte[]> wanted) {
-    if (!expected.isEmpty() && store instanceof ReadAhead remote && !areKnown(wanted)) {
+    if (!expected.isEmpty() && !wanted.stream().allMatch(this::has)) {
+      fetchPage(wanted.stream(), null);
+    }
+  }
+
+  private void fetchPage(Stream<byte[]> wanted, byte @Nullable [] targetPrefix) {
+    if (store instanceof ReadAhead remote) {
+      store.checkDeadline();
       List<byte[]> missing =
-          Stream.concat(wanted.stream(), expected.stream())
+          Stream.concat(wanted, expected.stream())
               .map(ByteBuffer::wrap)
               .distinct()
               .filter(key -> !known.containsKey(key))
               .map(ByteBuffer::array)
               .toList();
       expected = List.of();
-      ReadAhead.Page page = remote.firstPage(missing, readTs);
+      ReadAhead.Page page = remote.firstPage(missing, targetPrefix, readTs);
       split(page.keys(), page.entries(), this::keep);
     }
-  }
-
-  private boolean areKnown(Collection<byte[]> keys) {
-    return keys.stream().map(ByteBuffer::wrap).allMatch(known::containsKey);
   }
 
   /* Keeps the absence of keys, and shows the entries of the others. */
@@ -183,15 +210,25 @@ final class SnapshotCache {
     ByteBuffer own = ByteBuffer.wrap(found.isPresent() ? found.get().entry().key() : key.clone());
     if (known.put(own, found) == null) {
       long size = size(own, found);
-      bytes += size;
+      bytes += charge(size);
       fetchedBytes += size;
+      if (charge(size) == 0) {
+        if (oversized != null && !oversized.equals(own)) {
+          known.remove(oversized);
+        }
+        oversized = own;
+      }
     }
     while (bytes > maxBytes && known.size() > 1) {
       Map.Entry<ByteBuffer, Optional<StoredEntry>> oldest = known.entrySet().iterator().next();
-      bytes -= size(oldest.getKey(), oldest.getValue());
+      bytes -= charge(size(oldest.getKey(), oldest.getValue()));
       known.remove(oldest.getKey());
     }
     return found;
+  }
+
+  private long charge(long size) {
+    return size > maxBytes / 2 ? 0 : size;
   }
 
   private void noteExpiry(StoredEntry stored) {

@@ -7,6 +7,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.MvccStore;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RecordCursor;
@@ -163,7 +164,28 @@ public final class ReadCalls implements AutoCloseable {
             });
   }
 
+  /* The target is chosen first, so that the timestamp is found for all keys that are read. */
+  private CompletableFuture<ResultProto> getWithTarget(Caller caller, ReadProto read) {
+    return caller
+        .read(threads, () -> get(read, applied.lastCommitTs()).build())
+        .handle((guess, error) -> error == null ? withTarget(read, guess) : read)
+        .thenCompose(longer -> read(caller, longer, null, this::getAll)); // reports a failure
+  }
+
+  private static ReadProto withTarget(ReadProto read, ResultProto guess) {
+    if (guess.getEntriesCount() == 0) {
+      return read;
+    }
+    ByteString target = read.getTargetPrefix().concat(guess.getEntries(0).getValue());
+    return target.size() > MvccStore.MAX_KEY_BYTES
+        ? read
+        : read.toBuilder().addKeyList(target).build();
+  }
+
   private CompletableFuture<ResultProto> get(Caller caller, ReadProto read) {
+    if (read.getKeyListCount() > 0 && !read.getTargetPrefix().isEmpty()) {
+      return getWithTarget(caller, read);
+    }
     return read.getKeyListCount() == 0
         ? read(caller, read, read.getKey().toByteArray(), this::get)
         : read(caller, read, null, this::getAll);

@@ -151,7 +151,7 @@ final class RemoteKeysTest {
   @Test
   void aMemberWithoutListsIsAskedForNoGuess() {
     page = 0;
-    var first = new RemoteKeys(members, KEYS, deadline).firstPage(TS);
+    var first = new RemoteKeys(members, KEYS, deadline).firstPage(Protos.applied(TS));
 
     assertThat(first.keys()).containsExactly(KEYS.get(0));
     assertThat(StoredEntry.plain(first.entries())).containsExactly(ALL.get(0));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal;
 
+import io.kvorum.api.Codec;
+import io.kvorum.api.InvalidArgumentException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -28,36 +30,37 @@ import java.util.function.Function;
  *
  * @param length of all encodings; -1 if they differ in length
  */
-record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuffer, T> decoder)
-    implements Codec<T> {
+public record OrderedCodec<T>(
+    int length, Function<T, byte[]> encoder, Function<ByteBuffer, T> decoder) implements Codec<T> {
 
-  static final Codec<byte[]> BYTES = new OrderedCodec<>(-1, value -> value, OrderedCodec::rest);
+  public static final Codec<byte[]> BYTES =
+      new OrderedCodec<>(-1, value -> value, OrderedCodec::rest);
 
-  static final Codec<String> UTF_8 =
+  public static final Codec<String> UTF_8 =
       new OrderedCodec<>(-1, OrderedCodec::toUtf8, OrderedCodec::fromUtf8);
 
-  static final Codec<Boolean> BOOLEAN =
+  public static final Codec<Boolean> BOOLEAN =
       new OrderedCodec<>(1, value -> new byte[] {(byte) (value ? 1 : 0)}, OrderedCodec::toBoolean);
 
-  static final Codec<Integer> INT32 =
+  public static final Codec<Integer> INT32 =
       new OrderedCodec<>(
           Integer.BYTES,
           value -> allocate(Integer.BYTES).putInt(value ^ Integer.MIN_VALUE).array(),
           in -> in.getInt() ^ Integer.MIN_VALUE);
 
-  static final Codec<Long> INT64 =
+  public static final Codec<Long> INT64 =
       new OrderedCodec<>(
           Long.BYTES,
           value -> allocate(Long.BYTES).putLong(value ^ Long.MIN_VALUE).array(),
           in -> in.getLong() ^ Long.MIN_VALUE);
 
-  static final Codec<Double> FLOAT64 =
+  public static final Codec<Double> FLOAT64 =
       new OrderedCodec<>(
           Long.BYTES,
           value -> allocate(Long.BYTES).putLong(sortable(Double.doubleToLongBits(value))).array(),
           OrderedCodec::toDouble);
 
-  static final Codec<UUID> UUIDS =
+  public static final Codec<UUID> UUIDS =
       new OrderedCodec<>(
           2 * Long.BYTES,
           value ->
@@ -67,7 +70,7 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
                   .array(),
           in -> new UUID(in.getLong(), in.getLong()));
 
-  static final Codec<Instant> INSTANT =
+  public static final Codec<Instant> INSTANT =
       new OrderedCodec<>(
           Long.BYTES + Integer.BYTES,
           value ->
@@ -77,7 +80,7 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
                   .array(),
           in -> Instant.ofEpochSecond(in.getLong() ^ Long.MIN_VALUE, nanos(in)));
 
-  static final Codec<Duration> DURATION =
+  public static final Codec<Duration> DURATION =
       new OrderedCodec<>(
           Long.BYTES + Integer.BYTES,
           value ->
@@ -87,14 +90,14 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
                   .array(),
           in -> Duration.ofSeconds(in.getLong() ^ Long.MIN_VALUE, nanos(in)));
 
-  static final Codec<LocalDate> DATE =
+  public static final Codec<LocalDate> DATE =
       new OrderedCodec<>(
           Long.BYTES,
           value -> INT64.encode(value.toEpochDay()),
           in -> LocalDate.ofEpochDay(in.getLong() ^ Long.MIN_VALUE));
 
   /** Converts an int for a codec of longs, as the compiler would for a typed parameter. */
-  static Object widen(Object value, Codec<?> codec) {
+  public static Object widen(Object value, Codec<?> codec) {
     return value instanceof Integer number && codec.equals(INT64)
         ? (Object) number.longValue()
         : value;

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.IndexReads;
+import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.Prefetching;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BiPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the target of one entry of a unique index by point reads. The entry, its target and the
+ * state of the index always come from one read, which names these keys and no range.
+ */
+final class UniqueLookup {
+
+  private final ListingIndex index;
+  private final byte[] key;
+
+  UniqueLookup(ListingIndex index, byte[] key) {
+    this.index = index;
+    this.key = key;
+  }
+
+  /**
+   * Returns the target; null if there is none.
+   *
+   * @param bySnapshot for a reader without these point reads, and an entry that keeps changing
+   */
+  @Nullable KeyValue find(RangeReader reader, Supplier<@Nullable KeyValue> bySnapshot) {
+    if (reader instanceof RangeReader.OfTransaction in) {
+      return find(in.transaction());
+    } else if (reader instanceof RangeReader.OfStore of && DefaultRead.is(of.options())) {
+      ReplicatedKv kv = GuardedKv.withOneDeadline(GuardedKv.unguarded(of.kv()));
+      if (kv instanceof IndexReads reads) {
+        return find(kv, reads, bySnapshot);
+      }
+    }
+    return bySnapshot.get();
+  }
+
+  private @Nullable KeyValue find(Transaction tx) {
+    if (tx instanceof Prefetching ahead) {
+      ahead.prefetchWithTarget(key, index.targetPrefix(), List.of(index.stateKey()));
+    }
+    BiPredicate<KeyValue, byte[]> counts = index.confirmation(tx.get(index.stateKey()));
+    byte[] link = tx.get(key);
+    return link == null ? null : confirmed(counts, link, tx.get(targetOf(link)));
+  }
+
+  private @Nullable KeyValue find(
+      ReplicatedKv kv, IndexReads reads, Supplier<@Nullable KeyValue> bySnapshot) {
+    List<KeyValue> found =
+        reads.getAllWithTarget(List.of(key, index.stateKey()), index.targetPrefix());
+    byte[] link = valueOf(key, found);
+    if (link != null && valueOf(targetOf(link), found) == null) { // the guess may have been wrong
+      byte[] asked = link;
+      found = kv.getAll(List.of(key, index.stateKey(), targetOf(asked)));
+      link = valueOf(key, found);
+      if (link != null && !Arrays.equals(link, asked)) {
+        return bySnapshot.get();
+      }
+    }
+    BiPredicate<KeyValue, byte[]> counts = index.confirmation(valueOf(index.stateKey(), found));
+    return link == null ? null : confirmed(counts, link, valueOf(targetOf(link), found));
+  }
+
+  private @Nullable KeyValue confirmed(
+      BiPredicate<KeyValue, byte[]> counts, byte[] link, byte @Nullable [] value) {
+    return value != null && counts.test(new KeyValue(key, link), value)
+        ? new KeyValue(targetOf(link), value)
+        : null;
+  }
+
+  private byte[] targetOf(byte[] link) {
+    return MapFormat.concat(index.targetPrefix(), link);
+  }
+
+  private static byte @Nullable [] valueOf(byte[] key, List<KeyValue> found) {
+    for (KeyValue entry : found) {
+      if (Arrays.equals(entry.key(), key)) {
+        return entry.value();
+      }
+    }
+    return null;
+  }
+}
