@@ -55,6 +55,22 @@ class RecordsGuideTest {
   }
 
   @Test
+  void compositeKey() {
+    // guide: composite
+    record LineKey(long order, int number) {}
+    record Line(LineKey id, String sku, int quantity) {}
+    Table<LineKey, Line> lines = Table.builder("lines", Line.class, "id", LineKey.class).open(kv);
+
+    lines.insert(new Line(new LineKey(7, 1), "tea", 2));
+    Line first = lines.get(new LineKey(7, 1));
+    List<Line> ofOrder = lines.entries().under(7L).map(KvEntry::getValue).stream().toList();
+    // guide ends
+    lines.insert(new Line(new LineKey(8, 1), "milk", 1));
+    assertThat(ofOrder).containsExactly(first);
+    assertThat(lines.entries().under(7L).count()).isOne();
+  }
+
+  @Test
   void hotSum() {
     record Shop(int id, int taxPercent) {}
     record Line(int id, long cents) {}
