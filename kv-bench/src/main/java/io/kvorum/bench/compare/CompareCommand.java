@@ -173,12 +173,12 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     options.checkForComparison();
     check("--warehouses", warehouses, 1, MAX_WAREHOUSES);
     check("--rows", rowsPercent, 1, 100);
-    options.check(mebibytes >= 0, "--memory is " + mebibytes + "; it must not be negative");
-    options.check(
+    check(mebibytes >= 0, "--memory is " + mebibytes + "; it must not be negative");
+    check(
         heap.matches("[1-9][0-9]{0,5}[mg]"),
         "--heap is " + heap + "; it must be a size such as 256m");
     check("--warmup-limit", warmupLimit, 1, MAX_WARMUP_SECONDS);
-    options.check(
+    check(
         !(isGiven("--warmup") && isGiven("--warmup-limit")),
         "--warmup is a fixed time, so it cannot be combined with --warmup-limit");
     earlier.check(spec());
@@ -218,7 +218,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   private double delay(String option, @Nullable Double given, double otherwise) {
     double millis = given == null ? otherwise : given;
     // Written so that NaN is refused.
-    options.check(
+    check(
         millis >= 0 && millis <= MAX_DELAY_MILLIS,
         option + " is " + millis + "; it must be between 0 and 100");
     return millis;

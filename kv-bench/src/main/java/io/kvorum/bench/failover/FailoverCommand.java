@@ -47,22 +47,21 @@ public final class FailoverCommand extends BenchCommand implements Callable<Inte
   @Option(
       names = "--tries",
       paramLabel = "N",
-      defaultValue = "10",
-      description = "How often each fault is made. Default: 10.")
+      description = "How often each fault is made. Default: ${DEFAULT-VALUE}.")
   private int tries = 10;
 
   @Option(
       names = "--rounds",
       paramLabel = "N",
-      defaultValue = "2",
-      description = "How often each node is restarted in the rolling restart. Default: 2.")
+      description =
+          "How often each node is restarted in the rolling restart. Default: ${DEFAULT-VALUE}.")
   private int rounds = 2;
 
   @Option(
       names = "--rate",
       paramLabel = "N",
-      defaultValue = "40",
-      description = "Calls a second at each node during the rolling restart. Default: 40.")
+      description =
+          "Calls a second at each node during the rolling restart. Default: ${DEFAULT-VALUE}.")
   private int rate = 40;
 
   @Option(names = "--only-restart", description = "Measure only the rolling restart.")

@@ -24,7 +24,6 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 /** {@code kv bench fsync}: runs every {@link FsyncCase} and reports. */
 @Command(
@@ -66,15 +65,14 @@ public final class FsyncCommand extends BenchCommand implements Callable<Integer
   @Option(
       names = "--rounds",
       paramLabel = "N",
-      defaultValue = "3",
-      description = "How often each case is measured, one after the other. Default: 3.")
+      description =
+          "How often each case is measured, one after the other. Default: ${DEFAULT-VALUE}.")
   private int rounds = 3;
 
   @Option(
       names = "--seconds",
       paramLabel = "S",
-      defaultValue = "5",
-      description = "Measured seconds of each case and round. Default: 5.")
+      description = "Measured seconds of each case and round. Default: ${DEFAULT-VALUE}.")
   private int seconds = 5;
 
   @Override
@@ -157,11 +155,5 @@ public final class FsyncCommand extends BenchCommand implements Callable<Integer
     out.println(FsyncResult.table(report.results()));
     out.println("results: " + results + " (fsync.json, " + String.join(", ", plots.keySet()) + ")");
     out.flush();
-  }
-
-  private void check(boolean allowed, String sentence) {
-    if (!allowed) {
-      throw new ParameterException(spec().commandLine(), sentence);
-    }
   }
 }

@@ -6,7 +6,6 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.profile.GCProfiler;
 import org.openjdk.jmh.results.RunResult;
 import org.openjdk.jmh.results.format.ResultFormatType;
@@ -14,16 +13,13 @@ import org.openjdk.jmh.runner.Runner;
 import org.openjdk.jmh.runner.RunnerException;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * The options that every benchmark under JMH takes besides {@link RunFolders}, and the run that
  * they describe.
  */
-public final class JmhRun {
+public final class JmhRun extends CheckedOptions {
 
   private static final int ITERATIONS = 5;
   private static final int WARMUP_ITERATIONS = 2;
@@ -33,27 +29,20 @@ public final class JmhRun {
   @Option(
       names = "--forks",
       paramLabel = "N",
-      defaultValue = "3",
-      description = "JVMs for each case. Default: 3.")
+      description = "JVMs for each case. Default: ${DEFAULT-VALUE}.")
   private int forks = 3;
 
   @Option(
       names = "--seconds",
       paramLabel = "S",
-      defaultValue = "10",
-      description = "Measured seconds in each JVM, after a warm-up of 2/5 of it. Default: 10.")
+      description =
+          "Measured seconds in each JVM, after a warm-up of 2/5 of it. Default: ${DEFAULT-VALUE}.")
   private int seconds = 10;
-
-  @Spec(Spec.Target.MIXEE)
-  private @Nullable CommandSpec spec;
 
   /** Refuses values that are not allowed. */
   public void check() {
-    check(
-        forks >= 1 && forks <= MAX_FORKS, "--forks is " + forks + "; it must be between 1 and 100");
-    check(
-        seconds >= 1 && seconds <= MAX_SECONDS,
-        "--seconds is " + seconds + "; it must be between 1 and 3600");
+    check("--forks", forks, 1, MAX_FORKS);
+    check("--seconds", seconds, 1, MAX_SECONDS);
   }
 
   /**
@@ -100,21 +89,5 @@ public final class JmhRun {
       throw new BenchmarkFailedException(
           "a measurement failed, see " + log + ": " + e.getMessage(), e);
     }
-  }
-
-  /**
-   * Refuses an option's value unless it is allowed, with a sentence that names the allowed values.
-   */
-  public void check(boolean allowed, String sentence) {
-    if (!allowed) {
-      throw new ParameterException(spec().commandLine(), sentence);
-    }
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("the command must be run through picocli");
-    }
-    return spec;
   }
 }

@@ -9,13 +9,11 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** The options that say where a benchmark works and where it leaves its results. */
-public final class RunFolders {
+public final class RunFolders extends CheckedOptions {
 
   @Option(
       names = "--out",
@@ -31,9 +29,6 @@ public final class RunFolders {
             + " Default: the folder of the results."
       })
   private @Nullable Path dir;
-
-  @Spec(Spec.Target.MIXEE)
-  private @Nullable CommandSpec spec;
 
   /**
    * The folders of a run.
@@ -63,12 +58,5 @@ public final class RunFolders {
         LocalDateTime.now(ZoneId.systemDefault())
             .format(DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT));
     return Path.of("bench-out", spec().name() + "-" + time);
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("the command must be run through picocli");
-    }
-    return spec;
   }
 }

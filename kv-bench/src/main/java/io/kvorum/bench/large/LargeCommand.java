@@ -75,11 +75,8 @@ public final class LargeCommand extends BenchCommand implements Callable<Integer
   @Override
   public Integer call() {
     options.check();
-    options.check(
-        values >= 1 && values <= 64, "--values is " + values + "; it must be between 1 and 64");
-    options.check(
-        mebibytes >= 1 && mebibytes <= MAX_MEBIBYTES,
-        "--mib is " + mebibytes + "; it must be between 1 and " + MAX_MEBIBYTES);
+    check("--values", values, 1, 64);
+    check("--mib", mebibytes, 1, MAX_MEBIBYTES);
     Path folder = options.newFolder("large");
     try {
       try (KvorumTarget target = KvorumTarget.start(folder, REPLICAS, SyncMode.SYNC)) {

@@ -39,15 +39,13 @@ public final class LoadCommand extends BenchCommand implements Callable<Integer>
   @Option(
       names = "--replicas",
       paramLabel = "N",
-      defaultValue = "3",
-      description = "1, 3 or 5. Default: 3.")
+      description = "1, 3 or 5. Default: ${DEFAULT-VALUE}.")
   private int replicas = 3;
 
   @Option(
       names = "--mode",
       paramLabel = "MODE",
-      defaultValue = "sync",
-      description = "FSM_SYNC_MODE: sync, nosync or nowal. Default: sync.")
+      description = "FSM_SYNC_MODE: sync, nosync or nowal. Default: ${DEFAULT-VALUE}.")
   private String mode = "sync";
 
   @Option(
@@ -59,8 +57,7 @@ public final class LoadCommand extends BenchCommand implements Callable<Integer>
   @Override
   public Integer call() {
     options.check();
-    options.check(
-        REPLICAS.contains(replicas), "--replicas is " + replicas + "; it must be one of 1, 3, 5");
+    check(REPLICAS.contains(replicas), "--replicas is " + replicas + "; it must be one of 1, 3, 5");
     SyncMode syncMode = syncMode();
     Path folder = options.newFolder("load");
     try {
@@ -106,7 +103,7 @@ public final class LoadCommand extends BenchCommand implements Callable<Integer>
         return each;
       }
     }
-    options.check(false, "--mode is " + mode + "; it must be one of sync, nosync, nowal");
+    check(false, "--mode is " + mode + "; it must be one of sync, nosync, nowal");
     throw new IllegalStateException();
   }
 }

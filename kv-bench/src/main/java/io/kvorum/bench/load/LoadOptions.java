@@ -3,22 +3,20 @@ package io.kvorum.bench.load;
 
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.jmh.CheckedOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * The workloads, their intensity and their duration: options of every command that generates load.
  */
-public final class LoadOptions {
+public final class LoadOptions extends CheckedOptions {
 
   private static final int MAX_IN_FLIGHT = 4_096;
   private static final int MAX_PER_SECOND = 10_000_000;
@@ -112,9 +110,6 @@ public final class LoadOptions {
               + " Default: here.")
   private Path dir = Path.of(".");
 
-  @Spec(Spec.Target.MIXEE)
-  private @Nullable CommandSpec spec;
-
   /** Refuses values that are not allowed. */
   public void check() {
     check(
@@ -125,11 +120,11 @@ public final class LoadOptions {
 
   /** As {@link #check()}, but allows the workloads that only a comparison can run. */
   public void checkForComparison() {
-    range("--keys", keys, MIN_KEYS, MAX_KEYS);
-    range("--rounds", rounds, 1, MAX_ROUNDS);
-    range("--threads", threads, 1, MAX_THREADS);
-    inFlight.forEach(each -> range("--in-flight", each, 1, MAX_IN_FLIGHT));
-    rates.forEach(each -> range("--rates", each, 1, MAX_PER_SECOND));
+    check("--keys", keys, MIN_KEYS, MAX_KEYS);
+    check("--rounds", rounds, 1, MAX_ROUNDS);
+    check("--threads", threads, 1, MAX_THREADS);
+    inFlight.forEach(each -> check("--in-flight", each, 1, MAX_IN_FLIGHT));
+    rates.forEach(each -> check("--rates", each, 1, MAX_PER_SECOND));
     check(
         rates.isEmpty() || workloads.stream().noneMatch(Workload::isJobs),
         "the job workloads take --in-flight, the number of workers, and no --rates");
@@ -207,27 +202,5 @@ public final class LoadOptions {
       throw new ParameterException(
           spec().commandLine(), "--dir " + dir + " cannot be used as a folder: " + e);
     }
-  }
-
-  /**
-   * Refuses an option's value unless it is allowed, with a sentence that names the allowed values.
-   */
-  public void check(boolean allowed, String sentence) {
-    if (!allowed) {
-      throw new ParameterException(spec().commandLine(), sentence);
-    }
-  }
-
-  private void range(String option, int value, int min, int max) {
-    check(
-        value >= min && value <= max,
-        option + " is " + value + "; it must be between " + min + " and " + max);
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("the command must be run through picocli");
-    }
-    return spec;
   }
 }

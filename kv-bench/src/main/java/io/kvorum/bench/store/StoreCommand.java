@@ -39,17 +39,14 @@ public final class StoreCommand extends BenchCommand implements Callable<Integer
   @Option(
       names = "--keys",
       paramLabel = "N",
-      defaultValue = "1000000",
       description =
           "Keys in the store, 24 bytes each, with three versions of 80 bytes. All of it is held in"
-              + " memory, about 0.8 KiB a key. Default: 1000000.")
+              + " memory, about 0.8 KiB a key. Default: ${DEFAULT-VALUE}.")
   private int keys = 1_000_000;
 
   @Override
   public Integer call() {
-    run.check(
-        keys >= MIN_KEYS && keys <= MAX_KEYS,
-        "--keys is " + keys + "; it must be between " + MIN_KEYS + " and " + MAX_KEYS);
+    check("--keys", keys, MIN_KEYS, MAX_KEYS);
     run.check();
     RunFolders.Places places = folders.prepare();
     try {
