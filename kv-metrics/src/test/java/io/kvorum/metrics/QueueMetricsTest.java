@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.metrics;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import io.kvorum.raft.KvNode;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
@@ -13,7 +16,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
@@ -24,8 +26,7 @@ class QueueMetricsTest {
   private final MeterRegistry registry = new SimpleMeterRegistry();
 
   @Test
-  @Timeout(120)
-  void gaugesFollowTheQueueAndAreNanWithoutAStore(@TempDir Path folder) throws Exception {
+  void gaugesFollowTheQueueAndAreNanWithoutAStore(@TempDir Path folder) {
     AtomicLong seconds = new AtomicLong();
     try (KvNode node = KvNode.open(folder)) {
       WorkQueue<Task> queue =
@@ -37,20 +38,21 @@ class QueueMetricsTest {
       queue.enqueue(new Task(0));
       queue.enqueue(new Task(1));
       seconds.set(90);
-      await(2.0, 0.0, 90.0);
+      awaitGauges(2.0, 0.0, 90.0);
       try (Workers unused = queue.work(1, job -> seconds.addAndGet(1 / job.payload().number()))) {
-        await(0.0, 1.0, 0.0);
+        awaitGauges(0.0, 1.0, 0.0);
       }
     }
-    await(Double.NaN, Double.NaN, Double.NaN);
+    awaitGauges(Double.NaN, Double.NaN, Double.NaN);
   }
 
-  private void await(Double... expected) throws InterruptedException {
-    while (!Stream.of("depth", "dead.letters", "age")
+  private void awaitGauges(Double depth, Double deadLetters, Double age) {
+    await().untilAsserted(() -> assertThat(gauges()).containsExactly(depth, deadLetters, age));
+  }
+
+  private List<Double> gauges() {
+    return Stream.of("depth", "dead.letters", "age")
         .map(name -> registry.get("kvorum.queue." + name).tag("queue", "q").gauge().value())
-        .toList()
-        .equals(List.of(expected))) {
-      Thread.sleep(50);
-    }
+        .toList();
   }
 }

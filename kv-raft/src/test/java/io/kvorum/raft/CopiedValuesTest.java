@@ -4,6 +4,7 @@ package io.kvorum.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -81,10 +82,12 @@ class CopiedValuesTest {
     assertThat(read("photo")).isEqualTo(large);
     collectSoon();
     long then = kv.put(bytes("later"), SHORT).timestamp();
-    while (node.store().minRetainedTs() <= then) { // so that what nobody can read is deleted
-      Thread.sleep(100);
-      kv.put(bytes("later"), SHORT);
-    }
+    await("the collection of what nobody can read")
+        .untilAsserted(
+            () -> {
+              kv.put(bytes("later"), SHORT);
+              assertThat(node.store().minRetainedTs()).isGreaterThan(then);
+            });
     assertThat(read("photo")).isEqualTo(large);
   }
 
@@ -98,9 +101,8 @@ class CopiedValuesTest {
               tx -> tx.copy(bytes("a"), bytes("b")) && tx.copy(bytes("s"), bytes("t")));
         });
     collectSoon();
-    while (kv.exists(bytes("a")) || kv.exists(bytes("s"))) {
-      Thread.sleep(100);
-    }
+    await("the expiry of both sources")
+        .until(() -> !kv.exists(bytes("a")) && !kv.exists(bytes("s")));
     assertThat(read("b")).isEqualTo(large);
     assertThat(kv.get(bytes("t"))).isEqualTo(SHORT);
   }
