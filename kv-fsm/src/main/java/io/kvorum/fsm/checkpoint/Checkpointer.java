@@ -2,6 +2,7 @@
 package io.kvorum.fsm.checkpoint;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.DiskError;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
@@ -245,7 +246,7 @@ public final class Checkpointer {
               }
               cutLog();
             } catch (IOException e) {
-              LOG.info("could not take a checkpoint (will retry): {}", e.getMessage());
+              LOG.info("could not take a checkpoint (will retry): {}", DiskError.reason(e));
               growth.postpone();
             } catch (RuntimeException | Error e) {
               StoreFailedException unused = fail(e); // no caller would hear of the failure here
@@ -354,7 +355,7 @@ public final class Checkpointer {
                     take(millisUntil(end)).ifPresent(taken::complete);
                     why.set("nothing was applied yet");
                   } catch (IOException e) {
-                    why.set(e.getMessage());
+                    why.set(DiskError.reason(e));
                   }
                   LockSupport.parkNanos(AGAIN_NANOS);
                 }

@@ -304,7 +304,10 @@ public final class GroupsArchiver extends GroupsBackup {
         return applied.position();
       } else if (deadline.hasPassed()) {
         throw new UnavailableException(
-            "cannot record a restore point: timed out waiting for a replica to catch up", null);
+            "cannot record a restore point: timed out waiting for this node's replica of group "
+                + name
+                + " to catch up",
+            null);
       }
       scheduler.pause(POLL_NANOS, "while backing up the groups");
     }

@@ -31,6 +31,7 @@ final class RangeTasks {
   private static final long PIECE_BYTES = 16 << 20;
   private static final int PIECE_KEYS = 50_000;
 
+  private final String node;
   private final Shards shards;
   private final LeaderTasks leaders;
 
@@ -38,6 +39,7 @@ final class RangeTasks {
    * @param links to the first group of each node
    */
   RangeTasks(String node, Shards shards, PeerLinks links) {
+    this.node = node;
     this.shards = shards;
     this.leaders = new LeaderTasks(node, links, shards.scheduler(), this::carryOut);
   }
@@ -112,7 +114,7 @@ final class RangeTasks {
       case TIDY -> tidyHere(table, group);
       case KIND_NOT_SET ->
           throw new InvalidArgumentException(
-              "this node does not support the requested sharding operation; upgrade it");
+              "node " + node + " does not support the requested sharding operation; upgrade it");
     };
   }
 

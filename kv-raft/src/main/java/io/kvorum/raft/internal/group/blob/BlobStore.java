@@ -42,6 +42,7 @@ public final class BlobStore implements LocalBlobs {
   public static final int BLOB_BYTES = 4 * 1024 * 1024;
 
   private static final String TEMPORARY = ".tmp";
+  private static final String REPAIR = "the node fetches it again from another node that has it";
   private static final Logger LOG = LoggerFactory.getLogger(BlobStore.class);
 
   private final Path directory;
@@ -181,7 +182,7 @@ public final class BlobStore implements LocalBlobs {
         damaged.remove(sha256);
         return content;
       }
-      LOG.warn("the blob file {} is damaged: SHA-256 checksum mismatch", file);
+      LOG.warn("the blob file {} is damaged: SHA-256 checksum mismatch; {}", file, REPAIR);
     } catch (NoSuchFileException e) {
       return null;
     } catch (IOException e) {
@@ -189,7 +190,7 @@ public final class BlobStore implements LocalBlobs {
         throw new UnavailableException(
             "a blob of a large value cannot be opened now: " + DiskError.reason(e), e);
       }
-      LOG.warn("the blob file {} cannot be read: {}", file, DiskError.reason(e));
+      LOG.warn("the blob file {} cannot be read: {}; {}", file, DiskError.reason(e), REPAIR);
     }
     damaged.add(sha256);
     return null;

@@ -97,10 +97,11 @@ public record NodeBlobs(
         threads);
   }
 
-  /* Bytes from the network are verified against the blob's hash before they count. */
+  /* Verifies bytes from the network. The sender or fetcher reports a failure with the peer's name. */
   static void compare(Blob blob, ByteBuffer content) {
     if (!content.hasRemaining() || !Blob.of(content).equals(blob)) {
-      throw new StoreCorruptException("a blob of a large value was damaged in transit", null);
+      throw new StoreCorruptException(
+          "the blob " + blob.sha256() + " of a large value was damaged in transit", null);
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.log;
 
+import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
@@ -78,7 +79,7 @@ public final class RaftLogTail {
       return true;
     } catch (IOException e) {
       throw new StoreFailedException(
-          "the Raft log in " + directory + " cannot be truncated: " + e.getMessage(), e);
+          "the Raft log in " + directory + " cannot be truncated: " + DiskError.reason(e), e);
     }
   }
 
@@ -102,7 +103,7 @@ public final class RaftLogTail {
       return new Result(new LogRange(first, result.range().last()), result.cutBytes());
     } catch (IOException e) {
       throw new StoreFailedException(
-          "the Raft log in " + directory + " cannot be read: " + e.getMessage(), e);
+          "the Raft log in " + directory + " cannot be read: " + DiskError.reason(e), e);
     }
   }
 
@@ -121,7 +122,7 @@ public final class RaftLogTail {
       delete(directory, segments);
     } catch (IOException e) {
       throw new StoreFailedException(
-          "the Raft log in " + directory + " cannot be removed: " + e.getMessage(), e);
+          "the Raft log in " + directory + " cannot be removed: " + DiskError.reason(e), e);
     }
   }
 

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.node.resources;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
@@ -548,7 +549,7 @@ public final class ReplicaIdentity implements AdmissionState {
     try {
       write();
     } catch (IOException e) {
-      throw new StoreFailedException(file + " cannot be written: " + e.getMessage(), e);
+      throw new StoreFailedException(file + " cannot be written: " + DiskError.reason(e), e);
     }
   }
 
