@@ -63,10 +63,21 @@ record PlainRatis(RaftServer server, RaftServer.Division division) implements Au
   static PlainRatis start(
       RaftProperties settings, Parameters parameters, StateMachine machine, String... members)
       throws IOException {
+    return start(
+        settings, parameters, machine, SELF, Stream.of(members).map(PlainRatis::peer).toList());
+  }
+
+  static PlainRatis start(
+      RaftProperties settings,
+      Parameters parameters,
+      StateMachine machine,
+      RaftPeerId self,
+      List<RaftPeer> members)
+      throws IOException {
     RaftServer server =
         RaftServer.newBuilder()
-            .setServerId(SELF)
-            .setGroup(RaftGroup.valueOf(GROUP, Stream.of(members).map(PlainRatis::peer).toList()))
+            .setServerId(self)
+            .setGroup(RaftGroup.valueOf(GROUP, members))
             .setProperties(settings)
             .setParameters(parameters)
             .setOption(RaftStorage.StartupOption.RECOVER)

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.raft.ReservedPort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -25,6 +27,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -39,17 +43,25 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChu
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
@@ -70,6 +82,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.util.FileUtils;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
+import org.apache.ratis.util.NetUtils;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 import org.awaitility.core.ConditionFactory;
@@ -82,7 +95,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code docs/design/ratis.md} says of Ratis, on a server with nothing of Kvorum in it. */
+/**
+ * What {@code docs/design/ratis.md} and {@code ratis-faults.md} say of Ratis, on a server with
+ * nothing of Kvorum in it.
+ */
 @SuppressWarnings("NullAway.Init")
 @Timeout(60)
 @Tag("slow")
@@ -231,6 +247,30 @@ final class RatisBehaviourTest {
     assertThat(answer).isNotDone();
   }
 
+  @Test
+  void anErrorInAnAppendLeavesAnEntryOnDiskWhoseIndexIsStillFree() throws Exception {
+    lead(machine);
+    long index = write().getLogIndex() + 1;
+
+    RatisFaults.interruptNextAppend("");
+    assertThatThrownBy(this::write).hasStackTraceContaining("OutOfMemoryError");
+
+    patiently().until(() -> ratis.log().getFlushIndex() == index);
+    assertThat(ratis.log().getNextIndex()).isEqualTo(index);
+    assertThat(ratis.division().getInfo().isLeaderReady()).isTrue();
+  }
+
+  @Test
+  void aStartCountsEntriesAsFsyncedWithoutAnFsync() throws Exception {
+    follow();
+    Path segment = ratis.dir().resolve("current/log_inprogress_0");
+    assertThat(fsyncedBy(() -> ratis.append(entries(TERM, 0, 2)).get())).contains(segment);
+    ratis.close();
+
+    assertThat(fsyncedBy(this::follow)).doesNotContain(segment);
+    assertThat(ratis.log().getFlushIndex()).isEqualTo(2);
+  }
+
   // ---- elections -----------------------------------------------------------------------------
 
   @Test
@@ -244,13 +284,107 @@ final class RatisBehaviourTest {
           }
           return request.getPreVote();
         };
-    Voter unused = parameters.put("voter", voter, Voter.class);
-    RaftConfigKeys.Rpc.setType(settings, new AnsweredByTheTest());
+    answerVotesBy(voter);
     PlainRatis.firstElectionAfter(settings, SOON);
 
     follow();
 
     assertThat(fileWhenAsked.get().lines()).contains("term=1", "votedFor=n1");
+  }
+
+  /** A vote for another replica writes the same file, under that monitor. */
+  @Test
+  void aCandidateWritesItsTermWithoutTheServersMonitor() throws Exception {
+    CompletableFuture<Void> askedForPreVote = new CompletableFuture<>();
+    CompletableFuture<Boolean> preVote = new CompletableFuture<>();
+    CompletableFuture<Long> candidateTerm = new CompletableFuture<>();
+    answerVotesBy(
+        request -> {
+          if (request.getPreVote()) {
+            askedForPreVote.complete(null);
+            return preVote.join();
+          }
+          candidateTerm.complete(request.getCandidateTerm());
+          return false;
+        });
+    PlainRatis.firstElectionAfter(settings, SOON);
+    follow();
+    askedForPreVote.get();
+
+    RaftServer.Division monitor = ratis.division();
+    synchronized (monitor) {
+      preVote.complete(true);
+      assertThat(candidateTerm.get()).isOne();
+    }
+  }
+
+  @Test
+  void aVoteIsGrantedBeforeTheNameOfItsFileIsFsynced() throws Exception {
+    follow();
+    Path directory = ratis.dir().resolve("current");
+
+    List<Path> fsynced = fsyncedBy(() -> assertThat(vote(header("n2")).getSuccess()).isTrue());
+
+    assertThat(fsynced).contains(directory.resolve("raft-meta.tmp")).doesNotContain(directory);
+  }
+
+  @Test
+  void aRequestForTheVoteOfAnotherReplicaIsGranted() throws Exception {
+    follow();
+
+    RaftRpcRequestProto forAnother =
+        header("n2").toBuilder().setReplyId(ByteString.copyFromUtf8("n3")).build();
+
+    assertThat(vote(forAnother).getSuccess()).isTrue();
+  }
+
+  @Test
+  void aLeaderElectedDuringAChangeDropsTheOldMembersBeforeAnythingIsCommitted() throws Exception {
+    RaftPeerProto self = PlainRatis.peer("n1").getRaftPeerProto();
+    RaftPeerProto stays = PlainRatis.peer("stays").getRaftPeerProto();
+    RaftConfigurationProto.Builder joint =
+        RaftConfigurationProto.newBuilder()
+            .addAllOldPeers(List.of(self, stays, PlainRatis.peer("leaves").getRaftPeerProto()))
+            .addAllPeers(List.of(self, stays, PlainRatis.peer("joins").getRaftPeerProto()));
+    answerVotesBy(request -> true);
+    follow();
+    ratis
+        .append(
+            List.of(LogEntryProto.newBuilder().setTerm(TERM).setConfigurationEntry(joint).build()))
+        .get();
+
+    var unused =
+        ratis
+            .server()
+            .startLeaderElection(
+                StartLeaderElectionRequestProto.newBuilder()
+                    .setServerRequest(header("n2"))
+                    .setLeaderLastEntry(TermIndex.valueOf(TERM, 0).toProto())
+                    .build());
+
+    patiently().until(() -> ratis.division().getRaftConf().getLogEntryIndex() == 1);
+    assertThat(ratis.division().getRaftConf().getPreviousPeers()).isEmpty();
+    assertThat(ratis.log().getLastCommittedIndex()).isNegative();
+  }
+
+  @Test
+  void aLeaderWithoutAMajorityAnswersALinearizableRead() throws Exception {
+    List<RaftPeer> peers = List.of(localPeer("n1"), localPeer("n2"));
+    RaftProperties ofOther = PlainRatis.settings(Files.createTempDirectory(folder, "other"));
+    GrpcConfigKeys.Server.setPort(settings, portOf(peers.get(0)));
+    GrpcConfigKeys.Server.setPort(ofOther, portOf(peers.get(1)));
+    RaftServerConfigKeys.Read.setOption(settings, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
+    RaftServerConfigKeys.Read.setLeaderLeaseEnabled(settings, false);
+    RaftServerConfigKeys.Rpc.setTimeoutMin(settings, SOON.multiply(10)); // for heartbeats
+    PlainRatis.firstElectionAfter(settings, SOON.multiply(50));
+    try (PlainRatis unused =
+        PlainRatis.start(ofOther, new Parameters(), new Machine(), peers.get(1).getId(), peers)) {
+      ratis = PlainRatis.start(settings, parameters, machine, SELF, peers);
+      patiently().until(() -> ratis.division().getInfo().isLeaderReady());
+      assertThat(submit(RaftClientRequest.readRequestType()).isSuccess()).isTrue();
+    }
+
+    assertThat(submit(RaftClientRequest.readRequestType()).isSuccess()).isTrue();
   }
 
   @Test
@@ -353,6 +487,30 @@ final class RatisBehaviourTest {
         .containsOnly("n1", "n2", "n3");
   }
 
+  @Test
+  void anInstallationKeepsEntriesThatConflictWithTheCheckpoint() throws Exception {
+    follow();
+    long behind = Machine.CHECKPOINT.getIndex() + 1;
+    ratis.append(entries(TERM - 1, 0, behind)).get();
+
+    assertThat(install(part(0, true))).isEqualTo(InstallSnapshotResult.SUCCESS);
+
+    assertThat(ratis.log().getTermIndex(behind)).isEqualTo(TermIndex.valueOf(TERM - 1, behind));
+  }
+
+  @Test
+  void aCheckpointIsInstalledWithoutAnFsync() throws Exception {
+    follow();
+    ratis.append(entries(TERM, 0, 2)).get();
+
+    List<Path> fsynced =
+        fsyncedBy(
+            () -> assertThat(install(part(0, true))).isEqualTo(InstallSnapshotResult.SUCCESS));
+
+    assertThat(ratis.dir().resolve("sm/file")).exists();
+    assertThat(fsynced).noneMatch(path -> path.endsWith("file") || Files.isDirectory(path));
+  }
+
   // ---- the port ------------------------------------------------------------------------------
 
   /** A further one needs a case in {@code PortGuard}. */
@@ -405,23 +563,70 @@ final class RatisBehaviourTest {
     patiently().until(() -> ratis.division().getInfo().isLeaderReady());
   }
 
+  private void answerVotesBy(Voter voter) {
+    Voter unused = parameters.put("voter", voter, Voter.class);
+    RaftConfigKeys.Rpc.setType(settings, new AnsweredByTheTest());
+  }
+
+  private RaftRpcReplyProto vote(RaftRpcRequestProto header) throws IOException {
+    return ratis
+        .server()
+        .requestVote(
+            RequestVoteRequestProto.newBuilder()
+                .setServerRequest(header)
+                .setCandidateTerm(TERM)
+                .setCandidateLastEntry(TermIndex.valueOf(TERM - 1, 0).toProto())
+                .build())
+        .getServerReply();
+  }
+
   private RaftClientReply write() throws IOException {
-    RaftClientReply reply =
-        ratis
-            .server()
-            .submitClientRequest(
-                RaftClientRequest.newBuilder()
-                    .setClientId(CLIENT)
-                    .setServerId(SELF)
-                    .setGroupId(GROUP)
-                    .setCallId(CallId.getAndIncrement())
-                    .setMessage(Message.valueOf("write"))
-                    .setType(RaftClientRequest.writeRequestType())
-                    .build());
+    RaftClientReply reply = submit(RaftClientRequest.writeRequestType());
     if (!reply.isSuccess()) {
       throw reply.getException();
     }
     return reply;
+  }
+
+  private RaftClientReply submit(RaftClientRequest.Type type) throws IOException {
+    return ratis
+        .server()
+        .submitClientRequest(
+            RaftClientRequest.newBuilder()
+                .setClientId(CLIENT)
+                .setServerId(SELF)
+                .setGroupId(GROUP)
+                .setCallId(CallId.getAndIncrement())
+                .setMessage(Message.valueOf("request"))
+                .setType(type)
+                .build());
+  }
+
+  /* The files and directories of this server that the JVM fsyncs meanwhile. */
+  private List<Path> fsyncedBy(Action action) throws Exception {
+    Path events = Files.createTempFile(folder, "fsyncs", ".jfr");
+    try (Recording recording = new Recording()) {
+      recording.enable("jdk.FileForce").withoutThreshold();
+      recording.start();
+      action.run();
+      recording.stop();
+      recording.dump(events);
+    }
+    return RecordingFile.readAllEvents(events).stream()
+        .map(event -> event.getString("path"))
+        .filter(Objects::nonNull)
+        .map(Path::of)
+        .filter(path -> path.startsWith(storage))
+        .toList();
+  }
+
+  /* A member that the server may connect to. */
+  private static RaftPeer localPeer(String id) throws IOException {
+    return RaftPeer.newBuilder().setId(id).setAddress("127.0.0.1:" + ReservedPort.next()).build();
+  }
+
+  private static int portOf(RaftPeer peer) {
+    return NetUtils.createSocketAddr(peer.getAddress()).getPort();
   }
 
   private InstallSnapshotResult install(InstallSnapshotRequestProto.Builder part)
@@ -475,11 +680,18 @@ final class RatisBehaviourTest {
     return task;
   }
 
+  private interface Action {
+    void run() throws Exception;
+  }
+
   private interface Voter {
     boolean grants(RequestVoteRequestProto request) throws IOException;
   }
 
-  /** Ratis's transport, but requests for votes go to the {@link Voter} in the parameters. */
+  /**
+   * Ratis's transport, but requests for votes go to the {@link Voter} in the parameters, and
+   * appends fail.
+   */
   public static final class AnsweredByTheTest implements RpcType {
 
     @Override
@@ -499,9 +711,17 @@ final class RatisBehaviourTest {
                   GrpcServices.class.getClassLoader(),
                   new Class<?>[] {GrpcServices.class},
                   (proxy, method, arguments) ->
-                      method.getName().equals("requestVote")
-                          ? answer((RequestVoteRequestProto) arguments[0], voter)
-                          : method.invoke(real, arguments));
+                      switch (method.getName()) {
+                        case "requestVote" -> answer((RequestVoteRequestProto) arguments[0], voter);
+                        case "appendEntries" -> throw new IOException("no follower answers");
+                        default -> method.invoke(real, arguments);
+                      });
+        }
+
+        @Override
+        public LogAppender newLogAppender(
+            RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
+          return LogAppender.newLogAppenderDefault(server, leader, follower); // uses the proxy
         }
       };
     }
@@ -535,6 +755,11 @@ final class RatisBehaviourTest {
     public TransactionContext preAppendTransaction(TransactionContext transaction) {
       beforeAppend.run();
       return transaction;
+    }
+
+    @Override
+    public CompletableFuture<Message> query(Message request) {
+      return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
     @Override
