@@ -78,7 +78,6 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>     <!-- latencies of benchmarks -->
     <jackson.version>2.22.3</jackson.version>              <!-- JSON of tables, kv and benchmarks -->
     <jackson-annotations.version>2.22</jackson-annotations.version> <!-- jobs as JSON, in Jackson 2 and 3 -->
-    <cron-utils.version>9.2.1</cron-utils.version>         <!-- cron expressions of recurring jobs -->
     <postgresql.version>42.7.13</postgresql.version>       <!-- the queue that the benchmarks compare with -->
     <micrometer.version>1.18.0</micrometer.version>        <!-- metrics; only kv-metrics has it -->
     <awssdk.version>2.59.7</awssdk.version>                <!-- backups in a bucket; only kv-s3 has it -->
@@ -176,7 +175,6 @@
       <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>${postgresql.version}</version></dependency>
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>${jackson-annotations.version}</version></dependency>
-      <dependency><groupId>com.cronutils</groupId><artifactId>cron-utils</artifactId><version>${cron-utils.version}</version></dependency>
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version></dependency>
@@ -440,8 +438,7 @@
               <compilerArgs>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <!-- -path: the manifest of cron-utils names a jar that is not beside it. -->
-                <arg>-Xlint:all,-processing,-serial,-options,-try,-classfile,-path</arg>
+                <arg>-Xlint:all,-processing,-serial,-options,-try,-classfile</arg>
                 <arg>-Werror</arg>
                 <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF -Xep:InlineMeSuggester:OFF ${errorprone.otherLibraries}</arg>
               </compilerArgs>

@@ -30,7 +30,6 @@
           <execution>
             <id>default-jar</id>
             <configuration>
-              <forceCreation>true</forceCreation> <!-- never shade a shaded jar -->
               <archive>
                 <manifestEntries><Automatic-Module-Name>io.kvorum.records</Automatic-Module-Name></manifestEntries>
               </archive>
@@ -38,40 +37,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <!-- The manifest of cron-utils names a jar that does not exist, which fails every build with
-             -Xlint:path -Werror. Runtime scope would still fail the compilation of tests. -->
-        <artifactId>maven-shade-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals><goal>shade</goal></goals>
-            <configuration>
-              <createDependencyReducedPom>false</createDependencyReducedPom>
-              <artifactSet><includes><include>com.cronutils:cron-utils</include></includes></artifactSet>
-              <relocations>
-                <relocation><pattern>com.cronutils</pattern><shadedPattern>kvorum.shaded.cronutils</shadedPattern></relocation>
-              </relocations>
-              <filters>
-                <filter>
-                  <artifact>com.cronutils:cron-utils</artifact>
-                  <excludes><exclude>META-INF/MANIFEST.MF</exclude></excludes>
-                </filter>
-              </filters>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- The published pom has no profiles, so users do not inherit this dependency. -->
-      <id>shaded-libraries</id>
-      <activation><activeByDefault>true</activeByDefault></activation>
-      <dependencies>
-        <dependency><groupId>com.cronutils</groupId><artifactId>cron-utils</artifactId></dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

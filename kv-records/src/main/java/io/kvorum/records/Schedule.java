@@ -49,6 +49,9 @@ public final class Schedule {
    * clocks repeat a matching time, only the first one counts. An expression that matches every hour
    * keeps its rhythm through both changes.
    *
+   * <p>Sunday is 0 or 7, and Monday is 1. Quartz numbers the days differently, so use their names.
+   * A step starts again in each hour or day: a step of 90 minutes matches only minute 0.
+   *
    * @throws InvalidArgumentException if the expression is malformed or matches no date. The day of
    *     the month cannot have {@code L} or {@code W} in a list, or {@code W} after the 27th. If
    *     five fields restrict both kinds of day, neither may begin with {@code *}
