@@ -86,6 +86,11 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLif
   }
 
   @Override
+  public Object owner() {
+    return StoreLifeCycle.ownerOf(kv);
+  }
+
+  @Override
   public boolean isClosedForGood() {
     return StoreLifeCycle.hasEnded(kv);
   }

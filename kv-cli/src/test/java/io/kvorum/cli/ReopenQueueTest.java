@@ -82,6 +82,19 @@ final class ReopenQueueTest extends OneNodeFixture {
   }
 
   @Test
+  void anOpenQueueThatHasLostATicketIsRepairedUnderItsWorkers() {
+    WorkQueue<Mail> queue = open("orphans", false);
+    String id = queue.enqueue(new Mail("x", false));
+    kv.deletePrefix(bytes("orphans/live/ready/"));
+    List<String> ran = new CopyOnWriteArrayList<>();
+    try (Workers unused = queue.work(1, job -> ran.add(job.id()))) {
+      assertThat(run("queues reopen orphans").code()).isZero();
+      await().atMost(PATIENCE).until(() -> queue.statistics().depth() == 0);
+    }
+    assertThat(ran).containsExactly(id);
+  }
+
+  @Test
   void lossesAreReportedAndDelaysAreKept() {
     WorkQueue<Mail> queue = open("losses", false);
     queue.enqueue(new Mail("x", false));

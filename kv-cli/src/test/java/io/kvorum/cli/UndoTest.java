@@ -22,6 +22,7 @@ import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
 import java.io.IOException;
@@ -34,6 +35,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -371,7 +374,7 @@ final class UndoTest {
   }
 
   @Test
-  void aQueueThatIsUsedDuringTheUndoFailsIt() {
+  void aProducerIsRefusedDuringTheUndoOfItsQueue() {
     WorkQueue<User> jobs = WorkQueue.builder("busy", User.class).open(kv);
     kv.transact(
         tx -> {
@@ -384,18 +387,44 @@ final class UndoTest {
         CompletableFuture.runAsync(
             () -> {
               while (writes.get()) {
-                jobs.enqueue(new User(0, "new"));
+                try {
+                  jobs.enqueue(new User(0, "new"));
+                } catch (SchemaException closed) {
+                  return;
+                }
               }
             });
     Run run = Run.of("undo", at, "--prefix=busy/", before, "--yes", "--overwrite");
     writes.set(false);
     producer.join();
 
-    if (run.code() != 0) {
-      assertThat(run.err()).contains("was used during the undo");
-      undo("busy/", before, "--yes", "--overwrite");
-    }
+    assertThat(run.code()).as(run.err()).isZero();
     assertThat(jobs.statistics().depth()).isEqualTo(entries("busy/job/").size());
+  }
+
+  @Test
+  void jobsThatAnUndoBringsBackRunAgainInTheSameWorkers() {
+    WorkQueue<User> jobs =
+        WorkQueue.builder("again", User.class).lease(Duration.ofSeconds(6)).open(kv);
+    CountDownLatch proceed = new CountDownLatch(1);
+    List<Long> ran = new CopyOnWriteArrayList<>();
+    try (Workers unused =
+        jobs.work(
+            2,
+            job -> {
+              ran.add(job.payload().id());
+              proceed.await();
+            })) {
+      Stream.of(1, 2, 3).forEach(id -> jobs.enqueue(new User(id, "ann")));
+      await().atMost(PATIENCE).until(() -> ran.size() == 2);
+      String before = "--timestamp=" + kv.readTimestamp();
+      proceed.countDown();
+      await().atMost(PATIENCE).until(() -> jobs.statistics().depth() == 0);
+
+      undo("again/", before, "--yes", "--overwrite");
+      await().atMost(PATIENCE).until(() -> jobs.statistics().depth() == 0);
+    }
+    assertThat(ran).containsExactlyInAnyOrder(1L, 1L, 2L, 2L, 3L, 3L);
   }
 
   @Test

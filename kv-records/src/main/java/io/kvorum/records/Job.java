@@ -9,13 +9,14 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.records.internal.Arguments;
+import io.kvorum.records.internal.ObservedHandler;
+import io.kvorum.records.internal.queue.Attempt;
 import io.kvorum.records.internal.queue.PayloadReader;
 import io.kvorum.records.internal.queue.QueueStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -29,40 +30,48 @@ public final class Job<J> {
 
   private final QueueStore queue;
   private final QueueStore.Claimed claimed;
-  private final BooleanSupplier isAbandoned;
+  private final Attempt attempt;
   private final J payload;
   private volatile boolean isSettled;
   private volatile boolean hasReturned;
   private volatile @Nullable Throwable failedSettlement;
 
-  private Job(
-      QueueStore queue, QueueStore.Claimed claimed, BooleanSupplier isAbandoned, J payload) {
+  private Job(QueueStore queue, Attempt attempt, J payload) {
     this.queue = queue;
-    this.claimed = claimed;
-    this.isAbandoned = isAbandoned;
+    this.attempt = attempt;
     this.payload = payload;
+    claimed = attempt.job;
   }
 
   /** See {@link Workers.Runner}. */
   static <J> boolean run(
-      QueueStore queue,
-      QueueStore.Claimed claimed,
-      BooleanSupplier isAbandoned,
-      PayloadReader<J> payloads,
-      WorkQueue.Handler<J> handler)
-      throws Exception {
-    Job<J> job = new Job<>(queue, claimed, isAbandoned, payloads.read(claimed));
-    try {
-      handler.handle(job);
-    } finally {
-      job.hasReturned = true;
-    }
-    if (!job.isSettled && job.failedSettlement != null) {
-      throw new KvException(
-          "the job could not be completed: " + ApplicationCode.describe(job.failedSettlement),
-          job.failedSettlement);
+      QueueStore queue, Attempt attempt, PayloadReader<J> payloads, WorkQueue.Handler<J> handler)
+      throws Throwable {
+    Job<J> job = new Job<>(queue, attempt, payloads.read(attempt.job));
+    if (handler instanceof ObservedHandler<J> observed) {
+      observed.observe(job, () -> job.passTo(handler));
+    } else {
+      job.passTo(handler);
     }
     return job.isSettled;
+  }
+
+  private void passTo(WorkQueue.Handler<J> handler) throws Exception {
+    try {
+      try {
+        handler.handle(this);
+      } finally {
+        hasReturned = true;
+      }
+      if (!isSettled && failedSettlement != null) {
+        throw new KvException(
+            "the job could not be completed: " + ApplicationCode.describe(failedSettlement),
+            failedSettlement);
+      }
+    } catch (Throwable e) {
+      attempt.log(queue.name, e); // here, so that the line has the trace id of the observation
+      throw e;
+    }
   }
 
   /** Returns the record that was enqueued. */
@@ -89,11 +98,13 @@ public final class Job<J> {
   }
 
   /**
-   * Returns the number of this attempt, starting at 1. It begins at 1 again when a dead letter is
-   * retried.
+   * Returns the number of this attempt, starting at 1. It counts each earlier run that failed, was
+   * interrupted or was lost with its process, so it may exceed {@link
+   * WorkQueue.Builder#maxAttempts}. A {@linkplain #postpone postponement} leaves the number as it
+   * is. It begins at 1 again when a dead letter is retried.
    */
   public int attempt() {
-    return claimed.ticket().failures() + 1;
+    return claimed.attempt();
   }
 
   /**
@@ -106,6 +117,8 @@ public final class Job<J> {
    * only if the transaction did not commit.
    *
    * @throws LockLostException if this attempt has lost the job; nothing was written
+   * @throws SchemaException if an undo or import has closed the queue; the job goes back without a
+   *     failure
    * @throws IllegalStateException if the job is already completed or postponed, or its handler has
    *     returned
    */
@@ -153,7 +166,8 @@ public final class Job<J> {
     try {
       queue.kv.transact(
           tx -> {
-            if (isAbandoned.getAsBoolean() || !endClaim.test(tx)) {
+            checkOpen(tx);
+            if (attempt.isAbandoned() || !endClaim.test(tx)) {
               throw new LockLostException("job " + id(), queue.claimKey(claimed.claim()));
             }
             body.accept(tx);
@@ -163,6 +177,15 @@ public final class Job<J> {
     } catch (Throwable e) {
       failedSettlement = e;
       throw e;
+    }
+  }
+
+  private void checkOpen(Transaction tx) {
+    try {
+      queue.checkOpen(tx, queue.claimKey(claimed.claim()));
+    } catch (SchemaException closed) {
+      attempt.excuse();
+      throw closed;
     }
   }
 }

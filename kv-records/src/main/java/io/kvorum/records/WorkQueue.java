@@ -52,6 +52,9 @@ import org.jspecify.annotations.Nullable;
  * Jobs start roughly in the order in which they became due; {@link Builder#orderedBy} gives a
  * strict order.
  *
+ * <p>While {@code kv undo} or {@code kv import} has closed the queue, each call that writes throws
+ * {@link SchemaException}, and the workers wait.
+ *
  * <p>A payload is a record of up to 64 KiB as JSON, with the field types of a {@link Table}.
  *
  * @param <J> the type of the payloads
@@ -263,7 +266,7 @@ public final class WorkQueue<J extends Record> {
    *
    * @param token {@link KvPage#next} of the previous page; null or empty for the first page. It is
    *     URL-safe, and safe to accept from a browser
-   * @param limit from 1 to 10,000
+   * @param limit from 1 to 10,000. A page also ends soon after 16 MiB of payloads and headers
    * @throws InvalidArgumentException if the token is malformed, or is for another queue or state
    * @since 0.6
    */
@@ -316,15 +319,19 @@ public final class WorkQueue<J extends Record> {
    * Starts threads that run jobs until they are closed. They share the jobs with the workers of all
    * other processes. Idle workers wait on a watch, and neither read nor write.
    *
-   * @param threads how many jobs run at once in this process, from 1 to 1,024
+   * <p>A handler that ignores the interrupt of its {@linkplain Builder#timeout timeout} or of a
+   * lost lease is replaced by a new thread, and goes on beside it. So even one thread may run two
+   * handlers at once. If they must never overlap, put the handler's body into a {@code
+   * synchronized} block.
+   *
+   * @param threads how many attempts run at once in this process, from 1 to 1,024
    */
   public Workers work(int threads, Handler<J> handler) {
     StackReserve.check();
     Arguments.between(threads, 1, MAX_THREADS, "threads");
     Arguments.notNull(handler, "handler");
     PayloadReader<J> payloads = new PayloadReader<>(store, opened().codec(), opened().schema());
-    return Workers.start(
-        store, threads, (job, isAbandoned) -> Job.run(store, job, isAbandoned, payloads, handler));
+    return Workers.start(store, threads, attempt -> Job.run(store, attempt, payloads, handler));
   }
 
   /**
@@ -386,7 +393,12 @@ public final class WorkQueue<J extends Record> {
 
   private <T> T transact(Function<Transaction, T> body) {
     opened(); // until then, the keys may belong to someone else
-    return transaction == null ? store.kv.transact(body) : body.apply(transaction);
+    Function<Transaction, T> checked =
+        tx -> {
+          store.checkOpen(tx);
+          return body.apply(tx);
+        };
+    return transaction == null ? store.kv.transact(checked) : checked.apply(transaction);
   }
 
   /** The state of a queue at one moment, over all processes. Jackson can serialize it. */
@@ -411,7 +423,8 @@ public final class WorkQueue<J extends Record> {
 
     /**
      * Returns how long ago the oldest job of the {@link #depth} first became due; zero if none has.
-     * It is wrong by at most the difference between the clocks of the producer and this process.
+     * An occurrence counts from its time on, also while no worker has enqueued it. It is wrong by
+     * at most the difference between the clocks of the producer and this process.
      */
     public Duration age() {
       return reading.age();
@@ -477,7 +490,7 @@ public final class WorkQueue<J extends Record> {
       return new String(letter.payload(), UTF_8);
     }
 
-    /** Returns the number of attempts. */
+    /** Returns the number of failed attempts. */
     public int attempts() {
       return letter.ticket().failures();
     }
@@ -599,10 +612,11 @@ public final class WorkQueue<J extends Record> {
      * takes up to 100 KiB; a job is retried further if its letter exceeds the store's limit for
      * values.
      *
-     * <p>A job cannot crash processes for ever. The loss of a process counts as an attempt if its
-     * workers held no other job, or if the job's last two processes were lost too. Workers hold
-     * only one job with such a history at a time. If the last attempt is lost, the job gets one
-     * more.
+     * <p>A job cannot crash processes for ever. The loss of a process counts as a failure if the
+     * job was alone in it, with no other job and no other workers, or if the job's last two
+     * processes were lost too. The workers of a node or client hold only one job with such a
+     * history at a time, over all queues. If the last attempt is lost, the job gets one more. Other
+     * lost or interrupted runs count only in {@link Job#attempt}.
      */
     public Builder<J> maxAttempts(int attempts) {
       maxAttempts = Arguments.between(attempts, 1, Integer.MAX_VALUE, "attempts");
@@ -711,7 +725,7 @@ public final class WorkQueue<J extends Record> {
     }
 
     private WorkQueue<J> register(QueueStore store, Transaction tx) {
-      // An enqueue does not read the schema, so it goes on after all keys were deleted.
+      // An enqueue needs no schema, so it goes on after all keys were deleted.
       Schema schema = Schema.readOrCreate(tx, name, "queue", () -> QueueStore.isInUse(tx, name));
       Binding.OfRecord binding = binder.bind(schema.row);
       schema.fix(

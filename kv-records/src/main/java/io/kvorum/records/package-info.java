@@ -29,7 +29,8 @@
  * job/position         the payload as a JSON object
  * live/ready/position  ticket of a job that can run
  * live/later/position  ticket of a job that can run from the position's time on
- * live/worker/UUID     LEASE_MILLIS " " ROUND [" " MILLIS [" " process]], a heartbeat
+ * live/worker/UUID     LEASE_MILLIS " " ROUND [" " MILLIS [" " process [" shared"]]], a heartbeat;
+ *                      "shared" if the process has other workers too
  * claim/UUID/SLOT      ROUND ["@" MILLIS] " " ticket of a job that the workers have claimed
  * tail/ORDERING_KEY    the id of the key's last job
  * next/id              ticket of the job that follows this one
@@ -37,11 +38,12 @@
  *                       "failure": failure}
  * details/id           {"due": DUE_MILLIS, "path": where the ticket was put last,
  *                       "headers": {NAME: TEXT}, "error": TEXT, "losses": N, "deferrals": N,
- *                       "failure": failure}
+ *                       "failure": failure, "interruptions": N}
  * recurring/NAME       {"schedule": schedule, "payload": JSON as TEXT, "orderingKey": TEXT | null}
  * live/recurring/NAME  NEXT_MILLIS " " LAST_MILLIS " " CLOCK_MILLIS: the next and the last
  *                      occurrence, and the writer's clock
- * count/job/N          Codec.int64; the sum over all N is the depth
+ * count/job/N          Codec.int64; the sum over all N is the depth. N is 64 to 127, and
+ *                      below 64 for releases before 0.7
  * count/dead/N         the same for dead letters
  *   id       := 12 hex digits of DUE_MILLIS, "a" or, with headers, "b", 19 hex digits
  *             | the caller's id, with %xx for "%", "/" and each byte outside 21 to 7D
@@ -55,7 +57,8 @@
  *
  * <p>A job has no details if its id has the "a" and the ticket's time, and the ticket has no "+".
  * Release 0.5 ignores details and recurring jobs, and may leave details outdated or without a job.
- * Releases before 0.7 write no failure, and drop it when they rewrite its key.
+ * Releases before 0.7 write no failure and no interruptions, and drop both when they rewrite the
+ * key.
  *
  * <p>While {@code kv undo} writes the keys, the schema has a first field {@code "undo"}, with the
  * value {@code "reset"} or {@code "revert"} ({@code "merge"} in release 0.5), and {@code

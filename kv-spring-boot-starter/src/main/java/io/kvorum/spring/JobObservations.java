@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import io.kvorum.api.internal.ApplicationCode;
 import io.kvorum.records.Job;
 import io.kvorum.records.WorkQueue;
+import io.kvorum.records.internal.ObservedHandler;
 import io.kvorum.records.internal.QueueHook;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
@@ -85,15 +87,28 @@ final class JobObservations implements BeanPostProcessor, SmartInitializingSingl
             .sum();
   }
 
-  void invoke(HandlerMethod handler, Job<?> job) throws Exception {
+  <J> WorkQueue.Handler<J> observed(HandlerMethod handler) {
+    return new ObservedHandler<>() {
+      @Override
+      public void handle(Job<J> job) throws Exception {
+        handler.invoke(job);
+      }
+
+      @Override
+      public void observe(Job<J> job, ApplicationCode.Call attempt) throws Throwable {
+        observationOf(handler, job).observeChecked(attempt::run);
+      }
+    };
+  }
+
+  private Observation observationOf(HandlerMethod handler, Job<?> job) {
     ReceiverContext<Map<String, String>> receiver = new ReceiverContext<>(Map::get, Kind.CONSUMER);
     receiver.setCarrier(job.headers());
     String queue = handler.queue().name();
-    Observation.createNotStarted("kvorum.job", () -> receiver, registry)
+    return Observation.createNotStarted("kvorum.job", () -> receiver, registry)
         .contextualName("process " + queue)
         .lowCardinalityKeyValue("queue", queue)
         .highCardinalityKeyValue("job.id", job.id())
-        .highCardinalityKeyValue("job.attempt", Integer.toString(job.attempt()))
-        .observeChecked(() -> handler.invoke(job));
+        .highCardinalityKeyValue("job.attempt", Integer.toString(job.attempt()));
   }
 }

@@ -224,10 +224,10 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private Workers work(HandlerMethod handler) {
-    JobObservations observed = observations;
-    return observed == null
+    JobObservations observer = observations;
+    return observer == null
         ? handler.queue().work(handler.threads(), handler::invoke)
-        : handler.queue().work(handler.threads(), job -> observed.invoke(handler, job));
+        : handler.queue().work(handler.threads(), observer.observed(handler));
   }
 
   private void stopTogetherWith(Collection<Workers> others) {

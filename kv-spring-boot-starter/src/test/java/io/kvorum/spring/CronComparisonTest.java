@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.records.Schedule;
-import io.kvorum.testkit.Seeds;
 import java.time.DayOfWeek;
 import java.time.Instant;
 import java.time.Month;
@@ -28,16 +27,23 @@ class CronComparisonTest {
   private static final int WEEKDAY = 5;
   private static final int[] MAX = {59, 59, 23, 31, 12, 7};
 
-  /** Spring 6.2 reads a range from Sunday to Sunday as the whole week. */
+  /** Earlier versions of Spring may read a range from Sunday to Sunday as the whole week. */
   private static final String SUNDAYS_ONLY = ".*[ ,](SUN|7)-(SUN|7)[^ ]*";
 
-  private final Random random = new Random(Seeds.of(getClass()));
+  private static final long SEED =
+      "random".equals(System.getProperty("kvorum.seed"))
+          ? new Random().nextLong()
+          : Long.getLong("kvorum.seed", 1);
+
+  private final Random random = new Random(SEED);
 
   @Test
   void randomExpressionsAgreeWithSpring() {
+    System.out.println("CronComparisonTest: -Dkvorum.seed=" + SEED);
     int compared = 0;
     for (int i = 0; i < 2000; i++) {
-      String expression = IntStream.range(0, 6).mapToObj(this::field).collect(Collectors.joining(" "));
+      String expression =
+          IntStream.range(0, 6).mapToObj(this::field).collect(Collectors.joining(" "));
       Instant start = Instant.ofEpochSecond(1_800_000_000L + random.nextInt(200_000_000));
       Schedule ours;
       try {
@@ -46,15 +52,21 @@ class CronComparisonTest {
         continue;
       }
       if (!CronExpression.isValidExpression(expression)) {
-        assertThat(expression).as("only days of the week may wrap around").matches(".* [^ ]*-[^ ]*");
+        assertThat(expression)
+            .as("only days of the week may wrap around")
+            .matches(".* [^ ]*-[^ ]*");
       } else if (!expression.matches(SUNDAYS_ONLY)) {
         CronExpression spring = CronExpression.parse(expression);
         List<Instant> expected =
-            times(start, time -> {
+            times(
+                start,
+                time -> {
                   var next = spring.next(time.atZone(ZoneOffset.UTC));
                   return next == null ? null : next.toInstant();
                 });
-        assertThat(times(start, ours::next).subList(0, expected.size())).as("%s after %s", expression, start).isEqualTo(expected);
+        assertThat(times(start, ours::next).subList(0, expected.size()))
+            .as("%s after %s", expression, start)
+            .isEqualTo(expected);
         compared++;
       }
     }
@@ -81,7 +93,10 @@ class CronComparisonTest {
       case 0 -> "*" + step;
       case 1 -> value(field) + step;
       case 2 -> value(field) + "-" + value(field) + (random.nextBoolean() ? step : "");
-      case 6 -> field == DAY ? List.of("L", "LW", "L-" + random.nextInt(28)).get(random.nextInt(3)) : value(field) + "L";
+      case 6 ->
+          field == DAY
+              ? List.of("L", "LW", "L-" + random.nextInt(28)).get(random.nextInt(3))
+              : value(field) + "L";
       case 7 -> value(field) + (field == DAY ? "W" : "#" + random.nextInt(1, 6));
       default -> value(field);
     };

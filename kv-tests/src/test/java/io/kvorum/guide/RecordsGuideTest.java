@@ -15,6 +15,7 @@ import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.testkit.KvorumTest;
+import io.kvorum.testkit.TestClock;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneId;
@@ -200,6 +201,23 @@ class RecordsGuideTest {
             .open(kv);
     // guide ends
     assertThat(reports.nextOccurrences()).containsOnlyKeys("sales", "stock");
+  }
+
+  @Test
+  void delayedJob(TestClock clock) throws InterruptedException {
+    record Reminder(String to) {}
+    // guide: delayed
+    WorkQueue<Reminder> reminders =
+        WorkQueue.builder("reminders", Reminder.class).clock(clock.asClock()).open(kv);
+    String id = reminders.enqueue(new Reminder("ann"), Duration.ofDays(14));
+    BlockingQueue<Reminder> ran = new LinkedBlockingQueue<>();
+
+    try (Workers unused = reminders.work(1, job -> ran.add(job.payload()))) {
+      assertThat(reminders.find(id).orElseThrow().state()).isEqualTo(JobState.DELAYED);
+      clock.advance(Duration.ofDays(14));
+      assertThat(ran.poll(1, TimeUnit.MINUTES)).isEqualTo(new Reminder("ann"));
+    }
+    // guide ends
   }
 
   @Test

@@ -13,6 +13,14 @@ public interface StoreLifeCycle {
   /** The timeout of this store's calls. */
   Duration callTimeout();
 
+  /** An object that all stores and views of one node or client share, and no others. */
+  Object owner();
+
+  /** As {@link #owner}; the store itself if it cannot tell. */
+  static Object ownerOf(ReplicatedKv kv) {
+    return kv instanceof StoreLifeCycle store ? store.owner() : kv;
+  }
+
   /** As {@link #callTimeout}; the default of a node for a store that cannot tell. */
   static Duration timeoutOf(ReplicatedKv kv) {
     return kv instanceof StoreLifeCycle store ? store.callTimeout() : Duration.ofSeconds(10);

@@ -23,8 +23,8 @@ import picocli.CommandLine.Mixin;
         "Opens a queue that an interrupted kv undo or kv import has left closed, with the jobs that it has now.",
     footer = {
       "",
-      "Use it if that command cannot be repeated. Stop the producers and workers first. In an ordered queue, jobs may change places, and those that have lost their ordering key become dead letters.",
-      "Exit code: 0 done, 1 it failed and can be repeated, 2 the queue is open or invalid arguments."
+      "Use it if that command cannot be repeated. It also repairs an open queue whose keys contradict each other, as after the restore of one of its groups. Stop producers and workers of 0.6 or earlier first. In an ordered queue, jobs may change places, and those that have lost their ordering key become dead letters.",
+      "Exit code: 0 done, 1 it failed and can be repeated, 2 the queue is open and sound, or invalid arguments."
     })
 final class ReopenCommand implements Callable<Integer> {
 
@@ -36,7 +36,7 @@ final class ReopenCommand implements Callable<Integer> {
   }
 
   private int run(RunningMember cluster, Description queue, Jobs jobs) {
-    if (!queue.isClosed()) {
+    if (!queue.isClosed() && !jobs.isDamaged()) {
       throw new InvalidInputException(queue + " is already open; nothing was changed");
     }
     AuditEvent event =

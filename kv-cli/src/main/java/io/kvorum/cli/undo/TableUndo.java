@@ -231,7 +231,7 @@ final class TableUndo {
     }
   }
 
-  /* Producers and workers do not read the schema, so the closure has not kept them out. */
+  /* Producers and workers before 0.7 do not read the schema, so the closure has not kept them out. */
   private void checkUnused() throws IOException {
     walk(
         finding -> {

@@ -3,9 +3,12 @@ package io.kvorum.testkit.process;
 
 import static io.kvorum.testkit.process.ReleasedWorker.done;
 import static io.kvorum.testkit.process.ReleasedWorker.tasks;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.ReplicatedKv;
@@ -33,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Workers of 0.5.0, in a process with that release's jars, share a queue with today's. */
+/** Workers of an earlier release, in a process with its jars, share a queue with today's. */
 @Tag("slow")
 class QueueUpgradeTest {
 
@@ -109,6 +112,54 @@ class QueueUpgradeTest {
           .isEqualTo(expected);
       assertThat(withoutHeader).containsExactlyInAnyOrder("from old", "tick");
       assertThat(details.count()).isZero();
+    }
+  }
+
+  @Test
+  void oldWorkersReadTheClaimsHeartbeatsAndFailuresOfToday(@TempDir Path folder) throws Exception {
+    Release release = Release.of("0.6.0");
+    try (ThrowawayGroup group =
+        ThrowawayGroup.start(1, node -> node.requestTimeout(Duration.ofMinutes(2)))) {
+      ReplicatedKv kv = group.kv();
+      WorkQueue<Task> queue = tasks().lease(Duration.ofSeconds(1)).open(kv);
+      String dead = queue.enqueue(new Task(null, "dead"));
+      String lost = queue.enqueue(new Task(null, "lost"));
+      WorkQueue.Handler<Task> handler =
+          job -> {
+            if (job.attempt() == 1 || job.id().equals(dead)) {
+              throw new IllegalStateException("on purpose");
+            }
+            new CountDownLatch(1).await();
+          };
+      Workers killed = queue.work(2, handler);
+      await(
+          () ->
+              queue.statistics().deadLetters() == 1
+                  && queue.jobs(JobState.RUNNING, null, 1).items().stream()
+                      .anyMatch(job -> job.attempts() == 1));
+      KeyRange keys = KeyRange.prefix("q/".getBytes(UTF_8));
+      List<KeyValue> atItsDeath = kv.scan(keys, 1000);
+      killed.close(Duration.ofMillis(1));
+      await(
+          () ->
+              queue.statistics().running() == 0
+                  && kv.scan(KeyRange.prefix("q/live/worker/".getBytes(UTF_8)), 1).isEmpty());
+      kv.deletePrefix("q/".getBytes(UTF_8));
+      atItsDeath.forEach(each -> kv.put(each.key(), each.value()));
+
+      String address = group.cluster().address(group.node().id());
+      FutureTask<String> old =
+          new FutureTask<>(() -> release.run(folder, ReleasedWorker.class.getName(), address));
+      new Thread(old).start();
+      try {
+        await(() -> old.isDone() || done(kv).containsKey(lost));
+      } finally {
+        kv.counter("stop").add(1);
+        old.get();
+      }
+      assertThat(done(kv).get(lost)).isEqualTo("lost ");
+      assertThat(queue.statistics().deadLetters()).as("it has retried the letter").isZero();
+      assertThat(queue.statistics().depth()).isEqualTo(2);
     }
   }
 

@@ -8,27 +8,35 @@ import static io.kvorum.testkit.records.Instances.together;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.CommitEvent;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.records.Job;
 import io.kvorum.records.JobState;
 import io.kvorum.records.QueuedJob;
 import io.kvorum.records.Schedule;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
+import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.records.Instances.Setup;
 import io.kvorum.testkit.simulation.Simulated;
+import io.kvorum.testkit.simulation.TestWorld;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Flow;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,6 +46,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A job pays only for its own failures, and races have one winner. */
 @Simulated
@@ -145,7 +154,209 @@ class JobFaultsTest {
       process.close(Duration.ZERO);
     }
     assertThat(queue.deadLetters().stream().map(WorkQueue.DeadLetter::id)).containsExactly(killer);
-    assertThat(attempts).containsExactly(1);
+    assertThat(attempts).as("the lost runs of the others").contains(1, 2);
+  }
+
+  @Test
+  void aJobDoesNotPayForAKillerInAnotherQueue() throws Exception {
+    start(Setup.NODES);
+    WorkQueue.Builder<Task> reports =
+        WorkQueue.builder("reports", Task.class).backoff(SHORT, SHORT).maxAttempts(1);
+    WorkQueue<Task> healthy = reports.open(all.kv(0));
+    healthy.enqueue(new Task(0));
+    enqueue(0, 1);
+    LocalCluster cluster = all.group.cluster();
+    for (int deaths = 0; queue.statistics().depth() + healthy.statistics().depth() > 0; deaths++) {
+      assertThat(deaths).isLessThan(8);
+      AtomicBoolean dies = new AtomicBoolean();
+      List<Workers> both = new ArrayList<>();
+      try (KvorumClient process =
+          KvorumClient.builder().seeds(cluster.address(cluster.ids().get(0))).start()) {
+        WorkQueue<Task> killers = tasks().lease(Duration.ofSeconds(2)).open(process.kv());
+        WorkQueue<Task> others =
+            reports
+                .lease(Duration.ofSeconds(2))
+                .open(process.kv().withTimeout(Duration.ofSeconds(9)));
+        both.add(
+            killers.work(
+                1,
+                job -> {
+                  Thread.sleep(1000);
+                  dies.set(true);
+                  hang.acquire();
+                }));
+        both.add(others.work(1, job -> Thread.sleep(3000)));
+        await(() -> dies.get() || queue.statistics().depth() + healthy.statistics().depth() == 0);
+      }
+      both.forEach(each -> each.close(Duration.ZERO));
+    }
+    assertThat(healthy.statistics().deadLetters()).isZero();
+    assertThat(queue.statistics().deadLetters()).isOne();
+  }
+
+  @Test
+  void aLostRunCountsAsAnAttemptButNotAsAFailure() throws Exception {
+    start(Setup.NODES);
+    enqueue(0, 2);
+    AtomicBoolean isCut = new AtomicBoolean();
+    Instances.Link link =
+        (method, store) -> {
+          if (isCut.get()) {
+            throw new UnavailableException("cut off", null);
+          }
+          return store.call();
+        };
+    workers.add(
+        tasks()
+            .lease(Duration.ofSeconds(2))
+            .open(through(all.kv(1), link))
+            .work(2, this::noteAndHang));
+    await(() -> ran.size() == 2);
+    isCut.set(true);
+    workers.add(
+        tasks()
+            .maxAttempts(2)
+            .open(all.kv(0))
+            .work(
+                2,
+                job -> {
+                  ran.add(job);
+                  if (ran.stream().filter(each -> each.id().equals(job.id())).count() == 2) {
+                    job.postpone(SHORT);
+                  } else {
+                    throw new IOException("down");
+                  }
+                }));
+    await(() -> queue.statistics().deadLetters() == 2);
+    assertThat(ran).map(Job::attempt).containsExactlyInAnyOrder(1, 1, 2, 2, 2, 2, 3, 3);
+    assertThat(queue.deadLetters().stream().map(WorkQueue.DeadLetter::attempts))
+        .containsExactly(2, 2);
+  }
+
+  private void noteAndHang(Job<Task> job) throws InterruptedException {
+    ran.add(job);
+    hang.acquire();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void oneThreadRunsTwoHandlersUnlessTheyAreSynchronized(boolean isSynchronized) throws Exception {
+    start(Setup.NODES);
+    enqueue(0, 2);
+    AtomicInteger inside = new AtomicInteger();
+    List<Integer> together = new CopyOnWriteArrayList<>();
+    WorkQueue.Handler<Task> print =
+        job -> {
+          together.add(inside.incrementAndGet());
+          hang.acquireUninterruptibly();
+          inside.decrementAndGet();
+        };
+    Object device = new Object();
+    WorkQueue.Handler<Task> apart =
+        job -> {
+          synchronized (device) {
+            print.handle(job);
+          }
+        };
+    Workers one =
+        tasks()
+            .timeout(Duration.ofSeconds(1))
+            .open(all.kv(0))
+            .work(1, isSynchronized ? apart : print);
+    workers.add(one);
+    await(() -> one.lostThreads() == 2);
+    hang.release(2);
+    await(() -> together.size() == 2);
+    assertThat(together).containsExactly(1, isSynchronized ? 1 : 2);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NODES", "CLIENTS"})
+  void aCloseKeepsToItsGracePeriodWhileTheClusterIsDown(Setup setup) throws Exception {
+    start(setup);
+    enqueue(0, 1);
+    LocalCluster cluster = all.group.cluster();
+    String survivor = cluster.running().get(0).id();
+    AtomicBoolean isInterrupted = new AtomicBoolean();
+    Workers stuck =
+        queue.work(
+            1,
+            job -> {
+              try {
+                noteAndHang(job);
+              } catch (InterruptedException e) {
+                isInterrupted.set(true);
+              }
+            });
+    await(() -> ran.size() == 1);
+    cluster.ids().stream().filter(id -> !id.equals(survivor)).forEach(cluster::stop);
+    Thread.sleep(6000); // a heartbeat is waiting for its answer
+
+    long began = System.nanoTime();
+    stuck.close(Duration.ofSeconds(2));
+    await(isInterrupted::get);
+    if (TestWorld.isSimulated()) {
+      assertThat(Duration.ofNanos(System.nanoTime() - began).toSeconds()).isBetween(2L, 3L);
+    }
+  }
+
+  @Test
+  void workersWhoseWatchKeepsFailingSaySoAndGoOn() throws Exception {
+    start(Setup.NODES);
+    AtomicBoolean isBroken = new AtomicBoolean(true);
+    AtomicInteger watches = new AtomicInteger();
+    Flow.Publisher<CommitEvent> broken =
+        subscriber -> {
+          watches.incrementAndGet();
+          subscriber.onError(new UnavailableException("no watch", null));
+        };
+    Instances.Link link =
+        (method, store) -> method.equals("watch") && isBroken.get() ? broken : store.call();
+    Workers pool = tasks().open(through(all.kv(1), link)).work(1, ran::add);
+    workers.add(pool);
+    await(() -> watches.get() > 1);
+    enqueue(0, 3);
+    for (int i = 0; i < 100; i++) {
+      assertThat(pool.failure()).containsInstanceOf(UnavailableException.class);
+      Thread.sleep(70);
+    }
+    await(() -> ran.size() == 3);
+    assertThat(watches).as("it backs off").hasValueLessThan(30);
+
+    isBroken.set(false);
+    await(() -> pool.failure().isEmpty());
+    enqueue(3, 4);
+    await(() -> ran.size() == 4);
+  }
+
+  @Test
+  void workersStartThoughNoScanCanCrossAllFinishedJobs() throws Exception {
+    start(Setup.NODES);
+    enqueue(0, 1);
+    long now = System.currentTimeMillis();
+    ReplicatedKv kv = all.kv(1);
+    // As if the last hour were full of tombstones, and a scan timed out after ten minutes of them.
+    List<byte[]> marks =
+        IntStream.range(0, 12)
+            .mapToObj(
+                i -> bytes("q/live/ready/" + HexFormat.of().toHexDigits(now - 300_000L * i, 12)))
+            .toList();
+    var slow =
+        (ReplicatedKv)
+            Proxy.newProxyInstance(
+                ReplicatedKv.class.getClassLoader(),
+                new Class<?>[] {ReplicatedKv.class},
+                (proxy, method, arguments) -> {
+                  if (method.getName().equals("scan")
+                      && marks.stream().filter(((KeyRange) arguments[0])::contains).count() > 2) {
+                    throw new UnavailableException("timed out", null);
+                  }
+                  return method.invoke(kv, arguments);
+                });
+    workers.add(tasks().open(slow).work(1, ran::add));
+    await(() -> ran.size() == 1);
+    queue.enqueue(new Task(1), Duration.ofSeconds(5));
+    await(() -> ran.size() == 2);
   }
 
   @Test

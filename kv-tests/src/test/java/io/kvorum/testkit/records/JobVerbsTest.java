@@ -4,6 +4,7 @@ package io.kvorum.testkit.records;
 import static io.kvorum.testkit.records.Instances.atomically;
 import static io.kvorum.testkit.records.Instances.await;
 import static io.kvorum.testkit.records.Instances.bytes;
+import static io.kvorum.testkit.records.Instances.through;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +17,7 @@ import io.kvorum.api.KvPage;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.Update;
 import io.kvorum.records.Job;
 import io.kvorum.records.JobState;
 import io.kvorum.records.QueuedJob;
@@ -40,6 +42,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -278,6 +281,93 @@ class JobVerbsTest {
     assertThat(List.of(queue.removeRecurring("r"), queue.removeRecurring("r")))
         .containsExactly(true, false);
     assertNothingIsLeft();
+  }
+
+  @Test
+  void occurrencesThatAreDueTogetherShareCommitsAndCountInTheAge() throws Exception {
+    atomically(
+        kv,
+        tx ->
+            IntStream.range(0, 300)
+                .forEach(
+                    i ->
+                        queue
+                            .in(tx)
+                            .putRecurring("r" + i, Schedule.every(HOUR), new Task("k" + i, i))));
+    assertThat(queue.statistics().age()).isZero();
+    advance(Duration.ofMinutes(80));
+    assertThat(queue.statistics().age()).hasMinutes(20);
+    queue.putRecurring("fast", Schedule.every(Duration.ofMillis(100)), ANY);
+    advance(Duration.ofSeconds(20));
+
+    AtomicInteger commits = new AtomicInteger();
+    Instances.Link counting =
+        (method, store) -> {
+          commits.addAndGet(method.equals("transact") ? 1 : 0);
+          return store.call();
+        };
+    CountDownLatch proceed = new CountDownLatch(1);
+    try (Workers unused = tasks().open(through(kv, counting)).work(1, job -> proceed.await())) {
+      await(() -> queue.statistics().depth() == 500);
+      Duration age = queue.statistics().age();
+      proceed.countDown();
+      assertThat(commits).hasValueLessThan(30);
+      assertThat(age).isEqualTo(Duration.ofMinutes(20).plusSeconds(20));
+    }
+  }
+
+  @Test
+  void anIdLikeThoseOfAnOldReleaseCostsAScanOnlyWhileItsJobsMayExist() {
+    atomically(kv, tx -> IntStream.range(0, 300).forEach(i -> queue.in(tx).enqueue(ANY, HOUR)));
+    AtomicInteger scans = new AtomicInteger();
+    Instances.Link counting =
+        (method, store) -> {
+          scans.addAndGet(method.equals("scan") ? 1 : 0);
+          return store.call();
+        };
+    WorkQueue<Task> counted = tasks().openInBackground(through(kv, counting));
+    String id = "4".repeat(32);
+    Supplier<Integer> scansOfAMiss =
+        () -> {
+          scans.set(0);
+          assertThat(counted.find(id)).isEmpty();
+          assertThat(List.of(counted.cancel(id), counted.reschedule(id, HOUR))).containsOnly(false);
+          return scans.get();
+        };
+    assertThat(scansOfAMiss.get()).isZero();
+
+    for (int i = 0; i < 2; i++) {
+      atomically( // as release 0.5 enqueues
+          kv,
+          tx -> {
+            tx.put(bytes("q/job/000000000005" + id), bytes("{\"key\":null,\"number\":0}"));
+            tx.put(bytes("q/live/ready/000000000005" + id), bytes(id + " 5 now 0"));
+            tx.update(Update.add(bytes("q/count/job/63"), 1));
+          });
+      assertThat(counted.find("0".repeat(12) + "4".repeat(20))).isEmpty();
+      assertThat(counted.cancel(id)).isTrue();
+      assertThat(scansOfAMiss.get()).isPositive();
+      queue.enqueue(ANY);
+      assertThat(scansOfAMiss.get()).isZero();
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aPageOfLargeJobsEndsEarlyAndTheNextOneGoesOn() {
+    record Large(String text) {}
+    WorkQueue<Large> large = WorkQueue.builder("large", Large.class).open(kv);
+    Large payload = new Large("x".repeat(65_000));
+    for (int i = 0; i < 4; i++) {
+      atomically(kv, tx -> IntStream.range(0, 100).forEach(each -> large.in(tx).enqueue(payload)));
+    }
+    KvPage<QueuedJob<Large>> first = large.jobs(JobState.WAITING, null, 10_000);
+    assertThat(first.items().size()).isLessThan(400);
+    KvPage<QueuedJob<Large>> second = large.jobs(JobState.WAITING, first.next(), 10_000);
+    assertThat(second.next()).isNull();
+    assertThat(Stream.concat(first.items().stream(), second.items().stream()).map(QueuedJob::id))
+        .hasSize(400)
+        .doesNotHaveDuplicates();
   }
 
   @Test

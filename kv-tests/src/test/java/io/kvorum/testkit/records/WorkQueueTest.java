@@ -480,14 +480,33 @@ class WorkQueueTest {
     assertThat(ran).hasSize(11);
     assertThat(all.keys("q/live/")).hasSize(89);
 
-    Workers stuck = work(queue, 2, job -> proceed.await());
-    await(() -> all.keys("q/claim/").size() == 2);
+    AtomicInteger started = new AtomicInteger();
+    Workers stuck =
+        work(
+            queue,
+            2,
+            job -> {
+              started.incrementAndGet();
+              proceed.await();
+            });
+    await(() -> started.get() == 2);
     stuck.close(SHORT);
     assertThat(all.keys("q/claim/")).isEmpty();
 
-    work(queue, 1, job -> ran.add(job.attempt() == 1 ? job.payload().number() : -1));
+    List<Integer> attempts = new CopyOnWriteArrayList<>();
+    work(
+        queue,
+        1,
+        job -> {
+          note(job);
+          attempts.add(job.attempt());
+        });
     awaitEmpty();
-    assertThat(ran).hasSize(100).doesNotHaveDuplicates().doesNotContain(-1L);
+    assertThat(ran).hasSize(100).doesNotHaveDuplicates();
+    assertThat(attempts)
+        .as("the two interrupted runs count")
+        .filteredOn(attempt -> attempt > 1)
+        .containsExactly(2, 2);
   }
 
   @Test

@@ -955,6 +955,11 @@ public final class KvClient
   }
 
   @Override
+  public Object owner() {
+    return threads.owner;
+  }
+
+  @Override
   public boolean isClosedForGood() {
     return !mayBeRedirected.getAsBoolean() && router.group().lifecycle().isClosing();
   }

@@ -37,6 +37,9 @@ public final class CallThreads implements UserCode {
   private static final ThreadLocal<@Nullable Map<CallThreads, List<Runnable>>> GATHERED =
       new ThreadLocal<>();
 
+  /** Stands for the node or client, and keeps none of its memory alive. */
+  public final Object owner = new Object();
+
   private final String node;
   private final Scheduler scheduler;
   private final Set<Runnable> pauses = ConcurrentHashMap.newKeySet();

@@ -9,7 +9,6 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.records.SchemaException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -22,8 +21,6 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One process's view of a queue: the oldest unclaimed jobs, the recurring jobs, and the other
@@ -45,8 +42,9 @@ public final class Backlog {
    * owner takes from the front and other thieves want some, too.
    */
 
-  private static final Logger LOG = LoggerFactory.getLogger(Backlog.class);
-  private static final long UNREADABLE_SCHEDULE_MILLIS = 60_000;
+  /** A watch that fails sooner has not ended the failure of the one before. */
+  private static final long PROBATION_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private static final long IDLE_STEAL_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
   private static final long OVERTAKEN_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int MAX_STEAL_DELAYS = 4;
@@ -65,6 +63,8 @@ public final class Backlog {
   /** The queue's clock at the last refresh. The watch must not call the application's clock. */
   private long clockMillis;
 
+  private boolean hasLostWatch; // until a new one has passed its probation
+
   public Backlog(QueueStore queue, String self, Runnable onChange) {
     this.queue = queue;
     recurring = new RecurringJobs(queue);
@@ -79,6 +79,16 @@ public final class Backlog {
     load(current.later);
   }
 
+  /** Whether the last failure of a watch, if any, is over. */
+  public synchronized boolean isSteady() {
+    hasLostWatch &= !view.isWatching || System.nanoTime() - view.createdAt < PROBATION_NANOS;
+    return !hasLostWatch;
+  }
+
+  public synchronized boolean showsOwnRecord() {
+    return view.hasOwnRecord;
+  }
+
   private View watched() {
     long now = queue.nowMillis();
     synchronized (this) {
@@ -89,6 +99,7 @@ public final class Backlog {
       Throwable failure = view.failure;
       view.failure = null;
       if (failure != null) {
+        hasLostWatch = true;
         throw new UnavailableException(
             "cannot detect new jobs, because the watch of the queue has ended: " + failure,
             failure);
@@ -117,16 +128,22 @@ public final class Backlog {
 
   private void load(Lane lane) {
     String from;
+    long fromMillis;
+    long endMillis;
+    String end;
     synchronized (this) {
       if (lane.knownBefore.equals(END) || lane.jobs.size() >= SCAN_KEYS) {
         return;
       }
       from = lane.knownBefore;
-      lane.knownBefore = END; // a job that arrives during the scan must not be missed
+      fromMillis = from.isEmpty() ? 0 : JobTicket.millisOf(from);
+      endMillis = lane.window.end(fromMillis, clockMillis);
+      end = endMillis == ScanWindow.END_MILLIS ? END : JobTicket.position(endMillis, "");
+      lane.knownBefore = end; // a job that arrives during the scan must not be missed
     }
     String reached = from;
     try {
-      KeyRange rest = KeyRange.of(queue.key(lane.prefix + from), queue.key(lane.prefix + END));
+      KeyRange rest = KeyRange.of(queue.key(lane.prefix + from), queue.key(lane.prefix + end));
       List<String> found =
           queue.kv.scan(rest, SCAN_KEYS).stream()
               .map(job -> queue.path(job.key()).substring(lane.prefix.length()))
@@ -134,7 +151,11 @@ public final class Backlog {
       synchronized (this) {
         found.forEach(lane::add);
       }
-      reached = found.size() < SCAN_KEYS ? END : found.get(SCAN_KEYS - 1);
+      reached = found.size() < SCAN_KEYS ? end : found.get(SCAN_KEYS - 1);
+      lane.window.passed(endMillis);
+    } catch (RuntimeException e) {
+      lane.window.failed(fromMillis, endMillis);
+      throw e;
     } finally {
       synchronized (this) {
         lane.forgetFrom(reached);
@@ -211,7 +232,8 @@ public final class Backlog {
   /**
    * Takes the jobs of processes that have been silent for their lease, by this process's monotonic
    * clock. The last third of a lease begins only when the store has answered a read: after an
-   * outage of the store, the silent process gets the time for a heartbeat.
+   * outage of the store or a closing of the queue, the silent process gets the time for a
+   * heartbeat.
    */
   public void reclaimLostJobs() {
     List<Peer> silent;
@@ -224,58 +246,47 @@ public final class Backlog {
       peer.isSuspected = false; // if the call fails
       boolean hasMore = false;
       if (wasSuspected) {
-        hasMore = queue.kv.transact(tx -> queue.reclaim(tx, peer.id, peer.heartbeat));
+        hasMore = queue.transact(tx -> queue.reclaim(tx, peer.id, peer.heartbeat));
       } else {
-        byte[] unused = queue.kv.get(queue.key(QueueStore.WORKER + peer.id));
+        boolean unused = queue.transact(tx -> tx.exists(queue.key(QueueStore.WORKER + peer.id)));
       }
       peer.isSuspected = true;
       peer.deadline = System.nanoTime() + (hasMore ? 0 : peer.leaseNanos / 3);
     }
   }
 
-  /** Enqueues one occurrence of a recurring job, if any is due. */
-  public void enqueueOccurrence() {
+  /** Enqueues one batch of occurrences, if any are due. */
+  public void enqueueOccurrences() {
     long now = queue.nowMillis();
-    List<Map.Entry<String, Long>> due;
-    long events;
+    List<Check> due;
     synchronized (this) {
-      events = view.occurrenceEvents;
       if (now < view.noOccurrenceBefore) {
         return;
       }
+      Collection<Check> checks = view.occurrences.values();
       view.noOccurrenceBefore =
-          view.occurrences.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
-      due =
-          view.occurrences.entrySet().stream()
-              .filter(each -> each.getValue() <= now)
-              .map(Map.Entry::copyOf)
-              .toList();
+          checks.stream().mapToLong(check -> check.millis).min().orElse(Long.MAX_VALUE);
+      due = checks.stream().filter(check -> check.millis <= now).toList();
     }
     if (due.isEmpty()) {
       return;
     }
     // At random, so that the processes share many that are due together.
-    Map.Entry<String, Long> job = due.get(ThreadLocalRandom.current().nextInt(due.size()));
-    long next;
-    try {
-      next = queue.kv.transact(tx -> recurring.enqueueIfDue(tx, job.getKey()));
-    } catch (SchemaException unreadable) {
-      LOG.warn(
-          "skipping a recurring job that this instance cannot read; another instance may still"
-              + " schedule it. Cause: {}",
-          unreadable.getMessage());
-      next = now + UNREADABLE_SCHEDULE_MILLIS;
-    }
+    int from =
+        QueueStore.BATCH
+            * ThreadLocalRandom.current().nextInt((due.size() - 1) / QueueStore.BATCH + 1);
+    List<Check> batch = due.subList(from, Math.min(due.size(), from + QueueStore.BATCH));
+    List<String> names = batch.stream().map(check -> check.name).toList();
+    Map<String, Long> next = queue.transact(tx -> recurring.enqueueDue(tx, names));
     synchronized (this) {
-      // The watch may lag, and reports the same. An event that has arrived meanwhile takes
-      // priority.
-      if (view.occurrenceEvents == events) {
-        view.occurrences.put(job.getKey(), next);
-      }
+      // The watch may lag, and reports the same. An event that has arrived meanwhile has replaced
+      // its check, and so takes priority.
+      batch.forEach(check -> check.millis = next.getOrDefault(check.name, check.millis));
     }
     onChange.run();
   }
 
+  /** Ends the watch. A later {@link #refresh} loads the view again. */
   public void close() {
     Flow.Subscription subscription;
     synchronized (this) {
@@ -304,6 +315,17 @@ public final class Backlog {
     }
   }
 
+  /** When to check whether a recurring job is due. */
+  private static final class Check {
+    final String name;
+    long millis;
+
+    Check(String name, long millis) {
+      this.name = name;
+      this.millis = millis;
+    }
+  }
+
   private static final class Waiting {
     final Lane lane;
     final String position;
@@ -329,6 +351,7 @@ public final class Backlog {
   private static final class Lane {
     final String prefix;
     final NavigableMap<String, Waiting> jobs = new TreeMap<>();
+    final ScanWindow window = new ScanWindow(); // dispatcher only
     String knownBefore = "";
 
     Lane(String prefix) {
@@ -357,11 +380,11 @@ public final class Backlog {
     final Lane later = new Lane(QueueStore.LATER);
     final NavigableMap<String, Peer> peers = new TreeMap<>();
 
-    /** For each recurring job, when to check whether it is due. */
-    final Map<String, Long> occurrences = new TreeMap<>();
+    final Map<String, Check> occurrences = new TreeMap<>();
+    final long createdAt = System.nanoTime();
 
     long noOccurrenceBefore = Long.MAX_VALUE;
-    long occurrenceEvents;
+    boolean hasOwnRecord;
     Flow.@Nullable Subscription subscription;
     @Nullable Throwable failure;
     boolean isWatching;
@@ -375,16 +398,18 @@ public final class Backlog {
         } else {
           lane.add(last);
         }
-      } else if (path.startsWith(QueueStore.WORKER) && !last.equals(self)) {
+      } else if (path.equals(QueueStore.WORKER + self)) {
+        hasOwnRecord = value != null;
+      } else if (path.startsWith(QueueStore.WORKER)) {
         peers.compute(last, (id, before) -> value == null ? null : new Peer(id, value));
       } else if (path.startsWith(QueueStore.OCCURRENCE)) {
-        occurrences.compute(
-            last,
-            (name, before) ->
-                value == null ? null : nextCheck(RecurringJobs.Progress.parse(value)));
-        noOccurrenceBefore =
-            Math.min(noOccurrenceBefore, occurrences.getOrDefault(last, Long.MAX_VALUE));
-        occurrenceEvents++;
+        if (value == null) {
+          occurrences.remove(last);
+          return;
+        }
+        Check check = new Check(last, nextCheck(RecurringJobs.Progress.parse(value)));
+        occurrences.put(last, check);
+        noOccurrenceBefore = Math.min(noOccurrenceBefore, check.millis);
       }
     }
 

@@ -33,7 +33,8 @@ final class CronPattern {
           "@MIDNIGHT", "0 0 * * *",
           "@HOURLY", "0 * * * *");
 
-  private static final Pattern ITEM = Pattern.compile("(?:\\*|(\\w+)(?:-(\\w+))?)(?:/(\\d+))?");
+  private static final Pattern ITEM =
+      Pattern.compile("(?:\\*|(\\w+)(?:-(\\w+))?|(?=/))(?:/(\\d+))?");
   private static final Pattern NTH_WEEKDAY = Pattern.compile("(\\w+)(?:L|#([1-9]))");
 
   /** The rarest date, a 29 February on a given day of the week, returns within 40 years. */
@@ -70,14 +71,11 @@ final class CronPattern {
    */
   CronPattern(String expression) {
     String text =
-        expression
-            .toUpperCase(Locale.ROOT)
-            .replace('?', '*')
-            .replaceAll("(?<=^|[ ,])/", "*/")
-            .replaceAll("(?<!\\w)\\+(?=\\d)", "");
+        expression.toUpperCase(Locale.ROOT).replace('?', '*').replaceAll("(?<!\\w)\\+(?=\\d)", "");
     String[] fields = MACROS.getOrDefault(text, text).split(" ", -1);
     if (fields.length != 5 && fields.length != 6) {
-      throw new IllegalArgumentException("it is no macro, and the number of fields is " + fields.length);
+      throw new IllegalArgumentException(
+          "it is no macro, and the number of fields is " + fields.length);
     }
     isSpring = fields.length == 6;
     int minute = fields.length - 5;
@@ -101,15 +99,22 @@ final class CronPattern {
         .filter(date -> months.get(date.getMonthValue()) && days.test(date))
         .flatMap(
             date ->
-                timeFrom(date.equals(first) ? from.toLocalTime() : LocalTime.MIDNIGHT).map(date::atTime).stream())
+                timeFrom(date.equals(first) ? from.toLocalTime() : LocalTime.MIDNIGHT)
+                    .map(date::atTime)
+                    .stream())
         .findFirst();
   }
 
   private Optional<LocalTime> timeFrom(LocalTime from) {
-    for (int hour = hours.nextSetBit(from.getHour()); hour >= 0; hour = hours.nextSetBit(hour + 1)) {
+    for (int hour = hours.nextSetBit(from.getHour());
+        hour >= 0;
+        hour = hours.nextSetBit(hour + 1)) {
       boolean isFirstHour = hour == from.getHour();
-      for (int minute = minutes.nextSetBit(isFirstHour ? from.getMinute() : 0); minute >= 0; minute = minutes.nextSetBit(minute + 1)) {
-        int second = seconds.nextSetBit(isFirstHour && minute == from.getMinute() ? from.getSecond() : 0);
+      for (int minute = minutes.nextSetBit(isFirstHour ? from.getMinute() : 0);
+          minute >= 0;
+          minute = minutes.nextSetBit(minute + 1)) {
+        int second =
+            seconds.nextSetBit(isFirstHour && minute == from.getMinute() ? from.getSecond() : 0);
         if (second >= 0) {
           return Optional.of(LocalTime.of(hour, minute, second));
         }
@@ -168,9 +173,11 @@ final class CronPattern {
                   ? date.getDayOfMonth() + 7 > date.lengthOfMonth()
                   : (date.getDayOfMonth() + 6) / 7 == week);
     }
-    // Spring counts steps from Monday, and crontab from Sunday. Sunday is 0 where it begins a range.
+    // Spring counts steps from Monday, and crontab from Sunday. Sunday is 0 where it begins a
+    // range.
     String range = isSpring ? item.replace("*", "1-7") : item.replaceFirst("^SUN(?!-SUN)", "0");
-    BitSet numbers = values(unwrapped(range.replaceFirst("^(SUN|7)-(?!SUN|7)", "0-")), Field.WEEKDAY);
+    BitSet numbers =
+        values(unwrapped(range.replaceFirst("^(SUN|7)-(?!SUN|7)", "0-")), Field.WEEKDAY);
     return date -> {
       int weekday = date.getDayOfWeek().getValue();
       return numbers.get(weekday) || numbers.get(weekday % 7);
@@ -180,7 +187,10 @@ final class CronPattern {
   /** Splits a range such as FRI-MON. */
   private String unwrapped(String range) {
     String[] ends = range.split("-", -1);
-    boolean wraps = isSpring && range.matches("\\w+-\\w+") && Field.WEEKDAY.valueOf(ends[0]) > Field.WEEKDAY.valueOf(ends[1]);
+    boolean wraps =
+        isSpring
+            && range.matches("\\w+-\\w+")
+            && Field.WEEKDAY.valueOf(ends[0]) > Field.WEEKDAY.valueOf(ends[1]);
     return wraps ? ends[0] + "-7,0-" + ends[1] : range;
   }
 
@@ -193,7 +203,8 @@ final class CronPattern {
       }
       boolean isOpen = item.group(1) == null || item.group(3) != null;
       int first = item.group(1) == null ? field.min() : field.valueOf(item.group(1));
-      int last = item.group(2) != null ? field.valueOf(item.group(2)) : isOpen ? field.max() : first;
+      int last =
+          item.group(2) != null ? field.valueOf(item.group(2)) : isOpen ? field.max() : first;
       int step = item.group(3) == null ? 1 : number(item.group(3), 1, 1_000_000);
       if (first > last) {
         throw new IllegalArgumentException(

@@ -4,17 +4,11 @@ package io.kvorum.records.internal.queue;
 import io.kvorum.api.InvalidArgumentException;
 import java.time.Instant;
 import java.time.LocalDateTime;
-import java.time.Month;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
-import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 
 /** The instants of a cron expression in a time zone. Immutable. */
 public final class CronTimes {
@@ -38,14 +32,15 @@ public final class CronTimes {
               + "); use the five fields of crontab or the six of Spring");
     }
     if (pattern.next(ANY_TIME).isEmpty()) {
-      throw new InvalidArgumentException("the cron expression \"" + expression + "\" matches no date");
+      throw new InvalidArgumentException(
+          "the cron expression \"" + expression + "\" matches no date");
     }
   }
 
   /* Walks through the periods in which the zone's offset is constant. */
   public Instant next(Instant after) {
     boolean runsEveryHour = pattern.matchesEveryHour();
- Instant start = after.truncatedTo(ChronoUnit.SECONDS);
+    Instant start = after.truncatedTo(ChronoUnit.SECONDS);
     ZoneOffset offset = rules.getOffset(start);
     ZoneOffsetTransition change = rules.nextTransition(start);
     LocalDateTime local = LocalDateTime.ofInstant(start, offset);

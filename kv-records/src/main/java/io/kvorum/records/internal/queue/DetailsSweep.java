@@ -35,6 +35,8 @@ public final class DetailsSweep {
   /** This many candidates share one scan of the tickets. */
   private static final int MAX_CANDIDATES = 4096;
 
+  private static final int MAX_CANDIDATE_BYTES = 4 << 20;
+
   private final QueueStore queue;
   private @Nullable Thread thread;
   private long startedAt;
@@ -68,7 +70,9 @@ public final class DetailsSweep {
         withoutJob(JobReader.of(queue, null), page.items())
             .forEach(each -> candidates.put(idOf(each), each));
         token = page.next();
-        if (candidates.size() >= (token == null ? 1 : MAX_CANDIDATES)) {
+        int bytes = candidates.values().stream().mapToInt(each -> each.value().length).sum();
+        if (candidates.size() >= (token == null ? 1 : MAX_CANDIDATES)
+            || bytes >= MAX_CANDIDATE_BYTES) {
           delete(candidates);
           candidates.clear();
         }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param failure when and where the error arose
  * @param losses how many processes in a row were lost while they held the job
  * @param deferrals how many workers in a row could not read the job
+ * @param interruptions how many runs have ended without a result, and without counting as a failure
  */
 public record JobDetails(
     long dueMillis,
@@ -28,7 +29,8 @@ public record JobDetails(
     String error,
     @Nullable JobFailure failure,
     int losses,
-    int deferrals) {
+    int deferrals,
+    int interruptions) {
 
   static final JobDetails NONE = of(Map.of());
 
@@ -38,7 +40,7 @@ public record JobDetails(
   private static final int SUSPICIOUS_LOSSES = 2;
 
   public static JobDetails of(Map<String, String> headers) {
-    return new JobDetails(0, "", headers, "", null, 0, 0);
+    return new JobDetails(0, "", headers, "", null, 0, 0, 0);
   }
 
   static void checkHeaders(Map<String, String> headers) {
@@ -70,7 +72,8 @@ public record JobDetails(
         Json.string(json.get("error")),
         JobFailure.of(json),
         Integer.parseInt(String.valueOf(json.get("losses"))),
-        Integer.parseInt(String.valueOf(json.get("deferrals"))));
+        Integer.parseInt(String.valueOf(json.get("deferrals"))),
+        Integer.parseInt(String.valueOf(json.getOrDefault("interruptions", 0))));
   }
 
   public byte[] bytes() {
@@ -81,6 +84,9 @@ public record JobDetails(
     json.put("error", error);
     json.put("losses", new Json.Numeral(Integer.toString(losses)));
     json.put("deferrals", new Json.Numeral(Integer.toString(deferrals)));
+    if (interruptions > 0) {
+      json.put("interruptions", new Json.Numeral(Integer.toString(interruptions)));
+    }
     if (failure != null) {
       failure.addTo(json);
     }
@@ -93,11 +99,12 @@ public record JobDetails(
   }
 
   public JobDetails at(String newPath, JobTicket ticket) {
-    return new JobDetails(ticket.dueMillis(), newPath, headers, error, failure, losses, deferrals);
+    return new JobDetails(
+        ticket.dueMillis(), newPath, headers, error, failure, losses, deferrals, interruptions);
   }
 
   JobDetails failed(String why, JobFailure last) {
-    return new JobDetails(dueMillis, path, headers, why, last.after(failure), 0, 0);
+    return new JobDetails(dueMillis, path, headers, why, last.after(failure), 0, 0, interruptions);
   }
 
   JobDetails lost(JobFailure last) {
@@ -108,11 +115,29 @@ public record JobDetails(
         "its worker was lost",
         last.after(failure),
         losses + 1,
-        deferrals);
+        deferrals,
+        interruptions);
   }
 
   JobDetails deferred(String why, JobFailure last) {
     return new JobDetails(
-        dueMillis, path, headers, why, last.after(failure), losses, deferrals + 1);
+        dueMillis, path, headers, why, last.after(failure), losses, deferrals + 1, interruptions);
+  }
+
+  JobDetails interrupted() {
+    return new JobDetails(
+        dueMillis, path, headers, error, failure, losses, deferrals, interruptions + 1);
+  }
+
+  JobDetails postponed() {
+    return new JobDetails(dueMillis, path, headers, "", null, 0, 0, interruptions);
+  }
+
+  /** About the memory that the texts take, in bytes. */
+  int size() {
+    return error.length()
+        + headers.entrySet().stream()
+            .mapToInt(each -> each.getKey().length() + each.getValue().length())
+            .sum();
   }
 }

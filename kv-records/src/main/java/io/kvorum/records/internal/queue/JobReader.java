@@ -8,6 +8,7 @@ import static io.kvorum.records.internal.queue.QueueStore.JOB;
 import static io.kvorum.records.internal.queue.QueueStore.LATER;
 import static io.kvorum.records.internal.queue.QueueStore.NEXT;
 import static io.kvorum.records.internal.queue.QueueStore.READY;
+import static io.kvorum.records.internal.queue.QueueStore.RECURRING;
 import static io.kvorum.records.internal.queue.QueueStore.WORKER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -28,6 +29,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -38,7 +40,11 @@ import org.jspecify.annotations.Nullable;
 public final class JobReader {
 
   private static final int MAX_PAGE = 10_000;
+  private static final int MAX_PAGE_BYTES = 16 << 20;
   private static final int SCAN_KEYS = 512;
+
+  /** Their values hold payloads or headers, so fewer are read at once. */
+  private static final Set<String> LARGE = Set.of(JOB, DEAD, DETAILS, RECURRING);
 
   /** A ticket, and the path of the key that holds it. */
   public record Located(
@@ -54,24 +60,26 @@ public final class JobReader {
   private final QueueStore queue;
   private final Function<List<byte[]>, List<KeyValue>> getAll;
   private final BiFunction<KeyRange, Integer, List<KeyValue>> scan;
-  private final boolean isChecked;
+
+  /** The snapshot; null in a transaction. */
+  private final @Nullable ReadOptions at;
 
   private JobReader(
       QueueStore queue,
       Function<List<byte[]>, List<KeyValue>> getAll,
       BiFunction<KeyRange, Integer, List<KeyValue>> scan,
-      boolean isChecked) {
+      @Nullable ReadOptions at) {
     this.queue = queue;
     this.getAll = getAll;
     this.scan = scan;
-    this.isChecked = isChecked;
+    this.at = at;
   }
 
   /** Reads through a transaction or, without one, the newest state. */
   public static JobReader of(QueueStore queue, @Nullable Transaction tx) {
     return tx == null
         ? snapshot(queue, DefaultRead.OPTIONS)
-        : new JobReader(queue, tx::getAll, tx::scan, true);
+        : new JobReader(queue, tx::getAll, tx::scan, null);
   }
 
   public static JobReader snapshot(QueueStore queue, ReadOptions options) {
@@ -80,7 +88,7 @@ public final class JobReader {
         queue,
         keys -> queue.kv.getAll(keys, at),
         (range, limit) -> queue.kv.scan(range, limit, at),
-        false);
+        at);
   }
 
   public Optional<JobEntry> find(String jobId) {
@@ -95,18 +103,29 @@ public final class JobReader {
     KeyRange rest =
         token == null || token.isEmpty() ? KeyRange.all() : after(queue.key(pathOf(token, scope)));
     long now = queue.nowMillis();
-    List<Located> found = new ArrayList<>();
-    for (KeyRange range : ranges(state, 0, now)) {
-      scan(range.intersection(rest), limit + 1 - found.size())
-          .forEach(entry -> found.add(located(entry)));
+    List<JobEntry> items = new ArrayList<>();
+    long bytes = 0;
+    while (true) {
+      int wanted = Math.min(QueueStore.BATCH, limit - items.size());
+      List<Located> found = new ArrayList<>();
+      for (KeyRange range : ranges(state, 0, now)) {
+        scan(range.intersection(rest), wanted + 1 - found.size())
+            .forEach(entry -> found.add(located(entry)));
+      }
+      for (JobEntry job : describe(found.subList(0, Math.min(wanted, found.size())), now)) {
+        items.add(job);
+        bytes += job.json().length() + job.headers().toString().length();
+      }
+      if (found.size() <= wanted) {
+        return new KvPage<>(items, null);
+      }
+      String last = found.get(wanted - 1).path();
+      if (items.size() == limit || bytes >= MAX_PAGE_BYTES) {
+        byte[] next = (scope + last + " ").getBytes(UTF_8);
+        return new KvPage<>(items, Base64.getUrlEncoder().withoutPadding().encodeToString(next));
+      }
+      rest = after(queue.key(last));
     }
-    if (found.size() <= limit) {
-      return new KvPage<>(describe(found, now), null);
-    }
-    byte[] next = (scope + found.get(limit - 1).path() + " ").getBytes(UTF_8);
-    return new KvPage<>(
-        describe(found.subList(0, limit), now),
-        Base64.getUrlEncoder().withoutPadding().encodeToString(next));
   }
 
   private static String pathOf(String token, String scope) {
@@ -218,8 +237,21 @@ public final class JobReader {
 
   @Nullable Located locate(String id) {
     Probe probe = probe(id);
-    boolean mayExist = probe.exists() || probe.hasDetails() || JobIds.isLegacy(id);
-    return probe.job() == null && mayExist ? search(id, probe.exists()) : probe.job();
+    if (probe.job() != null) {
+      return probe.job();
+    } else if (probe.exists() || probe.hasDetails()) {
+      return search(id, probe.exists());
+    }
+    return JobIds.isLegacy(id) ? searchLegacy(id) : null;
+  }
+
+  private @Nullable Located searchLegacy(String id) {
+    if (at != null) {
+      return queue.legacyJobs.find(id, this, at);
+    }
+    return snapshot(queue, ReadOptions.linearizable()).searchLegacy(id) == null
+        ? null
+        : search(id, false);
   }
 
   private Probe probe(String id) {
@@ -250,7 +282,7 @@ public final class JobReader {
    * the transaction reads only the key found there, unless the two disagree.
    */
   private @Nullable Located search(String id, boolean exists) {
-    if (isChecked) {
+    if (at == null) {
       Located hint = snapshot(queue, ReadOptions.linearizable()).search(id, exists);
       Located job = hint == null ? null : ticketAt(id, hint.path());
       if (job != null || (hint == null && !exists)) {
@@ -272,13 +304,14 @@ public final class JobReader {
   /** The entries below a path, read in pages as the stream is consumed. */
   public Stream<KeyValue> entries(String prefix) {
     KeyRange range = queue.range(prefix);
+    int limit = LARGE.contains(prefix) ? QueueStore.BATCH : SCAN_KEYS;
     return Stream.iterate(
-            scan(range, SCAN_KEYS),
+            scan(range, limit),
             page -> !page.isEmpty(),
             page ->
-                page.size() < SCAN_KEYS
+                page.size() < limit
                     ? List.of()
-                    : scan(range.intersection(after(page.get(SCAN_KEYS - 1).key())), SCAN_KEYS))
+                    : scan(range.intersection(after(page.get(limit - 1).key())), limit))
         .flatMap(List::stream);
   }
 

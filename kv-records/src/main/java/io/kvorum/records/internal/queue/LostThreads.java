@@ -17,28 +17,28 @@ public final class LostThreads {
   public static final int LIMIT = 256;
 
   /** Above the default number of attempts, and so low that one job cannot reach the limit. */
-  public static final int LIMIT_PER_JOB = 32;
+  static final int LIMIT_PER_JOB = 32;
 
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  public record Attempt(Thread thread, String job, long interruptedAt) {}
+  public record Hanging(Thread thread, String job, long interruptedAt) {}
 
-  private final Map<Thread, Attempt> interrupted = new LinkedHashMap<>();
-  private final Map<Thread, Attempt> replaced = new LinkedHashMap<>();
+  private final Map<Thread, Hanging> interrupted = new LinkedHashMap<>();
+  private final Map<Thread, Hanging> replaced = new LinkedHashMap<>();
 
   public void interrupt(Thread thread, String job, long now) {
-    interrupted.put(thread, new Attempt(thread, job, now));
+    interrupted.put(thread, new Hanging(thread, job, now));
     thread.interrupt();
   }
 
-  /** The attempts whose threads should be replaced now. */
-  public List<Attempt> toReplace(long now) {
+  /** The handlers whose threads should be replaced now. */
+  public List<Hanging> toReplace(long now) {
     return overdue(now).limit(LIMIT - replaced.size()).toList();
   }
 
-  public void replaced(Attempt attempt) {
-    interrupted.remove(attempt.thread());
-    replaced.put(attempt.thread(), attempt);
+  public void replaced(Hanging handler) {
+    interrupted.remove(handler.thread());
+    replaced.put(handler.thread(), handler);
   }
 
   /** Notes that a handler has returned. Returns whether its thread was replaced meanwhile. */
@@ -57,7 +57,7 @@ public final class LostThreads {
             >= LIMIT_PER_JOB;
   }
 
-  private Stream<Attempt> overdue(long now) {
+  private Stream<Hanging> overdue(long now) {
     return interrupted.values().stream()
         .filter(each -> now - each.interruptedAt() >= PATIENCE_NANOS);
   }

@@ -27,7 +27,13 @@ public final class QueueGauges {
 
   private static final long[] MARGIN_MILLIS = {10_000, 60_000, 300_000, Long.MAX_VALUE / 2};
 
-  public record Reading(long depth, long deadLetters, long running, Duration age) {}
+  /**
+   * The gauges at one moment.
+   *
+   * @param occurrenceWait how long the first occurrence that is not enqueued has been due
+   */
+  public record Reading(
+      long depth, long deadLetters, long running, Duration age, Duration occurrenceWait) {}
 
   private record Search(long atMillis, long oldestMillis) {}
 
@@ -61,9 +67,21 @@ public final class QueueGauges {
       oldest = Math.min(now, firstDue(snapshot, from).or(() -> firstDue(snapshot, 0)).orElse(now));
       running = snapshot.entries(CLAIM).count();
     }
+    // An occurrence becomes a job with its own time, so the next search must reach back to it.
+    long occurrence =
+        snapshot
+            .entries(QueueStore.OCCURRENCE)
+            .mapToLong(each -> RecurringJobs.Progress.parse(each.value()).nextMillis())
+            .reduce(now, Math::min);
+    oldest = Math.min(oldest, occurrence);
     Collections.fill(last.subList(0, widest + 1), new Search(now, oldest));
     searches = last;
-    return new Reading(depth, sum(snapshot, DEAD), running, Duration.ofMillis(now - oldest));
+    return new Reading(
+        depth,
+        sum(snapshot, DEAD),
+        running,
+        Duration.ofMillis(now - oldest),
+        Duration.ofMillis(now - occurrence));
   }
 
   private Optional<Long> firstDue(JobReader snapshot, long fromMillis) {

@@ -12,10 +12,12 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.Prefetching;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JobFailure;
 import io.kvorum.records.internal.ProcessName;
 import io.kvorum.records.internal.ValuesByKey;
+import io.kvorum.records.internal.schema.Schema;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,7 +27,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,7 +42,8 @@ import org.slf4j.LoggerFactory;
  * it; (2) the jobs of an ordering key form a linked list, and all but the first have their ticket
  * in the link of their predecessor; (3) a process with claims has a worker record; (4) the counters
  * add up to the numbers of payloads and of dead letters; (5) a job has {@link JobDetails} unless
- * its id contains its due time, or release 0.5 has enqueued it.
+ * its id contains its due time, or release 0.5 has enqueued it; (6) no transition commits while the
+ * queue is closed.
  */
 public final class QueueStore {
 
@@ -65,9 +70,12 @@ public final class QueueStore {
   public static final String DEAD = "dead/";
   static final String COUNT = "count/";
 
+  /** Releases before 0.7 add to the counters below this number, see {@link LegacyJobs}. */
+  static final int FIRST_STRIPE = 64;
+
   /** A transaction over several groups locks the counter that it adds to, so there are many. */
   private static final ThreadLocal<Integer> STRIPE =
-      ThreadLocal.withInitial(() -> ThreadLocalRandom.current().nextInt(64));
+      ThreadLocal.withInitial(() -> FIRST_STRIPE + ThreadLocalRandom.current().nextInt(64));
 
   /**
    * The right of one process to run a job.
@@ -78,7 +86,18 @@ public final class QueueStore {
   public record Claim(String worker, int slot, long round) {}
 
   /** A claim that has succeeded. A payload that was deleted from outside the queue is empty. */
-  public record Claimed(Claim claim, JobTicket ticket, byte[] payload, JobDetails details) {}
+  public record Claimed(Claim claim, JobTicket ticket, byte[] payload, JobDetails details) {
+
+    /** Counts every run. A worker of 0.6 records a lost one only in the losses. */
+    public int attempt() {
+      return Math.max(ticket.failures() + details.interruptions(), details.losses()) + 1;
+    }
+
+    /** About the memory that the job takes, in bytes; never 0. */
+    int size() {
+      return ticket.text().length() + payload.length + details.size();
+    }
+  }
 
   /** What a producer gives a job. The constructor checks the limits. */
   public record Content(byte[] payload, @Nullable String orderingKey, Map<String, String> headers) {
@@ -98,8 +117,10 @@ public final class QueueStore {
   public enum Outcome {
     DONE,
     FAILED,
-    /** The job goes back without counting an attempt. */
+    /** The job goes back, and has not run. */
     RELEASED,
+    /** The job goes back after a run that is not its failure. */
+    INTERRUPTED,
     /** As released, but after a pause: this worker cannot read the job. */
     DEFERRED
   }
@@ -109,8 +130,12 @@ public final class QueueStore {
       this(claim, outcome, error, null);
     }
 
-    public static Settlement release(Claim claim) {
+    static Settlement release(Claim claim) {
       return new Settlement(claim, Outcome.RELEASED, "");
+    }
+
+    public static Settlement interrupt(Claim claim) {
+      return new Settlement(claim, Outcome.INTERRUPTED, "");
     }
   }
 
@@ -120,6 +145,9 @@ public final class QueueStore {
   public final KvMap<String, byte[]> payloads;
   public final KvMap<String, StoredDeadLetter> deadLetters;
 
+  final LegacyJobs legacyJobs = new LegacyJobs(this);
+  private final byte[] schemaKey;
+
   /** Keeps the jobs that a process enqueues within one millisecond in their order. */
   private final AtomicInteger sequence = new AtomicInteger();
 
@@ -127,6 +155,7 @@ public final class QueueStore {
     this.kv = kv;
     this.name = name;
     this.settings = settings;
+    schemaKey = Schema.key(name);
     payloads = kv.map(name + "/" + JOB, Codec.utf8(), Codec.bytes());
     deadLetters =
         kv.map(
@@ -158,6 +187,28 @@ public final class QueueStore {
     return new String(key, name.length() + 1, key.length - name.length() - 1, UTF_8);
   }
 
+  /**
+   * Refuses a queue that an undo or import has closed, and makes the transaction conflict with a
+   * later closing. A deleted schema is no obstacle.
+   *
+   * @param nextReads keys that a client fetches in the same request
+   */
+  public void checkOpen(Transaction tx, byte[]... nextReads) {
+    if (nextReads.length > 0) {
+      prefetch(tx, Stream.concat(Stream.of(nextReads), Stream.of(schemaKey)));
+    }
+    Schema.checkOpen(name, tx.get(schemaKey));
+  }
+
+  /** Runs a transaction, unless the queue is closed. */
+  <T> T transact(Function<Transaction, T> body, byte[]... firstReads) {
+    return kv.transact(
+        tx -> {
+          checkOpen(tx, firstReads);
+          return body.apply(tx);
+        });
+  }
+
   /** Adds a job, and returns its generated id. */
   public String enqueue(Transaction tx, Content content, long delayMillis) {
     long due = nowMillis() + delayMillis;
@@ -169,39 +220,52 @@ public final class QueueStore {
 
   /** Adds a job unless one with this id exists. */
   public boolean enqueueIfAbsent(Transaction tx, String jobId, Content content, long delayMillis) {
-    String id = JobIds.choose(jobId);
+    return addIfAbsent(
+        tx, JobIds.choose(jobId), content, nowMillis() + delayMillis, delayMillis > 0);
+  }
+
+  boolean addIfAbsent(
+      Transaction tx, String id, Content content, long dueMillis, boolean isDelayed) {
     if (JobReader.of(this, tx).exists(id)) {
       return false;
     }
-    long due = nowMillis() + delayMillis;
-    add(tx, new JobTicket(id, due, delayMillis > 0, 0, true, content.orderingKey()), content);
+    add(tx, new JobTicket(id, dueMillis, isDelayed, 0, true, content.orderingKey()), content);
     return true;
   }
 
-  /* A body may catch the exception at a transaction's size limit, and commit what has fitted. */
+  /** The keys that {@link #addIfAbsent} reads for a new job. */
+  Stream<byte[]> readsOfAdd(String id, Content content) {
+    Stream<String> tail = Stream.ofNullable(content.orderingKey()).map(TAIL::concat);
+    return Stream.concat(Stream.of(DEAD + id, DETAILS + id), tail).map(this::key);
+  }
+
   private void add(Transaction tx, JobTicket ticket, Content content) {
     byte[] tailKey = ticket.orderingKey() == null ? null : key(TAIL + ticket.orderingKey());
     byte[] tail = tailKey == null ? null : tx.get(tailKey);
     byte[] ticketKey = tail == null ? laneKey(ticket) : key(NEXT + new String(tail, UTF_8));
-    List<Runnable> undo = new ArrayList<>();
-    try {
-      payloads.in(tx).put(ticket.position(), content.payload());
-      undo.add(() -> tx.delete(payloadKey(ticket)));
-      tx.put(ticketKey, ticket.bytes());
-      undo.add(() -> tx.delete(ticketKey));
-      if (ticket.mayHaveDetails()) {
-        putDetails(tx, ticketKey, ticket, JobDetails.of(content.headers()));
-        undo.add(() -> tx.delete(detailsKey(ticket)));
-      }
-      if (tailKey != null) {
-        tx.put(tailKey, ticket.id().getBytes(UTF_8));
-        undo.add(tail == null ? () -> tx.delete(tailKey) : () -> tx.put(tailKey, tail));
-      }
-      count(tx, JOB, 1);
-    } catch (RuntimeException e) {
-      undo.forEach(Runnable::run);
-      throw e;
+    List<byte[]> keys = new ArrayList<>(List.of(payloadKey(ticket), ticketKey));
+    if (ticket.mayHaveDetails()) {
+      keys.add(detailsKey(ticket));
     }
+    if (tailKey != null) {
+      keys.add(tailKey);
+    }
+    // Only the tail can exist. Reading the other keys would cost a client a round trip.
+    allOrNothing(
+        tx,
+        keys,
+        key -> Arrays.equals(key, tailKey) ? tail : null,
+        () -> {
+          payloads.in(tx).put(ticket.position(), content.payload());
+          tx.put(ticketKey, ticket.bytes());
+          if (ticket.mayHaveDetails()) {
+            putDetails(tx, ticketKey, ticket, JobDetails.of(content.headers()));
+          }
+          if (tailKey != null) {
+            tx.put(tailKey, ticket.id().getBytes(UTF_8));
+          }
+          count(tx, JOB, 1);
+        });
   }
 
   /** Deletes a job that is neither claimed nor dead. A claim reads the same ticket, so one wins. */
@@ -258,7 +322,7 @@ public final class QueueStore {
     if (heldTicket(job.claim(), tx.get(key)) == null) {
       return false;
     }
-    move(tx, key, job.ticket(), JobDetails.of(job.details().headers()), delayMillis);
+    move(tx, key, job.ticket(), job.details().postponed(), delayMillis);
     return true;
   }
 
@@ -281,31 +345,71 @@ public final class QueueStore {
   }
 
   /**
-   * Writes or deletes the record of a process. The read makes sure that an earlier round, whose
-   * outcome is unknown, cannot commit after this one.
-   *
-   * @return whether the record existed
+   * Runs a round of workers as one transaction. It reads their record, so that an earlier round,
+   * whose outcome is unknown, cannot commit after this one.
    */
-  public boolean heartbeat(Transaction tx, String worker, long round, boolean isLeaving) {
-    byte[] key = key(WORKER + worker);
-    boolean existed = tx.exists(key);
-    if (isLeaving) {
-      tx.delete(key);
-    } else {
-      tx.put(key, Heartbeat.bytes(settings.lease().toMillis(), round, nowMillis()));
-    }
-    return existed;
+  public WorkPlan.Answer commit(WorkPlan.Round round, ProcessWorkers process) {
+    byte[] record = key(WORKER + round.worker());
+    BooleanSupplier mayHoldSuspect =
+        () -> !round.holdsSuspect() && process.reserveSuspect(round.worker());
+    return transact(
+        tx -> {
+          byte[] previous = tx.get(record);
+          // First, or a job that this round puts back could be taken for a wanted one.
+          List<Claimed> claimed = claim(tx, round.claims(), mayHoldSuspect);
+          settle(tx, round.settlements());
+          boolean hasLeft =
+              round.isLeaving() && giveBack(tx, tx.scan(claimKeys(round.worker()), BATCH)) < BATCH;
+          if (hasLeft) {
+            tx.delete(record);
+          } else {
+            tx.put(
+                record,
+                Heartbeat.bytes(
+                    settings.lease().toMillis(),
+                    round.number(),
+                    nowMillis(),
+                    process.hasSeveral()));
+          }
+          return new WorkPlan.Answer(
+              previous == null ? 0 : Heartbeat.parse(previous).round(), claimed, hasLeft);
+        },
+        record);
+  }
+
+  /** The stored claims of one set of workers. Their number is bounded by its threads. */
+  public List<Claim> claimsOf(String worker) {
+    return kv.scan(claimKeys(worker), Integer.MAX_VALUE).stream().map(this::claimOf).toList();
+  }
+
+  private Claim claimOf(KeyValue stored) {
+    String path = path(stored.key());
+    int slot = Integer.parseInt(path.substring(path.lastIndexOf('/') + 1));
+    return new Claim(JobReader.workerOf(path), slot, StoredClaim.parse(stored.value()).round());
+  }
+
+  /** Ends claims that a restore or an undo has brought back, and returns their number. */
+  private int giveBack(Transaction tx, List<KeyValue> claims) {
+    return settle(tx, claims.stream().map(this::claimOf).map(Settlement::interrupt).toList());
   }
 
   /**
    * Claims the tickets at these paths, except those that another process has taken.
    *
-   * @param holdsSuspect whether the process has a {@linkplain JobDetails#isSuspect suspect} already
+   * @param mayHoldSuspect asked when a job is a {@linkplain JobDetails#isSuspect suspect}
    */
-  public List<Claimed> claim(Transaction tx, Map<String, Claim> wanted, boolean holdsSuspect) {
+  private List<Claimed> claim(
+      Transaction tx, Map<String, Claim> wanted, BooleanSupplier mayHoldSuspect) {
     Map<Claim, JobTicket> tickets = new LinkedHashMap<>();
-    for (KeyValue found : getAll(tx, wanted.keySet().stream().map(this::key))) {
+    List<KeyValue> forgotten = new ArrayList<>();
+    Stream<byte[]> slots = wanted.values().stream().map(this::claimKey);
+    for (KeyValue found :
+        getAll(tx, Stream.concat(wanted.keySet().stream().map(this::key), slots))) {
       String path = path(found.key());
+      if (path.startsWith(CLAIM)) {
+        forgotten.add(found);
+        continue;
+      }
       try {
         tickets.put(requireNonNull(wanted.get(path)), JobTicket.parse(found.value()));
       } catch (NumberFormatException | IndexOutOfBoundsException damaged) {
@@ -315,6 +419,7 @@ public final class QueueStore {
       }
       tx.delete(found.key());
     }
+    giveBack(tx, forgotten);
     ValuesByKey found =
         new ValuesByKey(
             getAll(
@@ -323,12 +428,12 @@ public final class QueueStore {
                     tickets.values().stream().map(this::payloadKey),
                     detailsKeys(tickets.values()))));
     List<Claimed> claimed = new ArrayList<>();
-    boolean hasSuspect = holdsSuspect;
+    boolean hasSuspect = false;
     for (Map.Entry<Claim, JobTicket> each : tickets.entrySet()) {
       Claim claim = each.getKey();
       JobTicket ticket = each.getValue();
       JobDetails details = detailsOf(ticket, found);
-      if (hasSuspect && details.isSuspect()) {
+      if (details.isSuspect() && (hasSuspect || !mayHoldSuspect.getAsBoolean())) {
         putBack(tx, ticket, details, ThreadLocalRandom.current().nextLong(100, 2000));
       } else {
         hasSuspect |= details.isSuspect();
@@ -354,33 +459,39 @@ public final class QueueStore {
         tx.delete(key);
         switch (settlement.outcome()) {
           case DONE -> done.add(ticket);
-          case FAILED, DEFERRED -> unfinished.put(ticket, settlement);
+          case FAILED, DEFERRED, INTERRUPTED -> unfinished.put(ticket, settlement);
           case RELEASED -> tx.put(laneKey(ticket), ticket.bytes());
         }
       }
     }
     ValuesByKey found = new ValuesByKey(getAll(tx, detailsKeys(unfinished.keySet())));
     unfinished.forEach(
-        (ticket, settlement) -> {
-          JobDetails details = detailsOf(ticket, found);
-          JobFailure failure =
-              failure(ProcessName.parse(OwnProcess.processName()), settlement.frame());
-          if (settlement.outcome() == Outcome.FAILED) {
-            fail(
-                tx,
-                ticket.failed(),
-                details.failed(settlement.error(), failure),
-                settings.maxAttempts());
-          } else {
-            long pause = QueueSettings.deferralMillis(details.deferrals());
-            putBack(tx, ticket, details.deferred(settlement.error(), failure), pause);
-          }
-        });
+        (ticket, settlement) -> requeue(tx, ticket, detailsOf(ticket, found), settlement));
     done.forEach(ticket -> tx.delete(payloadKey(ticket)));
     detailsKeys(done).forEach(tx::delete);
     count(tx, JOB, -done.size());
     admitSuccessors(tx, done);
     return held;
+  }
+
+  private void requeue(
+      Transaction tx, JobTicket ticket, JobDetails details, Settlement settlement) {
+    JobFailure failure = failure(ProcessName.parse(OwnProcess.processName()), settlement.frame());
+    switch (settlement.outcome()) {
+      case FAILED ->
+          fail(
+              tx,
+              ticket.failed(),
+              details.failed(settlement.error(), failure),
+              settings.maxAttempts());
+      case DEFERRED ->
+          putBack(
+              tx,
+              ticket,
+              details.deferred(settlement.error(), failure),
+              QueueSettings.deferralMillis(details.deferrals()));
+      default -> putAt(tx, laneKey(ticket), ticket, details.interrupted());
+    }
   }
 
   private static @Nullable JobTicket heldTicket(Claim claim, byte @Nullable [] stored) {
@@ -395,7 +506,7 @@ public final class QueueStore {
 
   /**
    * Takes a batch of jobs from a process whose record still has this heartbeat. The loss counts as
-   * an attempt only for a job that probably caused it: the process's only job, or its suspect.
+   * a failure only for a job that probably caused it: the process's only job, or its suspect.
    *
    * @return whether more jobs may be left
    */
@@ -403,7 +514,7 @@ public final class QueueStore {
     if (!Arrays.equals(tx.get(key(WORKER + worker)), heartbeat)) {
       return false;
     }
-    List<KeyValue> claims = tx.scan(range(CLAIM + worker + "/"), BATCH);
+    List<KeyValue> claims = tx.scan(claimKeys(worker), BATCH);
     boolean hasMore = claims.size() == BATCH;
     // Two stay for the next batch, where a single one would be taken for the only job.
     List<KeyValue> batch = hasMore ? claims.subList(0, BATCH - 2) : claims;
@@ -411,14 +522,15 @@ public final class QueueStore {
     List<JobTicket> tickets =
         batch.stream().map(claim -> StoredClaim.parse(claim.value()).ticket()).toList();
     ValuesByKey found = new ValuesByKey(getAll(tx, detailsKeys(tickets)));
-    JobFailure failure = failure(Heartbeat.parse(heartbeat).process(), null);
+    Heartbeat last = Heartbeat.parse(heartbeat);
+    JobFailure failure = failure(last.process(), null);
     for (JobTicket lost : tickets) {
       JobDetails details = detailsOf(lost, found);
-      if (tickets.size() == 1 || details.isSuspect()) {
+      if ((tickets.size() == 1 && !last.isShared()) || details.isSuspect()) {
         // The job may not have started, so it gets one attempt more.
         fail(tx, lost.failed(), details.lost(failure), settings.maxAttempts() + 1L);
       } else {
-        putBack(tx, lost, details.lost(failure), settings.backoffMillis(1));
+        putBack(tx, lost, details.lost(failure).interrupted(), settings.backoffMillis(1));
       }
     }
     if (!hasMore) {
@@ -434,7 +546,14 @@ public final class QueueStore {
   }
 
   private void putBack(Transaction tx, JobTicket ticket, JobDetails details, long pauseMillis) {
-    byte[] key = key(LATER + JobTicket.position(nowMillis() + pauseMillis, ticket.id()));
+    putAt(
+        tx,
+        key(LATER + JobTicket.position(nowMillis() + pauseMillis, ticket.id())),
+        ticket,
+        details);
+  }
+
+  private void putAt(Transaction tx, byte[] key, JobTicket ticket, JobDetails details) {
     tx.put(key, ticket.marked().bytes());
     try {
       putDetails(tx, key, ticket, details);
@@ -511,12 +630,22 @@ public final class QueueStore {
         successor == null ? key(TAIL + ticket.orderingKey()) : laneKey(JobTicket.parse(successor)));
   }
 
-  /* Restores the keys if the writes reach the size limit. Rewriting them first reserves the room. */
   static void allOrNothing(Transaction tx, List<byte[]> keys, Runnable writes) {
-    ValuesByKey before = new ValuesByKey(tx.getAll(keys));
+    allOrNothing(tx, keys, new ValuesByKey(tx.getAll(keys))::get, writes);
+  }
+
+  /*
+   * A body may catch the exception at a transaction's size limit, and commit what has fitted. So the
+   * keys get their old values back. Rewriting them first reserves the room for that.
+   */
+  private static void allOrNothing(
+      Transaction tx,
+      List<byte[]> keys,
+      Function<byte[], byte @Nullable []> before,
+      Runnable writes) {
     Consumer<byte[]> restore =
         key -> {
-          byte[] value = before.get(key);
+          byte[] value = before.apply(key);
           if (value == null) {
             tx.delete(key);
           } else {
@@ -565,6 +694,10 @@ public final class QueueStore {
     return key(CLAIM + claim.worker() + "/" + claim.slot());
   }
 
+  private KeyRange claimKeys(String worker) {
+    return range(CLAIM + worker + "/");
+  }
+
   public byte[] payloadKey(JobTicket ticket) {
     return key(JOB + ticket.position());
   }
@@ -596,6 +729,13 @@ public final class QueueStore {
 
   private void putDetails(Transaction tx, byte[] ticketKey, JobTicket ticket, JobDetails details) {
     tx.put(detailsKey(ticket), details.at(path(ticketKey), ticket).bytes());
+  }
+
+  /** Lets a client fetch keys in one request, before the transaction reads them one by one. */
+  static void prefetch(Transaction tx, Stream<byte[]> keys) {
+    if (tx instanceof Prefetching ahead) {
+      ahead.prefetch(keys::toList, List.of());
+    }
   }
 
   private static List<KeyValue> getAll(Transaction tx, Stream<byte[]> keys) {

@@ -13,7 +13,6 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.CallCursor;
 import io.kvorum.records.Schedule;
-import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.CommitTimes;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.RecurringJob;
@@ -22,16 +21,22 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The recurring jobs of a queue. One transaction enqueues an occurrence and advances the time of
  * the next one, so any worker may try, and no leader is needed. Thread-safe.
  */
 public final class RecurringJobs {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RecurringJobs.class);
 
   /** An occurrence that is later than this stands for all that were missed since. */
   private static final long CATCH_UP_MILLIS = 60_000;
@@ -40,6 +45,7 @@ public final class RecurringJobs {
   static final long MAX_SKEW_MILLIS = 3_600_000;
 
   private static final long INCOMPLETE_MILLIS = 5_000;
+  private static final long UNREADABLE_MILLIS = 60_000;
   private static final String EVERY = "every ";
 
   /**
@@ -81,6 +87,8 @@ public final class RecurringJobs {
       return Json.bytes(tree);
     }
   }
+
+  private record Occurrence(String id, long dueMillis, QueueStore.Content content) {}
 
   private final QueueStore queue;
   private final KvMap<String, Definition> definitions;
@@ -138,42 +146,63 @@ public final class RecurringJobs {
     return true;
   }
 
-  /** All recurring jobs, by name. */
-  public List<RecurringJob> list(JobReader reader) {
+  /** All recurring jobs, by name. Their payloads are read in pages. */
+  public Stream<RecurringJob> list(JobReader reader) {
     ValuesByKey progress = new ValuesByKey(reader.entries(OCCURRENCE).toList());
-    List<RecurringJob> all = new ArrayList<>();
-    for (KeyValue each : reader.entries(RECURRING).toList()) {
-      String name = queue.path(each.key()).substring(RECURRING.length());
-      Definition definition = Definition.parse(each.value());
-      byte[] times = progress.get(progressKey(name));
-      if (times != null) {
-        Instant next = Instant.ofEpochMilli(Progress.parse(times).nextMillis());
-        all.add(new RecurringJob(name, definition.schedule(), next, definition.json()));
-      }
-    }
-    return all;
+    return reader
+        .entries(RECURRING)
+        .mapMulti(
+            (each, all) -> {
+              String name = queue.path(each.key()).substring(RECURRING.length());
+              Definition definition = Definition.parse(each.value());
+              byte[] times = progress.get(progressKey(name));
+              if (times != null) {
+                Instant next = Instant.ofEpochMilli(Progress.parse(times).nextMillis());
+                all.accept(new RecurringJob(name, definition.schedule(), next, definition.json()));
+              }
+            });
   }
 
   /**
-   * Enqueues the next occurrence, if it is due.
+   * Enqueues up to one batch of the occurrences that these recurring jobs have due.
    *
-   * @return the time of the occurrence that is next afterwards
-   * @throws SchemaException if this process cannot evaluate the schedule
+   * @return for each job that the batch had room for, when to look at it again
    */
-  long enqueueIfDue(Transaction tx, String name) {
+  Map<String, Long> enqueueDue(Transaction tx, List<String> names) {
+    QueueStore.prefetch(tx, names.stream().flatMap(name -> keys(name).stream()));
+    long now = queue.nowMillis();
+    Map<String, Long> checks = new HashMap<>();
+    List<Occurrence> batch = new ArrayList<>();
+    for (String name : names) {
+      while (batch.size() < QueueStore.BATCH && checks.getOrDefault(name, now) <= now) {
+        checks.put(name, advance(tx, name, now, batch));
+      }
+    }
+    QueueStore.prefetch(
+        tx, batch.stream().flatMap(job -> queue.readsOfAdd(job.id(), job.content())));
+    batch.forEach(job -> queue.addIfAbsent(tx, job.id(), job.content(), job.dueMillis(), false));
+    return checks;
+  }
+
+  /**
+   * Moves a recurring job past its next occurrence and adds that to the batch, if it is due.
+   *
+   * @return when to look at the job again; after {@code now} unless the batch has grown
+   */
+  private long advance(Transaction tx, String name, long now, List<Occurrence> batch) {
     List<KeyValue> found = tx.getAll(keys(name));
     if (found.size() < 2) {
       // An undo or an import may write the two keys in different commits.
-      return found.isEmpty() ? Long.MAX_VALUE : queue.nowMillis() + INCOMPLETE_MILLIS;
+      return found.isEmpty() ? Long.MAX_VALUE : now + INCOMPLETE_MILLIS;
     }
     Progress progress = Progress.parse(found.get(1).value());
     long due = progress.nextMillis();
-    long now = queue.nowMillis();
     if (due > now && !progress.isAheadOf(now)) {
       return due;
     }
     long committed = progress.isAheadOf(now) ? commitMillis(progressKey(name)) : 0;
     Definition definition;
+    long following;
     long next;
     try {
       definition = Definition.parse(found.get(0).value());
@@ -186,16 +215,35 @@ public final class RecurringJobs {
       if (due > now) {
         return due;
       }
-      next = next(schedule, now - due > CATCH_UP_MILLIS ? now : due);
+      following = next(schedule, due);
+      next = now - due > CATCH_UP_MILLIS ? next(schedule, now) : following;
     } catch (RuntimeException e) { // for example a time zone that only a newer JDK knows
-      throw new SchemaException(queue.name, "cannot schedule the recurring job " + name + ": " + e);
+      LOG.warn(
+          "queue {}: skipping the recurring job {}, because this instance cannot read its schedule; another instance may still schedule it. Cause: {}",
+          queue.name,
+          name,
+          e.toString());
+      return now + UNREADABLE_MILLIS;
     }
     var content =
         new QueueStore.Content(
             definition.json().getBytes(UTF_8), definition.orderingKey(), Map.of());
-    queue.enqueueIfAbsent(tx, name + "@" + Instant.ofEpochMilli(due), content, 0);
+    String id = name + "@" + Instant.ofEpochMilli(due);
+    batch.add(new Occurrence(JobIds.choose(id), due, content));
+    if (following < next) {
+      tx.onCommit(commit -> logDropped(id, following, next));
+    }
     tx.put(progressKey(name), new Progress(next, due, now).bytes());
     return next;
+  }
+
+  private void logDropped(String id, long fromMillis, long nextMillis) {
+    LOG.warn(
+        "queue {}: job {} is over a minute late, so it stands for the occurrences from {} on, which are dropped; the next one is at {}",
+        queue.name,
+        id,
+        Instant.ofEpochMilli(fromMillis),
+        Instant.ofEpochMilli(nextMillis));
   }
 
   /** When a key was written, by the cluster's clock; 0 if it has no value. */

@@ -34,6 +34,7 @@ public final class Schema {
   public static final Duration OPEN_WAIT = Duration.ofMinutes(5);
 
   private static final Json.Numeral FORMAT = new Json.Numeral("1");
+  private static final byte[] CLOSED_START = "{\"undo\"".getBytes(UTF_8);
 
   public final String name;
 
@@ -182,6 +183,16 @@ public final class Schema {
       case "import" -> Description.Closure.IMPORT;
       default -> Description.Closure.MERGE;
     };
+  }
+
+  /** Refuses a stored value that is a closed schema. An open one is not parsed. */
+  public static void checkOpen(String name, byte @Nullable [] stored) {
+    int length = CLOSED_START.length;
+    if (stored != null
+        && stored.length > length
+        && Arrays.equals(stored, 0, length, CLOSED_START, 0, length)) {
+      parse(name, stored).checkOpen();
+    }
   }
 
   public Schema checkOpen() {

@@ -61,11 +61,7 @@ public final class Jobs {
             .map(lane -> KeyRange.of(queue.key(lane + oldest), queue.range(lane).end()))
             .flatMap(lane -> snapshot.scan(lane, 1).stream())
             .mapToLong(first -> JobReader.millisOf(queue.path(first.key())));
-    LongStream occurrences =
-        snapshot
-            .entries(QueueStore.OCCURRENCE)
-            .mapToLong(each -> RecurringJobs.Progress.parse(each.value()).nextMillis());
-    long firstDue = LongStream.concat(jobs, occurrences).reduce(now, Math::min);
+    long firstDue = jobs.reduce(now - reading.occurrenceWait().toMillis(), Math::min);
     long alive =
         snapshot
             .entries(QueueStore.WORKER)
@@ -114,7 +110,7 @@ public final class Jobs {
   }
 
   public List<RecurringJob> recurring() {
-    return new RecurringJobs(queue).list(snapshot());
+    return new RecurringJobs(queue).list(snapshot()).toList();
   }
 
   /** The ids of the dead letters, up to the last one that exists now. Reads them in pages. */
@@ -141,14 +137,20 @@ public final class Jobs {
     return open(tx).resolve(tx, id, false);
   }
 
+  /** Whether {@link #reopen} would correct anything. Reads the whole queue. */
+  public boolean isDamaged() {
+    return new QueueRepair(queue, schema.isOrderedQueue()).isNeeded();
+  }
+
   /**
-   * Takes a closed queue over from its undo, repairs it with the jobs that it has, and opens it.
+   * Closes the queue or takes it over from its undo, repairs it with the jobs that it has, and
+   * opens it.
    */
   public Repair reopen() {
     // As a reset: an undo cannot merge the old state with the keys that the repair writes.
     ClosingMark closure = new ClosingMark(queue.kv, queue.name, Description.Closure.RESET);
     closure.take(schema::wasReadFrom, schema);
-    Repair repair = new QueueRepair(queue, schema.isOrderedQueue(), closure).run();
+    Repair repair = new QueueRepair(queue, schema.isOrderedQueue()).run(closure);
     closure.release(Schema::openBytes);
     return repair;
   }

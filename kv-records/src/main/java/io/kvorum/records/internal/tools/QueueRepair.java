@@ -42,8 +42,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Restores the invariants of {@link QueueStore} after an interrupted undo has mixed the keys of two
- * states. Every id that still has a payload stays a job. Holds all tickets in memory. One thread.
+ * Restores the invariants of {@link QueueStore} after an interrupted undo, or the restore of one of
+ * its groups, has mixed the keys of two states. Every id that still has a payload stays a job.
+ * Holds all tickets in memory. One thread.
  *
  * <p>Each pass reads one snapshot, and corrects the first kind of defect that it finds. Only a pass
  * without a defect ends the repair, so it can be interrupted, and leaves a sound queue unchanged.
@@ -59,17 +60,19 @@ final class QueueRepair {
 
   private final QueueStore queue;
   private final boolean isOrdered;
-  private final ClosingMark closure;
   private final Set<String> lostJobs = new HashSet<>();
   private final Set<String> lostRecurring = new TreeSet<>();
 
-  QueueRepair(QueueStore queue, boolean isOrdered, ClosingMark closure) {
+  QueueRepair(QueueStore queue, boolean isOrdered) {
     this.queue = queue;
     this.isOrdered = isOrdered;
-    this.closure = closure;
   }
 
-  Jobs.Repair run() {
+  boolean isNeeded() {
+    return !new Pass().plan().isEmpty();
+  }
+
+  Jobs.Repair run(ClosingMark closure) {
     long corrections = 0;
     for (int pass = 0; pass < MAX_PASSES; pass++) {
       List<Consumer<Transaction>> steps = new Pass().plan();
