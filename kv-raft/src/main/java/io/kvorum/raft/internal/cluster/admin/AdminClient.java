@@ -346,6 +346,11 @@ public final class AdminClient implements AutoCloseable {
 
   /** See {@link io.kvorum.raft.KvCluster#diagnose}; of the whole cluster, whatever the group. */
   public Diagnosis diagnose() {
+    return rankedDiagnosis().diagnosis();
+  }
+
+  /** As {@link #diagnose}, with the topics of the problems. */
+  public RankedDiagnosis rankedDiagnosis() {
     return anyNode().diagnose(first.links, scheduler.deadline(DIAGNOSIS));
   }
 

@@ -10,7 +10,6 @@ import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.raft.observe.Diagnosis;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,9 +30,9 @@ import java.util.function.Supplier;
 record AnyNode(List<String> given, Supplier<Collection<String>> others) {
 
   /** See {@link io.kvorum.raft.KvCluster#diagnose}. */
-  Diagnosis diagnose(Peers links, Deadline deadline) {
-    ResultProto found = ask(links, CallProto.newBuilder().setDiagnosis(true).build(), deadline);
-    return new Diagnosis(found.getProblemsList(), found.getFactsMap());
+  RankedDiagnosis diagnose(Peers links, Deadline deadline) {
+    return RankedDiagnosis.of(
+        ask(links, CallProto.newBuilder().setDiagnosis(true).build(), deadline));
   }
 
   /**

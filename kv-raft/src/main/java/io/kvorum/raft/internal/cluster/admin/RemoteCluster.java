@@ -296,7 +296,7 @@ public final class RemoteCluster implements AutoCloseable {
     Map<String, String> members = group.findMembers(deadline);
     Stream<String> leader = group.answeringLeader().map(members::get).stream();
     List<String> addresses = Stream.concat(leader, members.values().stream()).toList();
-    return new AnyNode(addresses, List::of).diagnose(links, deadline);
+    return new AnyNode(addresses, List::of).diagnose(links, deadline).diagnosis();
   }
 
   /** Where the times, conflicts and lost leases of this client's calls go. */

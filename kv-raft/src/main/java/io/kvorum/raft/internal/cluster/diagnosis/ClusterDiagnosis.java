@@ -36,10 +36,16 @@ public final class ClusterDiagnosis {
   private static final PeerRequest.Call FINDINGS =
       new PeerRequest.Call(CallProto.newBuilder().setFindings(true).build());
 
+  private record Report(List<Finding> ranked, Map<String, String> facts) {
+    List<String> problems() {
+      return ranked.stream().map(Finding::getText).toList();
+    }
+  }
+
   private final Replica first;
   private final Supplier<ClusterView> poll;
   private final NodeFindings own;
-  private final SharedRun<Diagnosis> run = new SharedRun<>(this::gather);
+  private final SharedRun<Report> run = new SharedRun<>(this::gather);
 
   public ClusterDiagnosis(Replica first, Supplier<ClusterView> poll, NodeFindings own) {
     this.first = first;
@@ -58,21 +64,27 @@ public final class ClusterDiagnosis {
         CallProto.KindCase.DIAGNOSIS,
         threads,
         call -> {
-          Diagnosis found = find();
+          Report found = report();
           return ResultProto.newBuilder()
               .addAllProblems(found.problems())
+              .setFindings(FindingsProto.newBuilder().addAllFindings(found.ranked()))
               .putAllFacts(found.facts());
         });
   }
 
   /** See {@link io.kvorum.raft.KvCluster#diagnose}. A node that has failed asks no other node. */
   public Diagnosis find() {
+    Report found = report();
+    return new Diagnosis(found.problems(), found.facts());
+  }
+
+  private Report report() {
     return first
         .state()
         .lifecycle()
         .failure()
         .map(why -> ViewFindings.stopped(self(), Layout.FIRST, DiskError.reason(why)))
-        .map(stopped -> new Diagnosis(List.of(stopped.getText()), Map.of()))
+        .map(stopped -> new Report(List.of(stopped), Map.of()))
         .orElseGet(run::get);
   }
 
@@ -80,7 +92,7 @@ public final class ClusterDiagnosis {
     return first.context().id();
   }
 
-  private Diagnosis gather() {
+  private Report gather() {
     ClusterView view = poll.get();
     List<Finding> found = new ArrayList<>(ViewFindings.of(view));
     SortedMap<String, FindingsProto> reports = new TreeMap<>();
@@ -110,7 +122,7 @@ public final class ClusterDiagnosis {
           }
         });
     backups.problem().ifPresent(found::add);
-    return new Diagnosis(ranked(found), backups.facts());
+    return new Report(ranked(found), backups.facts());
   }
 
   private Map<String, CompletableFuture<Response<PeerAnswer.Result>>> askOthers(ClusterView view) {
@@ -135,19 +147,20 @@ public final class ClusterDiagnosis {
             node, response.why());
   }
 
-  private static List<String> ranked(List<Finding> found) {
-    SortedMap<Integer, List<String>> topics = new TreeMap<>();
+  private static List<Finding> ranked(List<Finding> found) {
+    SortedMap<Integer, List<Finding>> topics = new TreeMap<>();
     for (Finding finding : found) {
-      topics.computeIfAbsent(finding.getRank(), rank -> new ArrayList<>()).add(finding.getText());
+      topics.computeIfAbsent(finding.getRank(), rank -> new ArrayList<>()).add(finding);
     }
-    List<String> problems = new ArrayList<>();
-    for (List<String> texts : topics.values()) {
-      texts.stream().limit(MAX_OF_TOPIC).forEach(problems::add);
-      if (texts.size() > MAX_OF_TOPIC) {
-        problems.add(
-            "Not shown: " + (texts.size() - MAX_OF_TOPIC) + " more of this kind. Fix these first.");
+    List<Finding> shown = new ArrayList<>();
+    for (List<Finding> topic : topics.values()) {
+      topic.stream().limit(MAX_OF_TOPIC).forEach(shown::add);
+      if (topic.size() > MAX_OF_TOPIC) {
+        String rest =
+            "Not shown: " + (topic.size() - MAX_OF_TOPIC) + " more of this kind. Fix these first.";
+        shown.add(topic.get(0).toBuilder().setText(rest).build());
       }
     }
-    return problems;
+    return shown;
   }
 }

@@ -3,10 +3,11 @@ package io.kvorum.raft.internal.cluster.diagnosis;
 
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The subject of a finding. Lower ranks are shown first; they cross the wire. */
-enum Topic {
+public enum Topic {
   DIFFERENCE(5),
   STOPPED_REPLICA(10),
   NO_LEADER(20),
@@ -28,6 +29,16 @@ enum Topic {
 
   Topic(int rank) {
     this.rank = rank;
+  }
+
+  /** Empty for a topic of a later release. */
+  public static Optional<Topic> withRank(int rank) {
+    return Stream.of(values()).filter(topic -> topic.rank == rank).findFirst();
+  }
+
+  /** Whether the findings of this rank mean that calls fail, or that data is in danger. */
+  public static boolean isCritical(int rank) {
+    return rank <= BROKEN_LINK.rank;
   }
 
   /** A finding in one line of bounded length. Reasons of exceptions may hold any text. */

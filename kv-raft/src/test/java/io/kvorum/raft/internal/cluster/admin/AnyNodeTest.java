@@ -27,7 +27,11 @@ final class AnyNodeTest {
   void aPausedNodeDoesNotTakeAllTheTime() {
     AnyNode nodes = new AnyNode(List.of("paused", "n2", "n3"), List::of);
 
-    assertThat(nodes.diagnose(links, Ticker.SYSTEM.deadline(Duration.ofSeconds(8))).problems())
+    assertThat(
+            nodes
+                .diagnose(links, Ticker.SYSTEM.deadline(Duration.ofSeconds(8)))
+                .diagnosis()
+                .problems())
         .containsExactly("n2");
   }
 

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster.admin;
+
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.observe.Diagnosis;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * A diagnosis, and the topic of each problem.
+ *
+ * @param ranks the ranks of the topics, by the text of the problem; empty from a node of 0.6
+ */
+public record RankedDiagnosis(Diagnosis diagnosis, Map<String, Integer> ranks) {
+
+  static RankedDiagnosis of(ResultProto result) {
+    Map<String, Integer> ranks = new HashMap<>();
+    result.getFindings().getFindingsList().forEach(one -> ranks.put(one.getText(), one.getRank()));
+    return new RankedDiagnosis(
+        new Diagnosis(result.getProblemsList(), result.getFactsMap()), ranks);
+  }
+}
