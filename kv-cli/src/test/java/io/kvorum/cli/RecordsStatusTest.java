@@ -24,8 +24,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 class RecordsStatusTest {
 
   record Mail(String id) {}
+
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   @TempDir Path dir;
 
@@ -56,7 +61,7 @@ class RecordsStatusTest {
     return WorkQueue.builder(name, Mail.class);
   }
 
-  private static void editSchema(ReplicatedKv kv, String table, String old, String edited) {
+  static void editSchema(ReplicatedKv kv, String table, String old, String edited) {
     byte[] key = (table + "/schema").getBytes(UTF_8);
     kv.put(
         key, new String(requireNonNull(kv.get(key)), UTF_8).replace(old, edited).getBytes(UTF_8));
@@ -101,6 +106,32 @@ class RecordsStatusTest {
                             "queue failing has a dead letter",
                             "tables_and_queues: 6 examined")
                         .doesNotContain("queue later"));
+      }
+    }
+  }
+
+  @Test
+  void jobsThatKeepFailingAreAProblemAndAFewRetriesAreNone() throws InterruptedException {
+    try (KvNode node = node("data").start()) {
+      Findings findings = new Findings(Schemas.of(node.kv()));
+      WorkQueue<Mail> mails =
+          queue("mails").backoff(Duration.ofMillis(1), Duration.ofMillis(1)).open(node.kv());
+      String id = mails.enqueue(new Mail("a"));
+      BlockingQueue<Boolean> successes = new LinkedBlockingQueue<>(Collections.nCopies(4, false));
+      try (Workers workers = mails.work(1, job -> assertThat(successes.take()).isTrue())) {
+        await().atMost(PATIENCE).until(() -> mails.find(id).orElseThrow().attempts() == 4);
+        assertThat(findings.find()).isEmpty();
+
+        successes.put(false);
+        await().atMost(PATIENCE).until(() -> mails.find(id).orElseThrow().attempts() == 5);
+        assertThat(findings.find())
+            .map(Findings.Finding::kind)
+            .containsExactly(Findings.Kind.FAILING_JOBS);
+        assertThat(status().out()).contains(findings.find().get(0).text().split("\\(kv", -1)[0]);
+
+        successes.put(true);
+        await().atMost(PATIENCE).until(() -> mails.find(id).isEmpty());
+        assertThat(findings.find()).isEmpty();
       }
     }
   }

@@ -17,8 +17,8 @@ import java.util.Objects;
  * the module kv-records. The Spring Boot starter registers it.
  *
  * <p>The gauge is {@code kvorum.records.problems}. Its tag {@code kind} is {@code dead_letters},
- * {@code overdue_jobs}, {@code no_workers}, {@code closed} or {@code stalled_index}. Take the
- * maximum over your instances, not the sum.
+ * {@code failing_jobs}, {@code overdue_jobs}, {@code no_workers}, {@code closed} or {@code
+ * stalled_index}. Take the maximum over your instances, not the sum.
  *
  * <p>A scrape reads the store at most twice a minute. It waits half a second for the result, and
  * then shows the previous one. The gauge is NaN after a failed read. Thread-safe.

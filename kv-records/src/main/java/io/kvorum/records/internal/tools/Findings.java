@@ -2,9 +2,13 @@
 package io.kvorum.records.internal.tools;
 
 import io.kvorum.api.internal.CommandText;
+import io.kvorum.records.JobState;
 import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.JobEntry;
+import io.kvorum.records.internal.JobFailure;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -22,10 +26,14 @@ public final class Findings {
 
   private static final Duration OVERDUE = Duration.ofMinutes(15);
 
+  /** Fewer failures in a row are ordinary: with the default backoff they take 15 s. */
+  private static final int FAILED_ATTEMPTS = 5;
+
   /** The kinds of problems, the most urgent first. */
   public enum Kind {
     CLOSED,
     NO_WORKERS,
+    FAILING_JOBS,
     OVERDUE_JOBS,
     DEAD_LETTERS,
     STALLED_INDEX
@@ -76,13 +84,19 @@ public final class Findings {
     return found;
   }
 
+  /** Whether a job that is not dead has failed so often that the queue has a problem. */
+  public static boolean keepsFailing(JobCounts counts) {
+    return counts.worst().stream().anyMatch(job -> job.attempts() >= FAILED_ATTEMPTS);
+  }
+
   /** Searches for tables and queues with a bounded effort. */
   public Schemas.Search search() {
     return schemas.search(MAX_SCANS);
   }
 
   private void addQueue(Description queue, List<Finding> found) {
-    Jobs.Status status = schemas.queue(queue.name()).status();
+    Jobs jobs = schemas.queue(queue.name());
+    Jobs.Status status = jobs.status();
     if (status.isUnattended()) {
       found.add(
           finding(
@@ -99,6 +113,9 @@ public final class Findings {
               status.depth(),
               CommandText.about("queues jobs", queue.name(), "--limit", "20")));
     }
+    if (status.depth() > 0) {
+      addFailing(queue, jobs.counts(), found);
+    }
     if (status.deadLetters() > 0) {
       found.add(
           finding(
@@ -110,6 +127,22 @@ public final class Findings {
               CommandText.about("queues retry", queue.name(), "--all"),
               CommandText.about("queues discard", queue.name(), "--all")));
     }
+  }
+
+  private static void addFailing(Description queue, JobCounts counts, List<Finding> found) {
+    if (!keepsFailing(counts)) {
+      return;
+    }
+    JobEntry worst = counts.worst().get(0);
+    JobFailure failure = worst.failure();
+    found.add(
+        finding(
+            Kind.FAILING_JOBS,
+            queue,
+            "has jobs that keep failing. One has failed %2$d times%3$s. See their errors %4$s.",
+            worst.attempts(),
+            failure == null ? "" : " since " + failure.since().truncatedTo(ChronoUnit.SECONDS),
+            CommandText.about("queues jobs", queue.name(), "--state", worst.state() == JobState.WAITING ? "waiting" : "delayed")));
   }
 
   /* The pattern's first argument is the subject's name. */
