@@ -13,7 +13,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.ThrowingRunnable;
+import org.jspecify.annotations.Nullable;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Dimension;
 import org.openqa.selenium.ImmutableCapabilities;
@@ -26,6 +28,9 @@ import org.opentest4j.TestAbortedException;
 
 /** Headless Chromium. Its screenshots go to {@code target/console}. */
 final class Browser implements AutoCloseable {
+  static final int WIDE = 1_280;
+  static final int NARROW = 700;
+
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private final Process chromedriver;
   private final RemoteWebDriver driver;
@@ -66,8 +71,39 @@ final class Browser implements AutoCloseable {
       chromedriver.destroy();
       throw e;
     }
-    // The dark page is tried in half a screen.
-    driver.manage().window().setSize(new Dimension(isDark ? 700 : 1_100, 1_020));
+    resize(WIDE);
+  }
+
+  Browser resize(int width) {
+    driver.manage().window().setSize(new Dimension(width, 1_000));
+    return eventually(() -> assertThat(run("return innerWidth")).isEqualTo((long) width));
+  }
+
+  @Nullable Object run(String script, Object... arguments) {
+    return driver.executeScript(script, arguments);
+  }
+
+  Browser back() {
+    driver.navigate().back();
+    return this;
+  }
+
+  /** Selects the text of an element, as for copying. */
+  Browser select(String selector) {
+    run("getSelection().selectAllChildren(document.querySelector(arguments[0]))", selector);
+    return this;
+  }
+
+  /** Checks that no part of an element is cut off or needs scrolling to the side. */
+  Browser showsWhole(String selector) {
+    String script =
+        """
+        const part = document.querySelector(arguments[0]);
+        return part.scrollWidth <= part.clientWidth
+            && part.getBoundingClientRect().right <= innerWidth;
+        """;
+    assertThat(run(script, selector)).as(selector).isEqualTo(true);
+    return this;
   }
 
   Browser open(String address) {
@@ -84,6 +120,11 @@ final class Browser implements AutoCloseable {
   /** Waits until an element shows all these texts. */
   Browser sees(String selector, String... texts) {
     return eventually(() -> assertThat(text(selector)).contains(texts));
+  }
+
+  /** Waits until there is such an element. */
+  Browser has(String selector) {
+    return eventually(() -> driver.findElement(By.cssSelector(selector)));
   }
 
   Browser lacks(String selector) {
@@ -111,26 +152,33 @@ final class Browser implements AutoCloseable {
         });
   }
 
-  /** Also checks that the page fits its window, and that no data has become markup. */
+  /** In both widths. Also checks that the page fits, and that no data has become markup. */
   Browser screenshot(String name) throws IOException {
     eventually(() -> assertThat(text("main")).doesNotContain("Loading"));
-    Files.write(
-        Files.createDirectories(Path.of("target", "console")).resolve(name + ".png"),
-        driver.getScreenshotAs(OutputType.BYTES));
-    assertThat(driver.executeScript("return document.documentElement.scrollWidth <= innerWidth"))
-        .isEqualTo(true);
-    assertThat(text("main")).doesNotContain("undefined", "NaN");
-    return lacks("main b");
+    Path folder = Files.createDirectories(Path.of("target", "console"));
+    for (int width : List.of(NARROW, WIDE)) {
+      resize(width).showsWhole("html");
+      Files.write(
+          folder.resolve(name + "-" + width + ".png"), driver.getScreenshotAs(OutputType.BYTES));
+    }
+    assertThat(text("body")).doesNotContain("undefined", "NaN");
+    return lacks("body b");
   }
 
   private Browser eventually(ThrowingRunnable step) {
-    await()
-        .atMost(PATIENCE)
-        .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(300))
-        .ignoreExceptionsMatching(
-            e -> e instanceof NoSuchElementException || e instanceof StaleElementReferenceException)
-        .untilAsserted(step);
+    try {
+      await()
+          .atMost(PATIENCE)
+          .pollDelay(Duration.ZERO)
+          .pollInterval(Duration.ofMillis(300))
+          .ignoreExceptionsMatching(
+              e ->
+                  e instanceof NoSuchElementException
+                      || e instanceof StaleElementReferenceException)
+          .untilAsserted(step);
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(driver.getCurrentUrl() + " shows:\n" + text("body"), e);
+    }
     return this;
   }
 

@@ -7,14 +7,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
+import io.kvorum.cli.console.WebConsole;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.TlsOptions;
+import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.records.Schedule;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
@@ -26,7 +29,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -125,7 +127,7 @@ final class ConsoleBrowserTest {
     page.press("Next page").sees("#rows", "user 159");
     page.submit("v0", "Rome").reload().sees("#rows", "user 142");
     assertThat(page.text("#rows")).doesNotContain("Oslo");
-    String before = Instant.now().toString();
+    String before = "" + kv.readTimestamp(KeyRange.all(), ReadOptions.linearizable());
     page.submit("key", "100").sees("#row", MARKUP);
     users(kv).put(new User(100, MARKUP, "Paris", Long.MAX_VALUE));
     page.submit("at", before)
@@ -135,6 +137,7 @@ final class ConsoleBrowserTest {
     page.press("Jobs").sees("#queues", "mails").screenshot(series + "-queues");
     page.press("mails")
         .sees("#queue", "digest")
+        .sees("#states", "Delayed 1", "Dead 2")
         .press("Dead")
         .sees("#jobs", MARKUP)
         .screenshot(series + "-queue");
@@ -154,12 +157,9 @@ final class ConsoleBrowserTest {
                 .requestTimeout(PATIENCE)
                 .start()) {
       ReplicatedKv kv = client.kv();
+      String first = cluster.awaitLeader();
       String address =
-          serve(
-              "console",
-              "--allow-changes",
-              "--at",
-              requireNonNull(hosts.addresses().get(cluster.awaitLeader())));
+          serve("console", "--allow-changes", "--at", requireNonNull(hosts.addresses().get(first)));
       page.open(address)
           .sees("#nodes", "n1", "n2", "n3", "leader", "free")
           .sees("#locks", "No lock")
@@ -192,7 +192,7 @@ final class ConsoleBrowserTest {
             .sees("#locks", MARKUP, "holds", "waits")
             .screenshot("full-cluster");
       }
-      page.press("n2").sees("#nodes", "feature_level").screenshot("full-node");
+      page.press("n2").sees("#node", "ready", "Last commit", "(first)").screenshot("full-node");
 
       String killed = cluster.awaitLeader();
       cluster.kill(killed);
@@ -204,7 +204,7 @@ final class ConsoleBrowserTest {
       visitDataAndJobs(page, kv, "full");
       page.press("Retry").screenshot("full-confirmation").press("Back").lacks("dialog");
       assertThat(mails(kv).statistics().deadLetters()).isEqualTo(2);
-      page.press("Retry").press("Retry the job").sees("#jobs", "second");
+      page.press("Retry").press("Retry the job").sees("#outcome", "first").sees("#jobs", "second");
       page.press("second")
           .press("Discard")
           .press("Discard the job")
@@ -221,6 +221,7 @@ final class ConsoleBrowserTest {
       for (String view : Stream.concat(views.stream(), Stream.of("data", "queues")).toList()) {
         page.open(address + "#" + view)
             .sees(".stale", "Not available")
+            .sees("#health .bad", "critical")
             .screenshot("failing-" + view.replaceAll("[?].*", ""));
       }
       page.press("Cluster")
@@ -228,7 +229,10 @@ final class ConsoleBrowserTest {
           .sees("#problems .content", killed, next)
           .screenshot("failing-cluster");
 
-      page.press(killed).sees("#nodes", "does not answer").screenshot("failing-node");
+      page.press(killed)
+          .sees("#node", "no answer")
+          .sees("#problems", "does not answer")
+          .screenshot("failing-node");
       // A console also starts during the outage.
       page.open(serve("console", "--at", String.join(",", hosts.addresses().values())))
           .sees("#nodes", "not ready")
@@ -237,6 +241,41 @@ final class ConsoleBrowserTest {
 
       cluster.restart(killed);
       page.sees("#nodes .accent", "leader").sees("#locks", "No lock").lacks(".stale");
+    }
+  }
+
+  @Test
+  void thePageIsNeverGreenerThanTheNodes() throws Exception {
+    try (Browser page = new Browser(folder, false);
+        LocalCluster cluster =
+            LocalCluster.start(
+                folder.resolve("nodes"),
+                3,
+                node -> node.electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4)));
+        WebConsole console =
+            new WebConsole(
+                List.of(cluster.address(cluster.awaitLeader().id())), Dialling.PLAIN, 0, false)) {
+      page.open(console.address()).sees("#problems .good", "No problems").has("#health .good");
+
+      cluster.stop("n1");
+      page.sees("#nodes", "no answer");
+      assertThat(page.text("#problems")).contains("n1").doesNotContain("No problems");
+      assertThat(page.text("#health")).containsAnyOf("warning", "critical");
+      page.sees(".problem:has(.warn) a", "n1");
+
+      page.select("#nodes dd");
+      cluster.stop("n2");
+      page.sees("#nodes.stale .notice", "Out of date").sees(".problem:has(.bad)", "No leader");
+      assertThat(page.run("return String(getSelection())")).isEqualTo(cluster.address("n1"));
+      page.screenshot("paused-cluster").run("getSelection().empty()");
+      page.sees("#nodes .tiles > :nth-child(2)", "no answer").lacks("#nodes.stale");
+
+      page.press("Data").sees("#health .bad", "critical");
+      cluster.start("n1");
+      cluster.start("n2");
+      page.sees("#health .good", "no problems");
+      cluster.ids().forEach(cluster::stop);
+      page.sees("#health .bad", "critical");
     }
   }
 
@@ -285,6 +324,7 @@ final class ConsoleBrowserTest {
       page.press("Discard")
           .press("Discard the job")
           .sees("dialog", "the access rule does not allow")
+          .lacks("dialog :disabled")
           .screenshot("dark-refusal");
       assertThat(mails(node.kv()).statistics().deadLetters()).isEqualTo(2);
     }
@@ -305,7 +345,8 @@ final class ConsoleBrowserTest {
       page.screenshot("demo");
       if (Boolean.getBoolean("golden.update")) {
         Files.write(
-            Path.of("../docs/console.png"), Files.readAllBytes(Path.of("target/console/demo.png")));
+            Path.of("../docs/console.png"),
+            Files.readAllBytes(Path.of("target/console/demo-1280.png")));
       }
       page.sees("#nodes", "no answer").lacks("#nodes .bad");
       page.press("Data").sees("#tables", "orders").press("orders").sees("#rows", "SHIPPED");

@@ -68,7 +68,16 @@ final class ConsoleTest {
     assertThat(get("/@/")).contains("200 OK", "default-src 'none'", "<title>");
     assertThat(send(console, "GET /@/api/nodes", "Host: localhost:9", "Origin: http://localhost:9"))
         .contains("200 OK", "disk_free_bytes");
-    for (String path : List.of("/", "/console.js", "/api/nodes", "/" + UUID.randomUUID() + "/")) {
+    assertThat(send(console, "GET /@/", "Host: [::1]:9")).contains("200 OK");
+    String root = URI.create(console.address()).getPath();
+    assertThat(get(root.substring(0, root.length() - 1))).contains("308", "Location: " + root);
+    for (String path :
+        List.of(
+            root.substring(0, root.length() - 2),
+            "/",
+            "/console.js",
+            "/api/nodes",
+            "/" + UUID.randomUUID() + "/")) {
       assertThat(get(path)).startsWith("HTTP/1.1 403");
     }
     for (String host : List.of("Host: other.test", "Host: localhost.other.test", "Accept: */*")) {

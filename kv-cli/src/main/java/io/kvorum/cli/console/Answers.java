@@ -51,25 +51,28 @@ final class Answers {
         .with("isCut", !isComplete || items.size() > LIST_ITEMS);
   }
 
+  static <T> Fields page(KvPage<T> page, Function<T, ?> describe) {
+    return object()
+        .with("items", page.items().stream().map(describe).toList())
+        .with("next", page.next());
+  }
+
   /**
-   * One page. The sizes of the items are not known in advance, so it is read in small steps, and
-   * ends early if they are large.
+   * Reads one page. The sizes of the items are not known in advance, so it is read in small steps,
+   * and ends early if they are large.
    */
-  static <T> Fields page(
-      Query query, Pages<T> pages, ToLongFunction<T> size, Function<T, ?> describe) {
-    List<Object> items = new ArrayList<>();
+  static <T> KvPage<T> read(Query query, Pages<T> pages, ToLongFunction<T> size) {
+    List<T> items = new ArrayList<>();
     String token = query.optional("page");
     long bytes = 0;
     do {
       KvPage<T> step =
           pages.read(token, Math.min(items.isEmpty() ? 1 : 7, PAGE_ITEMS - items.size()));
-      for (T item : step.items()) {
-        bytes += size.applyAsLong(item);
-        items.add(describe.apply(item));
-      }
+      items.addAll(step.items());
+      bytes += step.items().stream().mapToLong(size).sum();
       token = step.next();
     } while (token != null && items.size() < PAGE_ITEMS && bytes < PAGE_BYTES);
-    return object().with("items", items).with("next", token);
+    return new KvPage<>(items, token);
   }
 
   /** The start of a string, or of the JSON of another tree, with invisible characters escaped. */

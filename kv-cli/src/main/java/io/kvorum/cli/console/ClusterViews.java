@@ -8,34 +8,83 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.cli.locks.LockClaim;
+import io.kvorum.raft.internal.cluster.admin.RankedDiagnosis;
+import io.kvorum.raft.internal.cluster.diagnosis.Topic;
+import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Findings;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The problems, backups and locks of the cluster. */
 record ClusterViews(Connection connection) {
   private static final int MAX_LOCK_KEYS = 2_000;
 
-  Object problems() {
-    List<String> problems = new ArrayList<>(connection.admin().diagnose().problems());
-    try {
-      Findings findings = new Findings(connection.schemas());
-      findings
-          .find(findings.search().found(), Instant.ofEpochMilli(connection.member().millis()))
-          .forEach(finding -> problems.add(finding.text()));
-    } catch (KvException e) {
-      problems.add("Tables and queues could not be examined: " + e.getMessage());
+  /** Without a place, the page links the nodes that the text names. */
+  private record Problem(String text, boolean isCritical, @Nullable Object place) {
+    Object describe() {
+      return object()
+          .with("text", Answers.text(text, Answers.FULL))
+          .with("isCritical", isCritical)
+          .with("place", place);
     }
-    return problems.stream()
-        .limit(Answers.LIST_ITEMS)
-        .map(text -> Answers.text(text, Answers.FULL))
-        .toList();
   }
 
-  Object backups() {
-    return connection.admin().diagnose().facts();
+  Object diagnosis() {
+    RankedDiagnosis found = connection.admin().rankedDiagnosis();
+    List<Problem> problems = new ArrayList<>();
+    for (String text : found.diagnosis().problems()) {
+      problems.add(ofNodes(text, found.ranks().getOrDefault(text, Integer.MAX_VALUE)));
+    }
+    try {
+      Findings findings = new Findings(connection.schemas());
+      List<Description> all = findings.search().found();
+      for (Findings.Finding each :
+          findings.find(all, Instant.ofEpochMilli(connection.member().millis()))) {
+        boolean isQueue =
+            all.stream().anyMatch(one -> one.isQueue() && one.name().equals(each.name()));
+        problems.add(ofRecords(each, isQueue));
+      }
+    } catch (KvException e) {
+      problems.add(
+          new Problem("Tables and queues could not be examined: " + e.getMessage(), false, null));
+    }
+    return object()
+        .with("problems", Answers.list(problems, true, Problem::describe))
+        .with("backups", found.diagnosis().facts());
+  }
+
+  private static Problem ofNodes(String text, int rank) {
+    return new Problem(
+        text, Topic.isCritical(rank), Topic.withRank(rank).map(ClusterViews::place).orElse(null));
+  }
+
+  private static @Nullable Object place(Topic topic) {
+    return switch (topic) {
+      case BACKUPS -> place("Backups", "cluster", Map.of("section", "backups"));
+      case STUCK_LOCK -> place("Locks", "cluster", Map.of("section", "locks"));
+      case HOT_KEY, GROWTH -> place("Data", "data", Map.of());
+      default -> null;
+    };
+  }
+
+  private static Problem ofRecords(Findings.Finding finding, boolean isQueue) {
+    String name = finding.name();
+    Map<String, String> query =
+        finding.kind() == Findings.Kind.DEAD_LETTERS
+            ? Map.of("queue", name, "state", "dead")
+            : Map.of(isQueue ? "queue" : "table", name);
+    return new Problem(
+        finding.text(),
+        finding.kind() == Findings.Kind.CLOSED,
+        place(name, isQueue ? "queue" : "rows", query));
+  }
+
+  private static Object place(String label, String view, Map<String, String> query) {
+    return object().with("label", label).with("view", view).with("query", query);
   }
 
   Object locks() {

@@ -99,15 +99,19 @@ final class ConsoleServer implements AutoCloseable {
     String origin = exchange.getRequestHeaders().getFirst("Origin");
     // Any port, because a tunnel may forward another one.
     if (host == null
-        || !host.matches("(127\\.0\\.0\\.1|localhost)(:\\d+)?")
+        || !host.matches("(127\\.0\\.0\\.1|localhost|\\[::1])(:\\d+)?")
         || (origin != null && !origin.equals("http://" + host))) {
       return new Reply(403, "cross-site requests are refused");
     }
     String path = exchange.getRequestURI().getRawPath();
     if (!MessageDigest.isEqual(
-        root.getBytes(UTF_8), Arrays.copyOf(path.getBytes(UTF_8), root.length()))) {
+        root.getBytes(UTF_8), Arrays.copyOf((path + "/").getBytes(UTF_8), root.length()))) {
       return new Reply(
           403, "the token is wrong; open the whole address that kv console has printed");
+    }
+    if (path.length() < root.length()) {
+      exchange.getResponseHeaders().set("Location", root);
+      return new Reply(308, "the address ends with a slash");
     }
     String name = path.substring(root.length());
     Call call;

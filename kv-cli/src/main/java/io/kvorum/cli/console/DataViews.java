@@ -5,12 +5,14 @@ import static io.kvorum.cli.console.Answers.BRIEF;
 import static io.kvorum.cli.console.Answers.FULL;
 import static io.kvorum.cli.console.Answers.object;
 import static io.kvorum.cli.console.Answers.text;
+import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvListing;
+import io.kvorum.api.KvPage;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.cli.data.MomentOptions;
@@ -20,16 +22,21 @@ import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.cluster.admin.PrefixSize;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Rows;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Prefixes, keys, tables and rows. */
 record DataViews(Connection connection) {
+
+  /** A row at one timestamp. It has no fields if it does not exist. */
+  private record Version(Map<String, Object> fields, @Nullable Instant expiry) {}
 
   Object prefixes(Query query) {
     List<PrefixSize> sizes =
@@ -49,17 +56,23 @@ record DataViews(Connection connection) {
   }
 
   Object keys(Query query) {
-    KvListing<KeyValue> entries = connection.kv().entries(KeyRange.prefix(query.prefix()));
-    return Answers.page(
-        query,
-        entries::page,
-        entry -> entry.key().length + (entry.isLarge() ? 0 : entry.valueLength()),
-        entry -> describe(entry, BRIEF));
+    KeyRange range = KeyRange.prefix(query.prefix());
+    Snapshot snapshot = Snapshot.newest(connection.kv(), range);
+    KvPage<KeyValue> page =
+        Answers.read(
+            query,
+            connection.kv().entries(range).with(snapshot.options())::page,
+            entry -> entry.key().length + (entry.isLarge() ? 0 : entry.valueLength()));
+    Map<byte[], Instant> expiries =
+        snapshot.expiries(page.items().stream().map(KeyValue::key).toList());
+    return Answers.page(page, entry -> describe(entry, expiries.get(entry.key()), BRIEF));
   }
 
   @Nullable Object value(Query query) {
-    List<KeyValue> found = connection.kv().getAll(List.of(query.ref()));
-    return found.isEmpty() ? null : describe(found.get(0), FULL);
+    byte[] key = query.ref();
+    Snapshot snapshot = Snapshot.newest(connection.kv(), KeyRange.only(key));
+    List<KeyValue> found = connection.kv().getAll(List.of(key), snapshot.options());
+    return found.isEmpty() ? null : describe(found.get(0), snapshot.expiry(key), FULL);
   }
 
   Object tables() {
@@ -70,8 +83,19 @@ record DataViews(Connection connection) {
     return describe(table(query).description());
   }
 
+  /** The number of rows and their bytes, from the samples of {@code kv sizes}. */
+  Object size(Query query) {
+    List<PrefixSize> parts =
+        connection.admin().sizes(requireNonNull(table(query).range().start()), false);
+    return object()
+        .with("rows", parts.stream().mapToLong(PrefixSize::keys).sum())
+        .with("bytes", parts.stream().mapToLong(PrefixSize::bytes).sum())
+        .with("isEstimate", parts.stream().anyMatch(PrefixSize::isEstimate));
+  }
+
   Object rows(Query query) {
     Rows table = table(query);
+    Snapshot snapshot = Snapshot.newest(connection.kv(), table.description().keys());
     String index = query.optional("index");
     KvListing<Rows.Row> rows = index == null ? table.list() : table.listBy(index);
     long values = query.values().keySet().stream().filter(name -> name.matches("v\\d+")).count();
@@ -84,14 +108,19 @@ record DataViews(Connection connection) {
       }
       rows = rows.under(value);
     }
+    KvPage<Rows.Row> page =
+        Answers.read(query, rows.with(snapshot.options())::page, Rows.Row::bytes);
+    Function<byte[], @Nullable Instant> expiry =
+        index == null
+            ? snapshot.expiries(page.items().stream().map(Rows.Row::storeKey).toList())::get
+            : snapshot::expiry;
     return Answers.page(
-            query,
-            rows::page,
-            Rows.Row::bytes,
+            page,
             row ->
                 object()
                     .with("ref", Query.refOf(row.key()))
                     .with("key", text(row.keyText(), BRIEF))
+                    .with("expiry", expiry.apply(row.storeKey()))
                     .with("cells", cells(table.description(), row)))
         .with("schema", describe(table.description()));
   }
@@ -99,18 +128,19 @@ record DataViews(Connection connection) {
   /** A row as it is now, and as it was at an earlier time. */
   Object row(Query query) {
     Rows table = table(query);
-    List<byte[]> key =
-        List.of(query.optional("ref") == null ? table.key(query.required("key")) : query.ref());
-    Map<String, Object> now = fields(table.getAll(key).get(0));
-    Map<String, Object> earlier = now;
+    Description schema = table.description();
+    byte[] key = query.optional("ref") == null ? table.key(query.required("key")) : query.ref();
+    Version now = version(schema, key, Snapshot.newest(connection.kv(), schema.keys()));
+    Version earlier = now;
+    Instant compared = null;
     String error = null;
     String at = query.optional("at");
     if (at != null) {
       try {
-        long ts =
-            connection.member().timestampOf(table.description().keys(), MomentOptions.parse(at));
-        Rows then = connection.schemas().with(ReadOptions.at(ts)).rows(table.description().name());
-        earlier = renamed(table.description(), fields(then.getAll(key).get(0)));
+        long moment = MomentOptions.parse(at);
+        long ts = connection.member().timestampOf(schema.keys(), moment);
+        earlier = version(schema, key, new Snapshot(connection.kv(), ReadOptions.at(ts)));
+        compared = CommitTimes.time(moment);
       } catch (ReadTimestampCompactedException e) {
         error =
             "That time is outside the retention, which reaches back to "
@@ -120,20 +150,33 @@ record DataViews(Connection connection) {
       }
     }
     List<Object> fields = new ArrayList<>();
-    for (String name : (now.isEmpty() ? earlier : now).keySet()) {
+    for (String name : (now.fields().isEmpty() ? earlier : now).fields().keySet()) {
+      Object value = now.fields().get(name);
+      Object old = earlier.fields().get(name);
       fields.add(
           object()
               .with("name", name)
-              .with("now", text(now.get(name), FULL))
-              .with("earlier", text(earlier.get(name), FULL))
-              .with("differs", !Objects.equals(now.get(name), earlier.get(name))));
+              .with("now", text(value, FULL))
+              .with("earlier", text(old, FULL))
+              .with("differs", !Objects.equals(value, old)));
     }
     return object()
         .with("clock", connection.member().millis())
-        .with("exists", !now.isEmpty())
-        .with("existed", !earlier.isEmpty())
+        .with("at", compared)
+        .with("exists", !now.fields().isEmpty())
+        .with("existed", !earlier.fields().isEmpty())
+        .with("expiry", now.expiry())
+        .with("earlierExpiry", earlier.expiry())
         .with("error", error)
         .with("fields", fields);
+  }
+
+  private Version version(Description table, byte[] key, Snapshot snapshot) {
+    Rows rows = connection.schemas().with(snapshot.options()).rows(table.name());
+    Rows.Row row = rows.getAll(List.of(key)).get(0);
+    return row == null
+        ? new Version(Map.of(), null)
+        : new Version(renamed(table, row.fields()), snapshot.expiry(row.storeKey()));
   }
 
   /** The fields of an earlier row under their present names. */
@@ -151,10 +194,6 @@ record DataViews(Connection connection) {
     return connection.schemas().rows(query.required("table"));
   }
 
-  private static Map<String, Object> fields(Rows.@Nullable Row row) {
-    return row == null ? Map.of() : row.fields();
-  }
-
   /** The fields other than the key; null if the row is damaged. */
   private static @Nullable List<?> cells(Description table, Rows.Row row) {
     try {
@@ -169,11 +208,12 @@ record DataViews(Connection connection) {
     }
   }
 
-  private static Object describe(KeyValue entry, int length) {
+  private static Object describe(KeyValue entry, @Nullable Instant expiry, int length) {
     return object()
         .with("ref", Query.refOf(entry.key()))
         .with("key", Answers.bytes(entry.key(), length))
         .with("bytes", entry.valueLength())
+        .with("expiry", expiry)
         .with("value", entry.isLarge() ? null : Answers.bytes(entry.value(), length));
   }
 

@@ -15,7 +15,12 @@ import io.kvorum.raft.internal.cluster.diagnosis.Amounts;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.records.JobState;
+import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.JobEntry;
+import io.kvorum.records.internal.JobFailure;
+import io.kvorum.records.internal.ProcessName;
+import io.kvorum.records.internal.tools.Findings;
+import io.kvorum.records.internal.tools.JobCounts;
 import io.kvorum.records.internal.tools.Jobs;
 import java.util.List;
 import java.util.Locale;
@@ -25,13 +30,18 @@ import org.jspecify.annotations.Nullable;
 /** Queues and jobs, and the only changes that the console can make. */
 record JobViews(Connection connection, boolean allowsChanges) {
 
+  /** Stands for a state in the page's tabs. */
+  private static final String FAILING = "failing";
+
+  /** The characters of an error in a list. */
+  private static final int ERROR = 400;
+
   private interface Change {
     boolean apply(Jobs jobs, Transaction tx, String id);
   }
 
   Object queues() {
-    return connection.list(
-        true, queue -> status(queue.name(), connection.schemas().queue(queue.name())));
+    return connection.list(true, queue -> status(queue, connection.schemas().queue(queue.name())));
   }
 
   Object queue(Query query) {
@@ -42,7 +52,7 @@ record JobViews(Connection connection, boolean allowsChanges) {
             .map(
                 each ->
                     object()
-                        .with("id", each.id())
+                        .with("name", name(each.process(), each.id()))
                         .with("jobs", each.jobs())
                         .with("heartbeat", each.lastHeartbeat())
                         .with("isAlive", each.isAlive()))
@@ -59,18 +69,23 @@ record JobViews(Connection connection, boolean allowsChanges) {
                         .with("payload", text(each.json(), BRIEF)))
             .toList();
     return object()
-        .with("status", status(query.required("queue"), jobs))
+        .with("status", status(description(query), jobs))
         .with("workers", workers)
         .with("recurring", recurring);
   }
 
   Object jobs(Query query) {
     Jobs jobs = open(query);
+    if (query.required("state").equals(FAILING)) {
+      JobCounts counts = jobs.counts();
+      boolean isComplete =
+          counts.failing().isExact() && counts.failing().value() == counts.worst().size();
+      return Answers.list(counts.worst(), isComplete, job -> describe(job, BRIEF));
+    }
     JobState state = JobState.valueOf(query.required("state").toUpperCase(Locale.ROOT));
     return Answers.page(
-        query,
-        (token, limit) -> jobs.page(state, token, limit),
-        job -> job.json().length(),
+        Answers.read(
+            query, (token, limit) -> jobs.page(state, token, limit), job -> job.json().length()),
         job -> describe(job, BRIEF));
   }
 
@@ -93,7 +108,7 @@ record JobViews(Connection connection, boolean allowsChanges) {
   private long change(String action, Change change, Query query) {
     Jobs jobs = open(query);
     String id = query.required("id");
-    KeyRange keys = connection.schemas().describe(query.required("queue")).orElseThrow().keys();
+    KeyRange keys = description(query).keys();
     AuditEvent event =
         AuditEvent.of(action, Origin.here())
             .with("prefix", requireNonNull(keys.start()))
@@ -115,16 +130,36 @@ record JobViews(Connection connection, boolean allowsChanges) {
     return connection.schemas().queue(query.required("queue"));
   }
 
-  private static Object status(String name, Jobs jobs) {
+  private Description description(Query query) {
+    return connection.schemas().describe(query.required("queue")).orElseThrow();
+  }
+
+  private static Object status(Description queue, Jobs jobs) {
     Jobs.Status status = jobs.status();
+    JobCounts counts = jobs.counts();
+    Answers.Fields tabs = object().with(FAILING, describe(counts.failing()));
+    counts.byState().forEach((state, count) -> tabs.with(name(state), describe(count)));
     return object()
-        .with("name", name)
+        .with("name", queue.name())
         .with("depth", status.depth())
-        .with("running", status.running())
-        .with("dead", status.deadLetters())
         .with("age", Amounts.time(status.age()))
-        .with("workers", status.liveWorkers())
-        .with("isUnattended", status.isUnattended());
+        .with("counts", tabs)
+        .with("isClosed", queue.isClosed())
+        .with("isUnattended", status.isUnattended())
+        .with("keepsFailing", Findings.keepsFailing(counts));
+  }
+
+  private static Object describe(JobCounts.Count count) {
+    return object().with("value", count.value()).with("isExact", count.isExact());
+  }
+
+  private static String name(JobState state) {
+    return state.name().toLowerCase(Locale.ROOT);
+  }
+
+  /** A worker before 0.7 has only an id. */
+  private static @Nullable String name(@Nullable ProcessName process, @Nullable String id) {
+    return text(process == null ? id : process.host() + ", pid " + process.pid(), BRIEF);
   }
 
   private Object describe(JobEntry job, int length) {
@@ -134,14 +169,21 @@ record JobViews(Connection connection, boolean allowsChanges) {
           case WAITING, DELAYED, BLOCKED -> List.of("cancel");
           case RUNNING -> List.of();
         };
+    JobFailure failure = job.failure();
+    String error = job.error() == null ? null : job.error().replace("\t", "    ");
     return object()
         .with("id", job.id())
-        .with("state", job.state().name().toLowerCase(Locale.ROOT))
+        .with("state", name(job.state()))
         .with("due", job.dueAt())
         .with("attempts", job.attempts())
         .with("payload", text(job.json(), length))
-        .with("error", job.error() == null ? null : text(job.error().replace("\t", "    "), length))
-        .with("worker", job.worker())
+        .with("error", text(error, Math.max(length, ERROR)))
+        .with("frame", failure == null ? null : text(failure.frame(), FULL))
+        .with("failedAt", failure == null ? job.failedAt() : failure.at())
+        .with("failedOn", failure == null ? null : name(failure.process(), null))
+        .with("failingSince", failure == null ? null : failure.since())
+        .with("worker", name(job.process(), job.worker()))
+        .with("startedAt", job.startedAt())
         .with("orderingKey", text(job.orderingKey(), length))
         .with("headers", job.headers().isEmpty() ? null : text(job.headers(), length))
         .with("actions", allowsChanges ? actions : List.of());

@@ -30,8 +30,7 @@ public final class WebConsole implements AutoCloseable {
           "api/session",
           query -> contact.get("cluster") + (allowsChanges ? ", changes allowed" : ", read-only"));
       reads.put("api/nodes", query -> survey.take());
-      reads.put("api/problems", query -> cluster.problems());
-      reads.put("api/backups", query -> cluster.backups());
+      reads.put("api/problems", query -> cluster.diagnosis());
       reads.put("api/locks", query -> cluster.locks());
       reads.put("api/tables", query -> data.tables());
       reads.put("api/queues", query -> jobs.queues());
@@ -39,6 +38,7 @@ public final class WebConsole implements AutoCloseable {
       reads.put("api/keys", data::keys);
       reads.put("api/value", data::value);
       reads.put("api/schema", data::schema);
+      reads.put("api/size", data::size);
       reads.put("api/rows", data::rows);
       reads.put("api/row", data::row);
       reads.put("api/queue", jobs::queue);

@@ -32,10 +32,14 @@ public final class Times {
     };
   }
 
-  /** ISO 8601 with its zone: without a zone the text would mean another time on another host. */
+  /**
+   * ISO 8601 with its zone, or as the console shows it. Without a zone the text would mean another
+   * time on another host.
+   */
   public static Instant parse(String text) {
     try {
-      return OffsetDateTime.parse(text.strip().replace(' ', 'T')).toInstant();
+      return OffsetDateTime.parse(text.strip().replaceFirst(" UTC$", "Z").replace(' ', 'T'))
+          .toInstant();
     } catch (DateTimeException e) {
       throw new InvalidInputException(
           "\""

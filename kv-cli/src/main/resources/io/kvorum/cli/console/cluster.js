@@ -8,65 +8,87 @@ import {
   facts,
   heading,
   link,
+  literal,
   note,
   quiet,
   svg,
   table,
   time,
 } from "./elements.js";
-import { panel } from "./panel.js";
+import { ailment, allProblems, diagnosis, isReady, problemsOf, survey } from "./health.js";
+import { panel, poll } from "./panel.js";
 
-/** @import { Query } from "./elements.js" */
+/** @import { Child, Query } from "./elements.js" */
+/** @import { Diagnosis, Group, Member, Survey } from "./health.js" */
 /**
- * @typedef {{id: string, address: string, error: string | null, facts: Query}} Member
- * @typedef {{name: string, leader: string | null, committed: number,
- *   lags: Record<string, number | null>}} Group
- * @typedef {{millis: number, nodes: Member[], groups: Group[], omitted: number}} Survey
  * @typedef {{lock: string, holder: string, holds: boolean, since: string}} Claim
  * @typedef {{millis: number, rate: number, lag: number}} Sample
  */
 
 const PLOT_MILLIS = 120000;
 
+/** The least value at the top of a plot, so that a trifle looks like one. */
+const PLOT_HEIGHT = 10;
+
 /** @type {Sample[]} */
 let samples = [];
 /** @type {Survey | undefined} */
 let previous;
 
-/** @param {Survey} survey each group costs each of its nodes a call */
-const surveyPause = (survey) => Math.max(4000, 1500 * survey.groups.length);
+survey.watch(() => survey.value && sample(survey.value));
+
+const locksPause = () => 15000;
 
 export const cluster = () => [
   heading("Cluster"),
-  panel("Problems", "problems", {}, problems, () => 30000),
-  panel("Nodes and groups", "nodes", {}, picture, surveyPause),
-  panel("Backups", "backups", {}, backups, () => 60000),
-  panel("Locks", "locks", {}, locks, () => 15000),
+  allProblems(),
+  panel("Nodes and groups", "nodes", survey, picture),
+  panel("Backups", "backups", diagnosis, backups),
+  panel("Locks", "locks", poll("locks", {}, locksPause), locks),
 ];
 
 /** @param {Query} query */
 export function node({ id }) {
-  /** @param {Survey} survey */
-  const report = (survey) => {
-    const member = survey.nodes.find((each) => each.id === id);
+  /** @param {Survey} found */
+  function details({ nodes, groups }) {
+    const member = nodes.find((each) => each.id === id);
     if (!member) return [note("The cluster has no such node.")];
-    return [member.error ? note(member.error) : facts(Object.entries(member.facts))];
-  };
+    const said = member.facts;
+    const waitsFor = said.feature_level_waits_for;
+    return [
+      facts([
+        ["State", state(member)],
+        ...essentials(member),
+        ["Level held at", said.feature_level_hold !== "none" && said.feature_level_hold],
+        ["Next level waits for", waitsFor !== "nothing" && waitsFor],
+        ["Failure", said.failure !== "none" && said.failure],
+        ["Last commit", time(said.last_commit)],
+        ["Clock", time(said.clock)],
+      ]),
+      table(
+        ["Group", "Role", "Leader", "#Log index"],
+        groups
+          .filter((group) => id in group.lags)
+          .map((group) => [
+            group.name,
+            replica(group, id),
+            group.leader ?? badge("no leader", "bad"),
+            count(group.committed),
+          ]),
+        "No group is known.",
+      ),
+      note("kv status prints the whole report of a node."),
+    ];
+  }
   return [
     heading(link("Cluster", "cluster"), id),
-    panel("Status", "nodes", {}, report, surveyPause),
+    problemsOf("node", id),
+    panel("Node", "node", survey, details),
   ];
 }
 
-/** @param {string[]} found */
-const problems = (found) =>
-  found.length
-    ? found.map((text) => el("p", { className: "problem" }, text))
-    : [el("p", { className: "good" }, "No problems found.")];
-
 /** @param {Survey} survey */
 function picture(survey) {
-  sample(survey);
   const ids = survey.nodes.map((member) => member.id);
   const rows = survey.groups.map((group) => [
     el("span", {}, `${group.name} `, !group.leader && badge("no leader", "bad")),
@@ -87,29 +109,31 @@ function picture(survey) {
 }
 
 /** @param {Member} member */
-function tile({ id, address, error, facts: said }) {
-  const isReady = said.ready?.startsWith("yes");
-  const state = error
-    ? badge("no answer", "bad")
-    : isReady
-      ? badge("ready", "good")
-      : badge("not ready", "warn");
-  const free = said.disk_free_bytes && `${bytes(Number(said.disk_free_bytes))} free`;
-  return el(
+const tile = (member) =>
+  el(
     "div",
     {},
-    el("h3", {}, link(id, "node", { id }), state),
-    facts([
-      ["Address", address],
-      ["Disk", said.disk_low === "true" ? badge(`low ${free ?? ""}`, "bad") : free],
-      ["Version", !error && (said.version ?? "0.5 or older")],
-      ["Level", said.feature_level],
-      [
-        "Reason",
-        error?.split(`${address} `).at(-1) ?? (!isReady && said.ready?.replace("no: ", "")),
-      ],
-    ]),
+    el("h3", {}, link(member.id, "node", { id: member.id }), state(member)),
+    facts(essentials(member)),
   );
+
+/** @param {Member} member */
+function state(member) {
+  if (member.error) return badge("no answer", "bad");
+  return isReady(member) ? badge("ready", "good") : badge("not ready", "warn");
+}
+
+/** @type {(member: Member) => [string, Child][]} */
+function essentials(member) {
+  const { address, error, facts: said } = member;
+  const free = said.disk_free_bytes && `${bytes(Number(said.disk_free_bytes))} free`;
+  return [
+    ["Address", address],
+    ["Disk", said.disk_low === "true" ? badge(`low ${free ?? ""}`, "bad") : free],
+    ["Version", !error && (said.version ?? "0.5 or older")],
+    ["Level", said.feature_level],
+    ["Reason", !isReady(member) && ailment(member)],
+  ];
 }
 
 /** @type {(group: Group, id: string) => Node | string} */
@@ -139,6 +163,10 @@ function sample(survey) {
   previous = survey;
 }
 
+/** @param {number} value */
+const amount = (value) =>
+  value < PLOT_HEIGHT ? value.toLocaleString("en", { maximumSignificantDigits: 2 }) : count(value);
+
 /** @type {(title: string, series: "rate" | "lag") => Node} */
 function plot(title, series) {
   const last = samples.at(-1);
@@ -147,30 +175,30 @@ function plot(title, series) {
   const peak = Math.max(0, ...samples.map((each) => each[series]));
   const points = samples.map(
     (each) =>
-      `${(100 * (each.millis - start)) / (span || 1)},${46 - (44 * each[series]) / (peak || 1)}`,
+      `${(100 * (each.millis - start)) / (span || 1)},${46 - (44 * each[series]) / Math.max(peak, PLOT_HEIGHT)}`,
   );
   return el(
     "figure",
     {},
-    el("figcaption", {}, quiet(title), el("strong", {}, last ? count(last[series]) : "")),
+    el("figcaption", {}, quiet(title), el("strong", {}, last ? amount(last[series]) : "")),
     svg(
       "svg",
       { viewBox: "0 0 100 48", preserveAspectRatio: "none", "aria-hidden": "true" },
       svg("polyline", { points: points.join(" ") }),
     ),
-    quiet(span ? `peak ${count(peak)} in the last ${count(span / 1000)} s` : "measuring\u2026"),
+    quiet(span ? `peak ${amount(peak)} in the last ${count(span / 1000)} s` : "measuring\u2026"),
   );
 }
 
-/** @param {Query} found */
-function backups(found) {
+/** @param {Diagnosis} diagnosis */
+function backups({ backups: found }) {
   if (!found.backup_keeper) return [note("No reachable node keeps backups.")];
   return [
     facts([
       ["Oldest backup", time(found.backup_oldest) ?? "unknown"],
-      ["Restorable up to", `${found.backup_age} ago; kv check finds gaps and damage`],
+      ["Restorable up to", `${found.backup_age} ago`],
       ["Age of the last full backup", found.backup_full_age],
-      ["Keeper", found.backup_keeper],
+      ["Keeper", found.backup_keeper === "none" ? badge("none", "warn") : found.backup_keeper],
     ]),
   ];
 }
@@ -182,7 +210,7 @@ const locks = ({ items, isCut }) => [
     items.map((claim) => [
       code(claim.lock),
       claim.holds ? badge("holds", "accent") : badge("waits", "quiet"),
-      claim.holder,
+      literal(claim.holder),
       time(claim.since),
     ]),
     "No lock is held.",

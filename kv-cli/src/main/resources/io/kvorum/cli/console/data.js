@@ -6,9 +6,11 @@ import {
   code,
   count,
   el,
+  exactTime,
   facts,
   heading,
   link,
+  literal,
   lookup,
   note,
   pager,
@@ -17,19 +19,21 @@ import {
   table,
   time,
 } from "./elements.js";
-import { panel } from "./panel.js";
+import { problemsOf } from "./health.js";
+import { panel, poll } from "./panel.js";
 
-/** @import { Query } from "./elements.js" */
+/** @import { Child, Query } from "./elements.js" */
 /**
  * @typedef {{name: string, fields: string[], isUnique: boolean, isReady: boolean}} Index
  * @typedef {{name: string, key: string, isClosed: boolean, indexes: Index[],
  *   fields: {name: string, type: string}[]}} Schema
  * @typedef {{prefix: string, keys: number, bytes: number, isEstimate: boolean}} Prefix
- * @typedef {{ref: string, key: string, bytes: number, value: string | null}} Entry
- * @typedef {{ref: string, key: string, cells: (string | null)[] | null}} Row
+ * @typedef {{ref: string, key: string, expiry: string | null}} Item
+ * @typedef {Item & {bytes: number, value: string | null}} Entry
+ * @typedef {Item & {cells: (string | null)[] | null}} Row
  * @typedef {{name: string, now: string | null, earlier: string | null, differs: boolean}} Field
- * @typedef {{clock: number, exists: boolean, existed: boolean,
- *   error: string | null, fields: Field[]}} Versions
+ * @typedef {{clock: number, exists: boolean, existed: boolean, at: string | null,
+ *   expiry: string | null, earlierExpiry: string | null, error: string | null, fields: Field[]}} Versions
  */
 
 const NUMBERS = /^(byte|short|int|integer|long|float|double|bigdecimal|biginteger)$/i;
@@ -40,10 +44,30 @@ const sizesPause = () => 120000;
 
 export const data = () => [
   heading("Data"),
-  panel("Tables", "tables", {}, tables),
-  panel("Prefixes by size", "prefixes", {}, prefixes, sizesPause),
   prefixForm(""),
+  panel("Tables", "tables", poll("tables", {}), tables),
+  prefixPanel(""),
 ];
+
+/** @param {string} prefix */
+const prefixPanel = (prefix) =>
+  panel("Prefixes by size", "prefixes", poll("prefixes", { prefix }, sizesPause), prefixes);
+
+/**
+ * A table whose first column is the key. If an item expires, a column of expiries follows it.
+ * @type {(columns: string[], items: Item[], rows: Child[][], ifEmpty: string) => Node}
+ */
+function itemTable([key, ...columns], items, rows, ifEmpty) {
+  if (!items.some((item) => item.expiry)) return table([key, ...columns], rows, ifEmpty);
+  return table(
+    [key, "Expires at", ...columns],
+    rows.map(([first, ...cells], i) => [first, expiry(items[i].expiry), ...cells]),
+    ifEmpty,
+  );
+}
+
+/** @param {string | null} instant */
+const expiry = (instant) => time(instant) ?? quiet("never");
 
 /** @param {string} value */
 const prefixForm = (value) =>
@@ -88,24 +112,23 @@ export function keys(query) {
   const prefix = query.prefix ?? "";
   /** @param {{items: Entry[], next: string | null}} page */
   const entries = ({ items, next }) => [
-    table(
+    itemTable(
       ["Key", "Value", "#Size"],
+      items,
       items.map((entry) => [
         link(code(entry.key), "value", { ref: entry.ref }),
         entry.value === null ? quiet("large value") : code(entry.value),
         bytes(entry.bytes),
       ]),
-      "No key has this prefix.",
+      query.page ? "No more keys." : "No key has this prefix.",
     ),
     pager("keys", query, next),
   ];
   return [
     heading(home(), prefix || "all keys"),
     prefixForm(prefix),
-    ...(query.page
-      ? []
-      : [panel("Prefixes by size", "prefixes", { prefix }, prefixes, sizesPause)]),
-    panel("Keys", "keys", query, entries),
+    ...(query.page ? [] : [prefixPanel(prefix)]),
+    panel("Keys", "keys", poll("keys", query), entries),
   ];
 }
 
@@ -117,11 +140,12 @@ export function value(query) {
       ? facts([
           ["Key", block(entry.key)],
           ["Size", bytes(entry.bytes)],
+          ["Expires at", expiry(entry.expiry)],
           ["Value", entry.value === null ? "A large value; kv get reads it." : block(entry.value)],
         ])
       : note("This key has no value."),
   ];
-  return [heading(home(), "value"), panel("Entry", "value", query, details)];
+  return [heading(home(), "value"), panel("Entry", "value", poll("value", query), details)];
 }
 
 /** @param {Query} query */
@@ -140,7 +164,9 @@ export function rows(query) {
       : note(`${label} is not built yet.`);
   }
   /** @param {Schema} schema */
-  const definition = ({ key, fields, indexes }) => [
+  const definition = ({ key, isClosed, fields, indexes }) => [
+    isClosed &&
+      el("p", {}, badge("closed", "bad"), " An undo or an import keeps the application out."),
     el(
       "p",
       { className: "bar" },
@@ -152,14 +178,18 @@ export function rows(query) {
   /** @param {{schema: Schema, items: Row[], next: string | null}} page */
   function list({ schema, items, next }) {
     const others = schema.fields.filter(({ name }) => name !== schema.key);
+    const ifEmpty = query.index ? "No row matches." : "The table has no rows.";
     return [
-      table(
+      itemTable(
         [schema.key, ...others.map(({ name, type }) => (NUMBERS.test(type) ? "#" : "") + name)],
+        items,
         items.map(({ ref, key, cells }) => [
-          link(key || '""', "row", { ...own, key, ref }),
-          ...(cells?.map((cell) => cell ?? quiet("null")) ?? [badge("damaged", "bad")]),
+          link(literal(key || '""'), "row", { ...own, key, ref }),
+          ...(cells?.map((cell) => (cell === null ? quiet("null") : literal(cell))) ?? [
+            badge("damaged", "bad"),
+          ]),
         ]),
-        query.index ? "No row matches." : "The table has no rows.",
+        query.page ? "No more rows." : ifEmpty,
       ),
       pager("rows", query, next),
     ];
@@ -169,31 +199,48 @@ export function rows(query) {
       home(),
       ...(query.index ? [link(query.table, "rows", own), query.index] : [query.table]),
     ),
-    panel("Fields and indexes", "schema", own, definition),
-    panel("Rows", "rows", query, list),
+    problemsOf("rows", query.table),
+    panel("Size", "size", poll("size", own, sizesPause), size),
+    panel("Fields and indexes", "schema", poll("schema", own), definition),
+    panel("Rows", "rows", poll("rows", query), list),
   ];
+}
+
+/** @param {{rows: number, bytes: number, isEstimate: boolean}} found */
+function size(found) {
+  const about = found.isEstimate ? "~" : "";
+  const rows = found.rows === 1 ? "1 row" : `${count(found.rows)} rows`;
+  return [el("p", {}, `${about}${rows}, ${about}${bytes(found.bytes)} without indexes`)];
 }
 
 /** @param {Query} query */
 export function row(query) {
-  const { at, ...present } = query;
+  const { at: typed, ...present } = query;
   /** @param {Versions} versions */
-  function compare({ clock, exists, existed, error, fields }) {
-    const isCompared = !!at && !error;
+  function compare(versions) {
+    const { clock, exists, existed, at, error, fields } = versions;
+    /** @type {(name: Child, now: Child, earlier: Child, differs: boolean) => Child[]} */
+    const line = (name, now, earlier, differs) => [
+      name,
+      exists ? now : quiet("no row"),
+      existed ? earlier : quiet("no row"),
+      differs && badge("changed", "changed"),
+    ];
+    const lines = fields.map((each) =>
+      line(each.name, block(each.now), block(each.earlier), each.differs),
+    );
+    if (versions.expiry || versions.earlierExpiry) {
+      const { expiry: now, earlierExpiry: earlier } = versions;
+      lines.push(line(quiet("Expires at"), expiry(now), expiry(earlier), now !== earlier));
+    }
     const shortcuts = Object.entries({ "10 s": 10, "1 min": 60, "5 min": 300 })
       .map(([age, seconds]) => [age, new Date(clock - 1000 * seconds).toISOString()])
-
       .map(([age, moment]) => link(`${age} ago`, "row", { ...present, at: moment }));
     return [
       error && el("p", { className: "notice" }, error),
       table(
-        ["Field", "Now", ...(isCompared ? [`At ${time(at)}`, ""] : [])],
-        fields.map(({ name, now, earlier, differs }) => [
-          name,
-          exists ? block(now) : quiet("no row"),
-          existed ? block(earlier) : quiet("no row"),
-          differs && badge("changed", "changed"),
-        ]),
+        ["Field", "Now", ...(at ? [`At ${exactTime(at)}`, ""] : [])],
+        lines,
         "There is no such row.",
       ),
       el("p", { className: "bar" }, quiet("Compare with"), ...shortcuts),
@@ -201,10 +248,10 @@ export function row(query) {
   }
   return [
     heading(home(), link(query.table, "rows", { table: query.table }), query.key ?? ""),
-    panel("Row", "row", query, compare),
+    panel("Row", "row", poll("row", query), compare),
     lookup(
       "Earlier time",
-      [{ name: "at", placeholder: new Date().toISOString(), value: at }],
+      [{ name: "at", placeholder: time(new Date().toISOString()) ?? "", value: typed }],
       "row",
       present,
     ),

@@ -40,15 +40,38 @@ export const quiet = (text) => el("span", { className: "quiet" }, text);
 /** @param {string} text */
 export const note = (text) => el("p", { className: "quiet" }, text);
 
+/**
+ * Stored text. Its outer spaces are marked, so that different texts look different.
+ * @param {string} text
+ */
+function marked(text) {
+  const start = text.length - text.trimStart().length;
+  const end = Math.max(start, text.trimEnd().length);
+  /** @param {string} spaces */
+  const mark = (spaces) => spaces && el("span", { className: "spaces" }, spaces);
+  return [mark(text.slice(0, start)), text.slice(start, end), mark(text.slice(end))];
+}
+
+/** @param {string} text stored text, which is shown in one line */
+export const literal = (text) =>
+  el("span", { className: "literal" }, ...marked(text.replaceAll("\n", "\u21b5")));
+
 /** @param {string} text */
-export const code = (text) => el("code", {}, text);
+export const code = (text) => el("code", {}, literal(text));
 
 /** @param {string | null} text */
-export const block = (text) => (text === null ? quiet("null") : el("pre", {}, text));
+export const block = (text) => (text === null ? quiet("null") : el("pre", {}, ...marked(text)));
 
 /** @param {Child[]} path */
 export const heading = (...path) =>
-  el("h1", {}, ...path.flatMap((step, i) => [i > 0 && quiet(" / "), step]));
+  el(
+    "h1",
+    {},
+    ...path.flatMap((step, i) => [
+      i > 0 && quiet(" / "),
+      typeof step === "string" ? literal(step) : step,
+    ]),
+  );
 
 /** @param {[string, Child][]} pairs those without a value are left out */
 export const facts = (pairs) =>
@@ -86,13 +109,22 @@ export function table(columns, rows, ifEmpty) {
   return el("div", { className: "scroll" }, el("table", {}, head, body));
 }
 
+/** @type {Map<string, string>} by the address of a page, the address of the page before it */
+const previousPages = new Map();
+
 /** @type {(view: string, query: Query, next: string | null) => Node} */
-export function pager(view, { page, ...query }, next) {
+export function pager(view, query, next) {
+  const { page, ...first } = query;
+  const previous = previousPages.get(address(view, query));
+  /** @param {string} href */
+  const forward = (href) =>
+    el("a", { href, onclick: () => previousPages.set(href, address(view, query)) }, "Next page");
   return el(
     "p",
     { className: "bar" },
-    !!page && link("First page", view, query),
-    next && link("Next page", view, { ...query, page: next }),
+    !!page && link("First page", view, first),
+    !!previous && el("a", { href: previous }, "Previous page"),
+    next && forward(address(view, { ...first, page: next })),
   );
 }
 
@@ -129,5 +161,8 @@ export function bytes(value) {
   return `${(value / 1024 ** power).toFixed(power && 1)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
 }
 
+/** @param {string} instant in ISO 8601 */
+export const exactTime = (instant) => instant.replace("T", " ").replace(/Z$/, " UTC");
+
 /** @param {string | null} instant in ISO 8601 */
-export const time = (instant) => instant?.replace("T", " ").replace(/(\.\d+)?Z$/, " UTC") ?? null;
+export const time = (instant) => (instant ? exactTime(instant.replace(/\.\d+Z$/, "Z")) : null);

@@ -1,100 +1,73 @@
 // SPDX-License-Identifier: Apache-2.0
 // A section of the page that keeps itself up to date, and says so when it cannot.
 import { el, note } from "./elements.js";
+import { Feed } from "./feed.js";
 
 /** @import { Child, Query } from "./elements.js" */
-
-const RETRY_MILLIS = 2000;
-const OVERDUE_MILLIS = 6000;
-const TIMEOUT_MILLIS = 60000;
+/** @import { Source } from "./feed.js" */
 
 let view = new AbortController();
 
-/** Ends the requests of all panels. */
+/** Ends the requests and the updates of all panels. */
 export function closePanels() {
   view.abort();
   view = new AbortController();
 }
 
 /**
+ * A feed that ends with the view. The function that renders it declares the type of its answers.
  * @param {string} call
  * @param {Query} query
- * @param {RequestInit} options
+ * @param {(answer: unknown, tookMillis: number) => number} pause by default, costly calls are rare
+ * @returns {Feed<any>}
  */
-export async function ask(call, query, options = {}) {
-  const limits = [AbortSignal.timeout(TIMEOUT_MILLIS), ...(options.signal ? [options.signal] : [])];
-  const url = `api/${call}?${new URLSearchParams(query)}`;
-  const response = await fetch(url, { ...options, signal: AbortSignal.any(limits) }).catch(() => {
-    throw new Error("kv console does not answer");
-  });
-  const text = await response.text();
-  if (!response.ok) throw new Error(text);
-  return text;
-}
-
-/** @param {unknown} error */
-export const reason = (error) => (error instanceof Error ? error.message : String(error));
+export const poll = (
+  call,
+  query,
+  pause = (_, took) => Math.min(Math.max(10000, 50 * took), 30000),
+) => new Feed(call, query, pause, view.signal);
 
 /**
  * @template T
  * @param {string} title
- * @param {string} call
- * @param {Query} query
- * @param {(answer: T) => Child[]} render
- * @param {(answer: T, tookMillis: number) => number} pause by default, costly calls are rare
+ * @param {string} id
+ * @param {Source<T>} source
+ * @param {(value: T) => Child[]} render
  */
-export function panel(
-  title,
-  call,
-  query,
-  render,
-  pause = (_, took) => Math.min(Math.max(10000, 50 * took), 30000),
-) {
-  const { signal } = view;
+export function panel(title, id, source, render) {
   const asOf = el("small", {});
   const notice = el("p", { className: "notice", role: "status" });
   const content = el("div", { className: "content" }, note("Loading\u2026"));
-  const section = el("section", { id: call }, el("h2", {}, title, asOf), notice, content);
+  const section = el("section", { id }, el("h2", {}, title, asOf), notice, content);
   let shown = "";
 
-  /** @param {string} why empty if the content is fresh */
-  function markStale(why) {
-    section.classList.toggle("stale", !!why);
-    notice.textContent = why && `${shown ? "Out of date" : "Not available"}: ${why}`;
-    if (why && !shown) content.replaceChildren();
-  }
-
-  async function refresh() {
-    if (signal.aborted) return;
-    let next = RETRY_MILLIS;
-    const selection = getSelection();
-    const isSelected = selection?.type === "Range" && content.contains(selection.anchorNode);
-    if (shown && (document.hidden || isSelected)) {
-      asOf.textContent = asOf.textContent.replace("as of", "paused since");
-    } else {
-      const began = performance.now();
-      const overdue = setTimeout(
-        () => notice.textContent || markStale("waiting for an answer"),
-        OVERDUE_MILLIS,
-      );
-      try {
-        const text = await ask(call, query, { signal });
-        const answer = JSON.parse(text);
-        next = pause(answer, performance.now() - began);
-        if (text !== shown) replace(content, render(answer));
-        shown = text;
-        asOf.textContent = `as of ${new Date().toISOString().slice(11, 19)} UTC`;
-        markStale("");
-      } catch (error) {
-        markStale(reason(error));
-      }
-      clearTimeout(overdue);
+  function update() {
+    const { value } = source;
+    const json = JSON.stringify(value) ?? "";
+    const isHeld = !!shown && json !== shown && isSelected(content);
+    if (value !== undefined && !isHeld) {
+      if (json !== shown) replace(content, render(value));
+      shown = json;
+      asOf.textContent = `as of ${source.asOf.toISOString().slice(11, 19)} UTC`;
     }
-    setTimeout(refresh, next);
+    const trouble = isHeld ? "this section is paused while you select its text" : source.trouble;
+    const warning = trouble && `${shown ? "Out of date" : "Not available"}: ${trouble}`;
+    section.classList.toggle("stale", !!trouble);
+    if (notice.textContent !== warning) notice.textContent = warning;
+    if (trouble && !shown) content.replaceChildren();
   }
 
-  refresh();
+  source.watch(update, view.signal);
+  document.addEventListener("selectionchange", () => isSelected(section) || update(), {
+    signal: view.signal,
+  });
   return section;
+}
+
+/** @param {Node} part */
+function isSelected(part) {
+  const selection = getSelection();
+  return selection?.type === "Range" && selection.containsNode(part, true);
 }
 
 /**

@@ -352,6 +352,11 @@ public final class Rows {
       return store.primaryKey(entry.key());
     }
 
+    /** The key of its entry in {@link Rows#range}. */
+    public byte[] storeKey() {
+      return entry.key();
+    }
+
     /** The primary key as {@link Rows#key} takes it. It is not escaped for a terminal. */
     public String keyText() {
       try {
