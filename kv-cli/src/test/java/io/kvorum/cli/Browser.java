@@ -94,6 +94,12 @@ final class Browser implements AutoCloseable {
     return this;
   }
 
+  /** Clicks an element, and returns the text that this selects. */
+  String copy(String xpath) {
+    eventually(() -> driver.findElement(By.xpath(xpath)).click());
+    return String.valueOf(run("return String(getSelection())"));
+  }
+
   /** Checks that no part of an element is cut off or needs scrolling to the side. */
   Browser showsWhole(String selector) {
     String script =

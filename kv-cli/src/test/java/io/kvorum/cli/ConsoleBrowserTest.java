@@ -13,6 +13,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.cli.console.WebConsole;
+import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
@@ -157,9 +158,12 @@ final class ConsoleBrowserTest {
                 .requestTimeout(PATIENCE)
                 .start()) {
       ReplicatedKv kv = client.kv();
-      String first = cluster.awaitLeader();
       String address =
-          serve("console", "--allow-changes", "--at", requireNonNull(hosts.addresses().get(first)));
+          serve(
+              "console",
+              "--allow-changes",
+              "--at",
+              requireNonNull(hosts.addresses().get(cluster.awaitLeader())));
       page.open(address)
           .sees("#nodes", "n1", "n2", "n3", "leader", "free")
           .sees("#locks", "No lock")
@@ -254,7 +258,11 @@ final class ConsoleBrowserTest {
                 node -> node.electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4)));
         WebConsole console =
             new WebConsole(
-                List.of(cluster.address(cluster.awaitLeader().id())), Dialling.PLAIN, 0, false)) {
+                List.of(cluster.address(cluster.awaitLeader().id())),
+                Dialling.PLAIN,
+                Advice.at(List.of(cluster.address("n3"))),
+                0,
+                false)) {
       page.open(console.address()).sees("#problems .good", "No problems").has("#health .good");
 
       cluster.stop("n1");
@@ -319,6 +327,7 @@ final class ConsoleBrowserTest {
               authorities.toString()));
       page.sees("#nodes", "(first)", "people")
           .sees("#backups .content", node.id(), "UTC")
+          .sees("#problems code", "--at " + cluster.address("n2"), "--tls-ca " + authorities)
           .screenshot("dark-cluster");
       visitDataAndJobs(page, node.kv(), "dark");
       page.press("Discard")

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.cli.console.WebConsole;
+import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
@@ -41,7 +42,8 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
   @BeforeAll
   void openBrowser(@TempDir Path folder) throws IOException {
     page = new Browser(folder, false);
-    console = new WebConsole(List.of(address), Dialling.PLAIN, 0, true);
+    console =
+        new WebConsole(List.of(address), Dialling.PLAIN, Advice.at(List.of(address)), 0, true);
   }
 
   @AfterAll
@@ -62,6 +64,12 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
         Table.builder(name, Note.class, "id", String.class).index("by-text", "text").open(kv);
     table.insertAll(IntStream.range(100, 100 + rows).mapToObj(i -> new Note("" + i, "t")).toList());
     return table;
+  }
+
+  /** Runs the command of a problem that begins with these words, as a click selects it. */
+  private Run paste(String start) {
+    String command = page.copy("//*[@id='problems']//code[starts-with(., '" + start + "')]");
+    return Run.of(command.substring("kv ".length()).split(" ", -1));
   }
 
   private static void enqueue(WorkQueue<Note> queue, int jobs) {
@@ -180,6 +188,7 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
         .sees("#problems", "keep failing")
         .screenshot("failing-jobs");
     page.resize(Browser.NARROW).showsWhole(".failure").showsWhole("#jobs .scroll");
+    assertThat(paste("kv queues jobs mails").out()).contains("451 4.7.1");
     page.press("j100").sees("#job", "Failing since", OWN_PROCESS).screenshot("failing-jobs-job");
   }
 
@@ -219,5 +228,7 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
         .sees("#schema .bad", "closed")
         .sees("#problems", "critical", "kv tables repair shut")
         .screenshot("closed-table");
+    assertThat(paste("kv tables repair shut").code()).isZero();
+    page.reload().sees("#schema", "by-text").lacks("#schema .bad");
   }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.cli.console.WebConsole;
+import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
@@ -42,7 +43,8 @@ final class ConsoleTest {
   }
 
   private static WebConsole open(boolean allowsChanges) {
-    return new WebConsole(List.of(group.cluster().address("n1")), Dialling.PLAIN, 0, allowsChanges);
+    List<String> nodes = List.of(group.cluster().address("n1"));
+    return new WebConsole(nodes, Dialling.PLAIN, Advice.at(nodes), 0, allowsChanges);
   }
 
   /** The whole response. A @ in the request line stands for the token. */

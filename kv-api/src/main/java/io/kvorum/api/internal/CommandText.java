@@ -56,6 +56,18 @@ public final class CommandText {
             });
   }
 
+  /** Cuts a message into prose and commands, in turn. The parentheses belong to the prose. */
+  public static List<String> split(String message) {
+    List<String> parts = new ArrayList<>();
+    int from = 0;
+    for (Matcher found = COMMAND.matcher(message); found.find(); from = found.end() - 1) {
+      parts.add(message.substring(from, found.start() + 1));
+      parts.add(message.substring(found.start() + 1, found.end() - 1));
+    }
+    parts.add(message.substring(from));
+    return parts;
+  }
+
   private static String quoted(List<String> words) {
     return words.stream()
         .map(word -> PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'")

@@ -6,8 +6,10 @@ import static io.kvorum.cli.console.Answers.object;
 import io.kvorum.api.KvException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.internal.CommandText;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.cli.locks.LockClaim;
+import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.internal.cluster.admin.RankedDiagnosis;
 import io.kvorum.raft.internal.cluster.diagnosis.Topic;
 import io.kvorum.records.internal.Description;
@@ -20,14 +22,18 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The problems, backups and locks of the cluster. */
-record ClusterViews(Connection connection) {
+record ClusterViews(Connection connection, Advice advice) {
   private static final int MAX_LOCK_KEYS = 2_000;
 
   /** Without a place, the page links the nodes that the text names. */
   private record Problem(String text, boolean isCritical, @Nullable Object place) {
-    Object describe() {
+    Object describe(Advice advice) {
       return object()
-          .with("text", Answers.text(text, Answers.FULL))
+          .with(
+              "parts",
+              CommandText.split(advice.completed(text)).stream()
+                  .map(part -> Answers.text(part, Answers.FULL))
+                  .toList())
           .with("isCritical", isCritical)
           .with("place", place);
     }
@@ -53,7 +59,7 @@ record ClusterViews(Connection connection) {
           new Problem("Tables and queues could not be examined: " + e.getMessage(), false, null));
     }
     return object()
-        .with("problems", Answers.list(problems, true, Problem::describe))
+        .with("problems", Answers.list(problems, true, problem -> problem.describe(advice)))
         .with("backups", found.diagnosis().facts());
   }
 

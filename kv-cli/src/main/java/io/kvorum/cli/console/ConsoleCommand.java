@@ -39,7 +39,8 @@ public final class ConsoleCommand implements Callable<Integer> {
       throw new InvalidInputException("--port is " + port + "; it must be between 0 and 65535");
     }
     Terminal terminal = Terminal.of(spec);
-    try (WebConsole console = new WebConsole(at.addresses(), tls.dialling(), port, allowsChanges)) {
+    try (WebConsole console =
+        new WebConsole(at.addresses(), tls.dialling(), terminal.advice(), port, allowsChanges)) {
       terminal.print(console.address());
       terminal.out().flush();
       terminal.say("open this address in a browser; Ctrl-C ends the console");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.console;
 
+import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,15 +15,17 @@ public final class WebConsole implements AutoCloseable {
   /**
    * Connects to a cluster, and serves the page.
    *
+   * @param advice completes the commands in problems
    * @param port 0 for a free one
    */
-  public WebConsole(List<String> addresses, Dialling dialling, int port, boolean allowsChanges) {
+  public WebConsole(
+      List<String> addresses, Dialling dialling, Advice advice, int port, boolean allowsChanges) {
     connection = Connection.open(addresses, dialling);
     try {
       connection.discoverMembers();
       Map<String, String> contact = connection.member().replica().status();
       NodeSurvey survey = new NodeSurvey(connection.admin(), addresses, contact);
-      ClusterViews cluster = new ClusterViews(connection);
+      ClusterViews cluster = new ClusterViews(connection, advice);
       DataViews data = new DataViews(connection);
       JobViews jobs = new JobViews(connection, allowsChanges);
       Map<String, ConsoleServer.Call> reads = new LinkedHashMap<>();

@@ -8,6 +8,7 @@ import io.kvorum.api.TryLaterException;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.cli.console.WebConsole;
+import io.kvorum.cli.text.Advice;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
@@ -91,7 +92,8 @@ final class ConsoleDemo {
         try (Workers workers = shop.shipments.work(4, shop::ship);
             Lease lease = Lease.open(client.kv(), PATIENCE);
             HeldLock lock = lease.lock("order-intake", PATIENCE);
-            WebConsole console = new WebConsole(addresses, Dialling.PLAIN, 0, true)) {
+            WebConsole console =
+                new WebConsole(addresses, Dialling.PLAIN, Advice.at(addresses), 0, true)) {
           terminal.print(console.address());
           terminal.out().flush();
           terminal.say("open this address in a browser; Ctrl-C ends the demo");

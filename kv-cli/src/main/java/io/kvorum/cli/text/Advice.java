@@ -29,6 +29,11 @@ public record Advice(List<String> cluster, List<String> store, List<String> dire
         given(command, "--dir"));
   }
 
+  /** For a cluster without TLS. */
+  public static Advice at(List<String> addresses) {
+    return new Advice(List.of("--at", String.join(",", addresses)), List.of(), List.of());
+  }
+
   /** Those of these options that a command was given, with their values. */
   public static List<String> given(CommandSpec command, String... names) {
     List<String> words = new ArrayList<>();

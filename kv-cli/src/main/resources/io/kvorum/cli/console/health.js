@@ -11,10 +11,10 @@ import { panel } from "./panel.js";
  *   lags: Record<string, number | null>}} Group
  * @typedef {{millis: number, nodes: Member[], groups: Group[], omitted: number}} Survey
  * @typedef {{label: string, view: string, query: Query}} Place
- * @typedef {{text: string, isCritical: boolean, place: Place | null}} Finding
- *   One without a place is about nodes.
+ * @typedef {{parts: string[], isCritical: boolean, place: Place | null}} Finding
+ *   Its parts are prose and commands in turn. A finding without a place is about nodes.
  * @typedef {{problems: {items: Finding[], isCut: boolean}, backups: Query}} Diagnosis
- * @typedef {{text: string, isCritical: boolean, places: Place[]}} Problem
+ * @typedef {{parts: string[], isCritical: boolean, places: Place[]}} Problem
  * @typedef {{problems: Problem[], doubt: string}} Health
  *   The doubt says why there may be more problems.
  */
@@ -40,8 +40,12 @@ export const isReady = (member) => !!member.facts.ready?.startsWith("yes");
 export const ailment = ({ address, error, facts }) =>
   error?.split(`${address} `).at(-1) ?? facts.ready?.replace("no: ", "");
 
-/** @type {(text: string, id: string) => boolean} */
-const mentions = (text, id) => text.split(/[.,:;)]*(?:\s\(?|$)/).includes(id);
+/** @type {(parts: string[], id: string) => boolean} */
+const mentions = (parts, id) =>
+  parts
+    .join("")
+    .split(/[.,:;)]*(?:\s\(?|$)/)
+    .includes(id);
 
 /**
  * The problems that the survey shows. A diagnosis takes longer, and is made by a node, which may
@@ -54,7 +58,7 @@ function unexplained({ nodes, groups }, known) {
     ? groups.filter((group) => !group.leader).map(({ name }) => `Group ${name} has no leader.`)
     : ["No node answers the console."];
   const ailments = nodes
-    .filter(({ id }) => !ofNodes.some(({ text }) => mentions(text, id)))
+    .filter(({ id }) => !ofNodes.some(({ parts }) => mentions(parts, id)))
     .filter((member) => !isReady(member) || member.facts.disk_low === "true")
     .map((member) => {
       if (member.error) return `${member.id} does not answer the console at ${member.address}.`;
@@ -63,17 +67,21 @@ function unexplained({ nodes, groups }, known) {
     });
   const isOutageKnown = groups.length > 0 && ofNodes.some((each) => each.isCritical);
   return [
-    ...(isOutageKnown ? [] : outages).map((text) => ({ text, isCritical: true, place: null })),
-    ...ailments.map((text) => ({ text, isCritical: false, place: null })),
+    ...(isOutageKnown ? [] : outages).map((text) => ({
+      parts: [text],
+      isCritical: true,
+      place: null,
+    })),
+    ...ailments.map((text) => ({ parts: [text], isCritical: false, place: null })),
   ];
 }
 
 /** @type {(finding: Finding, nodes: Member[]) => Problem} */
-function locate({ text, isCritical, place }, nodes) {
+function locate({ parts, isCritical, place }, nodes) {
   const named = nodes
-    .filter(({ id }) => mentions(text, id))
+    .filter(({ id }) => mentions(parts, id))
     .map(({ id }) => ({ label: id, view: "node", query: { id } }));
-  return { text, isCritical, places: place ? [place] : named.length ? named : [NODES] };
+  return { parts, isCritical, places: place ? [place] : named.length ? named : [NODES] };
 }
 
 function doubt() {
@@ -121,7 +129,7 @@ const line = (problem) =>
     "p",
     { className: "problem" },
     badge(severity(problem), tone(problem)),
-    el("span", {}, problem.text),
+    el("span", {}, ...problem.parts.map((part, i) => (i % 2 ? el("code", {}, part) : part))),
     el(
       "span",
       { className: "bar" },
@@ -164,7 +172,7 @@ export function summarize(summary) {
       const more = problems.length > 1 ? `, ${problems.length} problems` : "";
       summary.replaceChildren(
         badge(severity(first) + more, tone(first)),
-        el("span", {}, first.text.split(/(?<=\.) /)[0]),
+        el("span", {}, first.parts[0].split(/(?<=\.) /)[0]),
       );
     } else {
       summary.replaceChildren(badge("no problems", "good"));

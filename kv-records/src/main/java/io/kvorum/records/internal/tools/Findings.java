@@ -142,7 +142,11 @@ public final class Findings {
             "has jobs that keep failing. One has failed %2$d times%3$s. See their errors %4$s.",
             worst.attempts(),
             failure == null ? "" : " since " + failure.since().truncatedTo(ChronoUnit.SECONDS),
-            CommandText.about("queues jobs", queue.name(), "--state", worst.state() == JobState.WAITING ? "waiting" : "delayed")));
+            CommandText.about(
+                "queues jobs",
+                queue.name(),
+                "--state",
+                worst.state() == JobState.WAITING ? "waiting" : "delayed")));
   }
 
   /* The pattern's first argument is the subject's name. */
