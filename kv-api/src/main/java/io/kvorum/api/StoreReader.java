@@ -109,11 +109,10 @@ public interface StoreReader {
    */
   default RecordPage recentRecords(KeyRange range, int limit, long maxBytes) {
     RecordPage.Builder page = new RecordPage.Builder(limit, maxBytes);
-    try (RecordCursor records = openRecords(range)) {
-      while (records.next()) {
-        if (!page.add(new KeyValue(records.key(), records.value()))) {
-          return page.build(false);
-        }
+    // No cursor: an install of a checkpoint would close it.
+    for (KeyValue record : scanRecords(range, Math.max(limit, limit + 1))) {
+      if (!page.add(record)) {
+        return page.build(false);
       }
     }
     return page.build(true);
