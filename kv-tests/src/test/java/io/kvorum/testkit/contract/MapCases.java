@@ -512,8 +512,7 @@ abstract class MapCases {
 
   @Test
   void rewriteAllGoesOnAfterPagesThatEndByNumberAndByBytes() {
-    texts.putAll(
-        IntStream.range(0, 300).boxed().collect(Collectors.toMap(i -> "a" + i, i -> "x")));
+    texts.putAll(IntStream.range(0, 300).boxed().collect(Collectors.toMap(i -> "a" + i, i -> "x")));
     IntStream.range(0, 4).forEach(i -> texts.put("c" + i, "x".repeat(400_000)));
     Codec<String> marking = TEXT.as(text -> text, text -> text.endsWith("!") ? text : text + "!");
 

@@ -139,7 +139,7 @@ final class RunShortcutsTest {
         arguments -> {
           List<byte[]> keys =
               ((List<?>) arguments[0]).stream().limit(3).map(byte[].class::cast).toList();
-          return new ReadAhead.Page(keys, store.entriesAt(keys, (long) arguments[1]));
+          return new ReadAhead.Page(keys, store.entriesAt(keys, (long) arguments[2]));
         };
     return (StoreReader)
         Proxy.newProxyInstance(
