@@ -53,7 +53,7 @@ record ModelCheck(String found, boolean deeper, String output) {
           "groups",
           "Groups.tla",
           "closed",
-          "Closed.tla",
+          "Closed.tla", "leases", "ReadLeases.tla",
           "moves",
           "Moves.tla");
 
