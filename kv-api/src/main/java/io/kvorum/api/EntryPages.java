@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.FetchingCursor;
+import io.kvorum.api.internal.RangeSnapshots;
 import io.kvorum.api.internal.Ranges;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -36,7 +37,7 @@ final class EntryPages implements Spliterator<KeyValue> {
     this.kv = kv;
     this.reverse = reverse;
     this.rest = range;
-    this.timestamp = kv.readTimestamp(range, options);
+    this.timestamp = RangeSnapshots.of(kv, range, options);
   }
 
   @Override

@@ -4,6 +4,7 @@ package io.kvorum.api;
 import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.IndexReads;
 import io.kvorum.api.internal.Prefetching;
+import io.kvorum.api.internal.RangeSnapshots;
 import io.kvorum.api.internal.Ranges;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -62,7 +63,7 @@ sealed interface RangeReader {
 
     @Override
     public RangeReader pinned(KeyRange range) {
-      return new OfStore(kv, ReadOptions.at(kv.readTimestamp(range, options)));
+      return new OfStore(kv, ReadOptions.at(RangeSnapshots.of(kv, range, options)));
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.kvorum.fsm.apply.ApplyLimits;
 import io.kvorum.fsm.apply.ApplyLoop;
 import io.kvorum.fsm.apply.Backlog;
 import io.kvorum.fsm.apply.RecentChecksums;
+import io.kvorum.fsm.apply.UnappliedEntries;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.checkpoint.CheckpointStorage;
 import io.kvorum.fsm.checkpoint.Checkpointer;
@@ -23,6 +24,7 @@ import io.kvorum.fsm.interpret.Proposable;
 import io.kvorum.fsm.interpret.ReservationBypass;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import java.io.IOException;
 import java.time.Duration;
@@ -100,6 +102,7 @@ public final class KvStateMachine extends BaseStateMachine {
   private final CheckpointStorage checkpoints = new CheckpointStorage();
   private final ApplyLoop loop;
   private final Backlog backlog;
+  private final UnappliedEntries unapplied;
   private final LogFsyncs fsyncs;
   private final Checkpointer checkpointer;
 
@@ -140,6 +143,7 @@ public final class KvStateMachine extends BaseStateMachine {
     this.log = log;
     this.listener = listener;
     this.clock = new LeaderClock(epochMillis);
+    this.unapplied = new UnappliedEntries(store);
     this.loop =
         new ApplyLoop(store, new AppliedObserver(), limits, this::committed, "kvorum-apply");
     this.backlog =
@@ -194,10 +198,13 @@ public final class KvStateMachine extends BaseStateMachine {
     return clock.close();
   }
 
-  /** Counts an entry that came from a leader, or is read from the log to be applied. */
+  /** Notes an entry that came from a leader, or is read from the log to be applied. */
   @Override
   public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
     backlog.appended(entry.getIndex(), entry.getSerializedSize());
+    unapplied.note(
+        new LogPosition(entry.getTerm(), entry.getIndex()),
+        entry.getStateMachineLogEntry().getLogData());
     return super.startTransaction(entry, role);
   }
 
@@ -213,6 +220,12 @@ public final class KvStateMachine extends BaseStateMachine {
     RaftClientRequest request = transaction.getClientRequest();
     if (request != null && request.getMessage() instanceof ProposalGate gate) {
       gate.pass();
+    }
+    RaftServer.Division known = division();
+    if (known != null) {
+      unapplied.note(
+          new LogPosition(known.getInfo().getCurrentTerm(), known.getRaftLog().getNextIndex()),
+          transaction.getStateMachineLogEntry().getLogData());
     }
     return transaction;
   }
@@ -238,6 +251,11 @@ public final class KvStateMachine extends BaseStateMachine {
     }
     handOver(item, entry.getSerializedSize());
     return item.future();
+  }
+
+  /** The entries that this replica has appended, and not applied yet. */
+  public UnappliedEntries unapplied() {
+    return unapplied;
   }
 
   /** Checksums of the log entries that this replica has applied. */
@@ -334,6 +352,7 @@ public final class KvStateMachine extends BaseStateMachine {
               if (store.appliedPosition().isAfter(LogPosition.NONE)) {
                 listener.applied(store.appliedPosition());
               }
+              unapplied.restart(store.appliedPosition());
             });
   }
 
@@ -442,6 +461,7 @@ public final class KvStateMachine extends BaseStateMachine {
       getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
     listener.applied(store.appliedPosition());
+    unapplied.restart(store.appliedPosition());
   }
 
   /** Finishes the batch that is being written and stops; idempotent. The store stays open. */
@@ -482,6 +502,12 @@ public final class KvStateMachine extends BaseStateMachine {
     public void applied(LogPosition position) {
       advance(position);
       listener.applied(position);
+      unapplied.applied(position); // afterwards: a read then takes the listener's timestamp
+    }
+
+    @Override
+    public void carriedOut(Command command, List<Outcome> outcomes) {
+      unapplied.carriedOut(command, outcomes);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.fsm.interpret.AppliedChecksum;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,6 +53,9 @@ public final class ApplyLoop {
 
     /** An entry that the store already held was skipped. */
     void skipped(LogPosition position);
+
+    /** A command went into a batch, which is not written yet. */
+    default void carriedOut(Command command, List<Outcome> outcomes) {}
 
     /** Everything up to this position can be read now. */
     void applied(LogPosition position);
@@ -283,7 +287,11 @@ public final class ApplyLoop {
           Command command = commands.get(replies.size());
           checkNext(last, item.position());
           last = item.position();
-          replies.add(new Reply(last, false, batch.carryOut(last, item.logData(), command)));
+          List<Outcome> outcomes = batch.carryOut(last, item.logData(), command);
+          replies.add(new Reply(last, false, outcomes));
+          if (command != null) {
+            observer.carriedOut(command, outcomes);
+          }
           checksums.add(last.index(), batch.checksum());
         } while (replies.size() < fresh.size() && !batch.isFull());
         batch.commit();

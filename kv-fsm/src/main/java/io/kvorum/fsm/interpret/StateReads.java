@@ -4,6 +4,7 @@ package io.kvorum.fsm.interpret;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
+import io.kvorum.fsm.wire.LeaseState;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.SessionState;
 import io.kvorum.fsm.wire.TransactionId;
@@ -99,6 +100,18 @@ public final class StateReads {
   public static Ceiling ceiling(StoreReader store) {
     byte[] totals = store.getRecord(RecordKeys.totals());
     return totals == null ? Ceiling.NONE : Totals.ceiling(totals);
+  }
+
+  /** No lease ends by itself before this timestamp. Reads all leases. */
+  public static long nextLeaseEnd(StoreReader store) {
+    long first = Long.MAX_VALUE;
+    try (RecordCursor leases = store.openRecords(RecordKeys.all(RecordKeys.LEASE))) {
+      while (leases.next()) {
+        LeaseState lease = LeaseState.decode(leases.value());
+        first = Math.min(first, Math.max(lease.expireAt(), lease.dueTs()));
+      }
+    }
+    return first;
   }
 
   /** Whether the store has leases and has lost their count, as when release 0.2 has written it. */

@@ -53,7 +53,9 @@ record ModelCheck(String found, boolean deeper, String output) {
           "groups",
           "Groups.tla",
           "closed",
-          "Closed.tla", "leases", "ReadLeases.tla",
+          "Closed.tla",
+          "leases",
+          "ReadLeases.tla",
           "moves",
           "Moves.tla");
 

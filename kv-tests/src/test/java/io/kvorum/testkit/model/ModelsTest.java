@@ -120,8 +120,9 @@ final class ModelsTest {
         .contains("closed_two.cfg", "closed_something_happens.cfg")
         .contains("closed_wrong_ignores_ceiling.cfg", "closed_wrong_closes_while_writing.cfg")
         .contains("leases_two.cfg", "leases_something_happens.cfg")
-.contains("leases_wrong_commits_unconfirmed.cfg", "leases_wrong_ignores_floor.cfg")
-.contains("leases_wrong_notes_late.cfg", "leases_wrong_does_not_wait.cfg").contains("moves_two.cfg", "moves_something_happens.cfg")
+        .contains("leases_wrong_commits_unconfirmed.cfg", "leases_wrong_ignores_floor.cfg")
+        .contains("leases_wrong_notes_late.cfg", "leases_wrong_does_not_wait.cfg")
+        .contains("moves_two.cfg", "moves_something_happens.cfg")
         .contains("moves_wrong_takes_ungiven.cfg", "moves_wrong_earlier_takes.cfg")
         .contains("moves_wrong_reopens_given.cfg", "moves_wrong_forgets_attempt.cfg");
   }

@@ -29,6 +29,7 @@ import io.kvorum.api.internal.CallSteps;
 import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.api.internal.IndexReads;
 import io.kvorum.api.internal.LeaseLog;
+import io.kvorum.api.internal.RangeSnapshots;
 import io.kvorum.api.internal.Ranges;
 import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.internal.StoreLifeCycle;
@@ -36,6 +37,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.Routing.Piece;
 import io.kvorum.raft.internal.client.Routing.Target;
 import io.kvorum.raft.internal.client.group.GroupReads;
+import io.kvorum.raft.internal.client.group.GroupReads.Scan;
 import io.kvorum.raft.internal.client.group.GroupReads.Scanned;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.txn.CurrentTransaction;
@@ -77,7 +79,7 @@ import org.jspecify.annotations.Nullable;
  * that hold its keys. A call for one group of many costs what it costs in a store of one group.
  */
 public final class KvClient
-    implements ReplicatedKv, StoreLifeCycle, LeaseLog.Source, CallSteps, IndexReads {
+    implements ReplicatedKv, StoreLifeCycle, LeaseLog.Source, CallSteps, IndexReads, RangeSnapshots {
 
   private static final byte[] NO_BYTES = {};
   private static final byte[] FIRST_KEY = {0};
@@ -646,6 +648,15 @@ public final class KvClient
   }
 
   @Override
+  public long snapshotOf(KeyRange range, ReadOptions options) {
+    Deadline deadline = check(range, options);
+    StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, false, options);
+    return checked == null
+        ? await(router.findOnly(range, options, deadline), deadline)
+        : checked.continuesAt(await(router.findOnly(range, checked.options(), deadline), deadline));
+  }
+
+  @Override
   public CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options) {
     return threads.handOver(router.find(range, options, check(range, options)));
   }
@@ -782,7 +793,10 @@ public final class KvClient
         routing -> {
           List<Piece> pieces = routing.pieces(range, options);
           if (pieces.size() == 1) {
-            return pieces.get(0).reads().scan(range, reverse, limit, options, deadline);
+            return pieces
+                .get(0)
+                .reads()
+                .scan(new Scan(range, reverse, limit, kind == Kind.PAGE), options, deadline);
           } else if (kind == Kind.PAGE || options instanceof ReadOptions.At) {
             long ts = timestampOf(range, options, deadline);
             return new Scanned(
@@ -820,7 +834,11 @@ public final class KvClient
       if (left > 0) {
         byte[] start = piece.keys().start();
         ReadOptions at = ReadOptions.at(moment.applyAsLong(start == null ? NO_BYTES : start));
-        found.addAll(piece.reads().scan(piece.keys(), reverse, left, at, deadline).entries());
+        found.addAll(
+            piece
+                .reads()
+                .scan(new Scan(piece.keys(), reverse, left, false), at, deadline)
+                .entries());
       }
     }
     return found;
@@ -849,7 +867,10 @@ public final class KvClient
         routing -> {
           List<Piece> pieces = routing.pieces(range, options);
           return pieces.size() == 1
-              ? pieces.get(0).reads().scanAsync(range, reverse, limit, options, deadline)
+              ? pieces
+                  .get(0)
+                  .reads()
+                  .scanAsync(new Scan(range, reverse, limit, kind == Kind.PAGE), options, deadline)
               : CompletableFuture.supplyAsync(
                   () -> read(range, reverse, limit, options, kind, deadline), threads.background());
         });

@@ -226,6 +226,21 @@ public final class Router implements TimestampSource {
         : readAsync(deadline, routing -> routing.timestampOf(ranges, options, deadline));
   }
 
+  @Override
+  public CompletableFuture<Long> findOnly(KeyRange range, ReadOptions options, Deadline deadline) {
+    if (range.isEmpty() || options instanceof ReadOptions.At) {
+      return find(range, options, deadline);
+    }
+    return readAsync(
+        deadline,
+        routing -> {
+          List<Routing.Piece> pieces = routing.pieces(range, options);
+          return pieces.size() == 1
+              ? pieces.get(0).reads().findOnly(range, options, deadline)
+              : routing.timestampOf(List.of(range), options, deadline);
+        });
+  }
+
   // ---- its parts -----------------------------------------------------------------------------
 
   /** The only group, or the group that holds the catalog. */

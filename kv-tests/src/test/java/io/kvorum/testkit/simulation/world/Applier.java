@@ -71,13 +71,18 @@ final class Applier {
             Map.of(
                 "getLastCommittedIndex",
                 none -> group.commitIndex(),
+                "getNextIndex",
+                none -> group.lastIndex() + 1,
                 "purge",
                 index -> {
                   purge.accept((Long) Objects.requireNonNull(index)[0]);
                   Object purged = CompletableFuture.completedFuture(index[0]);
                   return purged;
                 }));
-    DivisionInfo info = fake(DivisionInfo.class, Map.of("isAlive", none -> group.isAlive()));
+    DivisionInfo info =
+        fake(
+            DivisionInfo.class,
+            Map.of("isAlive", none -> group.isAlive(), "getCurrentTerm", none -> group.term()));
     RaftServer.Division division =
         fake(RaftServer.Division.class, Map.of("getRaftLog", none -> log, "getInfo", none -> info));
     RaftStorageDirectory directory =
@@ -149,6 +154,13 @@ final class Applier {
         .applyTransaction(
             checked != null ? checked : machine.startTransaction(entry, RaftPeerRole.FOLLOWER))
         .thenApply(reply -> ((AppliedReply) reply).reply());
+  }
+
+  /** Shows the state machine an entry of a leader, which the caller appends at once. */
+  void note(LogEntryProto entry) {
+    if (entry.hasStateMachineLogEntry()) {
+      TransactionContext unused = machine.startTransaction(entry, RaftPeerRole.FOLLOWER);
+    }
   }
 
   /** Hands over a committed entry without a command. */

@@ -293,6 +293,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
         membersChanged();
       }
       if (entry.getIndex() > log.lastIndex()) {
+        applier.note(entry);
         add(entry);
       }
     }

@@ -6,15 +6,18 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.read.Confirmation;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.ChangeWait;
 import io.kvorum.raft.internal.group.watch.CommitSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +56,11 @@ public interface GroupClient {
 
   /** Finds timestamps of this group alone. */
   TimestampSource timestamps();
+
+  /** Confirms the keys that a transaction has read, as a read without options would. */
+  default CompletableFuture<Confirmation> confirm(List<KeyRange> keys, Deadline deadline) {
+    return timestamps().find(DefaultRead.OPTIONS, deadline).thenApply(Confirmation::ofAllKeys);
+  }
 
   GroupWrites writes();
 

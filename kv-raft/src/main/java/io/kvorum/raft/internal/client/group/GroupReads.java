@@ -56,6 +56,13 @@ public class GroupReads {
     this(other.store, other.large, timestamps, other.readers, other.lifecycle);
   }
 
+  /**
+   * The entries that a scan asks for.
+   *
+   * @param showsTimestamp whether the caller learns the timestamp, which must then cover all keys
+   */
+  public record Scan(KeyRange range, boolean reverse, int limit, boolean showsTimestamp) {}
+
   /** Entries, and the timestamp at which they were read. */
   public record Scanned(List<KeyValue> entries, long timestamp) {}
 
@@ -102,15 +109,12 @@ public class GroupReads {
     return large.in(store.apply(deadline)).open(key, await(find(key, options, deadline), deadline));
   }
 
-  public Scanned scan(
-      KeyRange range, boolean reverse, int limit, ReadOptions options, Deadline deadline) {
-    return scanAt(range, reverse, limit, await(find(range, options, deadline), deadline), deadline);
+  public Scanned scan(Scan scan, ReadOptions options, Deadline deadline) {
+    return scanAt(scan, await(find(scan, options, deadline), deadline), deadline);
   }
 
-  public CompletableFuture<Scanned> scanAsync(
-      KeyRange range, boolean reverse, int limit, ReadOptions options, Deadline deadline) {
-    return find(range, options, deadline)
-        .thenApplyAsync(ts -> scanAt(range, reverse, limit, ts, deadline), readers);
+  public CompletableFuture<Scanned> scanAsync(Scan scan, ReadOptions options, Deadline deadline) {
+    return find(scan, options, deadline).thenApplyAsync(ts -> scanAt(scan, ts, deadline), readers);
   }
 
   public MvccCursor openCursor(
@@ -120,10 +124,26 @@ public class GroupReads {
         .openCursor(range, await(find(range, options, deadline), deadline), reverse);
   }
 
-  private Scanned scanAt(KeyRange range, boolean reverse, int limit, long ts, Deadline deadline) {
+  private Scanned scanAt(Scan scan, long ts, Deadline deadline) {
     StoreReader now = store.apply(deadline);
     return new Scanned(
-        reverse ? now.reverseScanAt(range, limit, ts) : now.scanAt(range, limit, ts), ts);
+        scan.reverse()
+            ? now.reverseScanAt(scan.range(), scan.limit(), ts)
+            : now.scanAt(scan.range(), scan.limit(), ts),
+        ts);
+  }
+
+  private CompletableFuture<Long> find(Scan scan, ReadOptions options, Deadline deadline) {
+    return scan.showsTimestamp()
+        ? find(scan.range(), options, deadline)
+        : findOnly(scan.range(), options, deadline);
+  }
+
+  /** See {@link TimestampSource#findOnly(KeyRange, ReadOptions, Deadline)}. */
+  public final CompletableFuture<Long> findOnly(
+      KeyRange range, ReadOptions options, Deadline deadline) {
+    lifecycle.check();
+    return timestamps.findOnly(range, options, deadline);
   }
 
   private CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {

@@ -86,21 +86,21 @@ final class RemoteReads extends GroupReads implements RemoteLookups {
   }
 
   @Override
-  public Scanned scan(
-      KeyRange range, boolean reverse, int limit, ReadOptions options, Deadline deadline) {
-    return Waiting.until(
-        deadline, scanAsync(range, reverse, limit, options, deadline), UnavailableException::new);
+  public Scanned scan(Scan scan, ReadOptions options, Deadline deadline) {
+    return Waiting.until(deadline, scanAsync(scan, options, deadline), UnavailableException::new);
   }
 
   @Override
-  public CompletableFuture<Scanned> scanAsync(
-      KeyRange range, boolean reverse, int limit, ReadOptions options, Deadline deadline) {
+  public CompletableFuture<Scanned> scanAsync(Scan scan, ReadOptions options, Deadline deadline) {
     List<StoredEntry> found = new ArrayList<>();
     return pages(
             members,
-            timestamps.read(options, deadline).setReverse(reverse),
-            range,
-            limit,
+            timestamps
+                .read(options, deadline)
+                .setReverse(scan.reverse())
+                .setKeysOnly(!scan.showsTimestamp()),
+            scan.range(),
+            scan.limit(),
             found,
             deadline)
         .thenApply(ts -> new Scanned(StoredEntry.plain(found), ts));

@@ -38,7 +38,12 @@ record RemoteTimestamps(Failover members, Scope scope, BiConsumer<ReadOptions, D
 
   @Override
   public CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
-    return find(KeyRange.only(key), options, deadline);
+    return findOnly(KeyRange.only(key), options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> findOnly(KeyRange keys, ReadOptions options, Deadline deadline) {
+    return ask(read(options, deadline).setKeys(Protos.range(keys)).setKeysOnly(true), deadline);
   }
 
   @Override

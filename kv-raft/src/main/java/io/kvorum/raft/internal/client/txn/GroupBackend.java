@@ -2,9 +2,9 @@
 package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.ConflictKind;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Priority;
@@ -12,6 +12,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupWrites;
+import io.kvorum.raft.internal.group.read.Confirmation;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.List;
 import java.util.Map;
@@ -81,27 +82,40 @@ public final class GroupBackend
   @Override
   public CompletableFuture<Optional<Snapshot>> confirm(
       Snapshot start, OpenTransaction run, Deadline deadline) {
-    return start.isConfirmed() && !run.hasReadAhead()
-        ? CompletableFuture.completedFuture(Optional.empty())
-        : newest(deadline).thenCompose(newest -> rerunAt(newest, run, deadline));
+    if (start.isConfirmed() && !run.hasReadAhead()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    // A timestamp that the body has seen may serve as a clock, so it must cover all keys.
+    CompletableFuture<Confirmation> found =
+        run.canAdvanceTo(run.snapshotTs())
+            ? group.confirm(run.readSet(), deadline)
+            : newest(deadline).thenApply(newest -> Confirmation.ofAllKeys(newest.readTs()));
+    return found.thenCompose(
+        confirmed ->
+            readsTheSame(run, confirmed.timestamp(), deadline)
+                .thenCompose(
+                    counts ->
+                        counts
+                            ? CompletableFuture.completedFuture(Optional.empty())
+                            : rerun(confirmed)));
   }
 
-  /* Empty if the body would read the same in the newest snapshot. */
-  private CompletableFuture<Optional<Snapshot>> rerunAt(
-      Snapshot newest, OpenTransaction run, Deadline deadline) {
+  /* The next run may read other keys. With a snapshot that is confirmed for all, it is the last. */
+  private static CompletableFuture<Optional<Snapshot>> rerun(Confirmation confirmed) {
+    return confirmed.widened().get().thenApply(readTs -> Optional.of(new Snapshot(readTs, true)));
+  }
+
+  private CompletableFuture<Boolean> readsTheSame(
+      OpenTransaction run, long newest, Deadline deadline) {
     long from = run.snapshotTs();
-    if (newest.readTs() == from) {
-      return CompletableFuture.completedFuture(Optional.empty());
-    } else if (!group.isLocal() || !run.canAdvanceTo(newest.readTs())) {
-      return CompletableFuture.completedFuture(Optional.of(newest));
+    if (newest == from || !group.isLocal() || !run.canAdvanceTo(newest)) {
+      return CompletableFuture.completedFuture(newest == from);
     }
     return CompletableFuture.supplyAsync(
         () -> {
           StoreReader store = group.store(deadline);
-          boolean isSame =
-              KeySet.of(run.readSet()).isUnwritten(store, from, newest.readTs())
-                  && StateReads.twoPhases(store).holdingsTs() == 0; // no key was ever moved in
-          return isSame ? Optional.empty() : Optional.of(newest);
+          return KeySet.of(run.readSet()).isUnwritten(store, from, newest)
+              && StateReads.twoPhases(store).holdingsTs() == 0; // no key was ever moved in
         },
         threads);
   }
@@ -177,7 +191,7 @@ public final class GroupBackend
   private CompletableFuture<Snapshot> newest(Deadline deadline) {
     return group
         .timestamps()
-        .find(ReadOptions.linearizable(), deadline)
+        .find(DefaultRead.OPTIONS, deadline)
         .thenApply(readTs -> new Snapshot(readTs, true));
   }
 }

@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.txn.Committer;
 import io.kvorum.raft.internal.client.txn.DistributedTransaction;
@@ -233,10 +234,8 @@ final class DistributedBackend
     boolean wasNewest = run.snapshots().isConfirmed(group) && !run.hasReadAhead();
     return shard
         .timestamps()
-        .find(
-            read.ranges(),
-            wasNewest ? ReadOptions.atLeast(readTs) : ReadOptions.linearizable(),
-            deadline)
+        .findOnly(
+            read.ranges(), wasNewest ? ReadOptions.atLeast(readTs) : DefaultRead.OPTIONS, deadline)
         .thenCompose(
             ts -> {
               CompletableFuture<Boolean> counts =

@@ -74,33 +74,43 @@ final class ShardTimestamps implements TimestampSource {
 
   @Override
   public CompletableFuture<Long> find(List<KeyRange> keys, ReadOptions options, Deadline deadline) {
-    return new Search(keys, options, deadline).run();
+    return new Search(keys, false, options, deadline).run();
+  }
+
+  @Override
+  public CompletableFuture<Long> findOnly(
+      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    return new Search(keys, true, options, deadline).run();
   }
 
   @Override
   public CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {
-    return ofHeld(List.of(keys), options, deadline);
+    return ofHeld(List.of(keys), false, options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> findOnly(KeyRange keys, ReadOptions options, Deadline deadline) {
+    return ofHeld(List.of(keys), true, options, deadline);
   }
 
   @Override
   public CompletableFuture<Long> findAll(
       List<byte[]> keys, ReadOptions options, Deadline deadline) {
-    return ofHeld(keys.stream().map(KeyRange::only).toList(), options, deadline);
+    return ofHeld(keys.stream().map(KeyRange::only).toList(), true, options, deadline);
   }
 
   @Override
   public CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
-    KeyRange keys = KeyRange.only(key);
-    return find(keys, options, deadline);
+    return findOnly(KeyRange.only(key), options, deadline);
   }
 
   /*
-   * The group has reached the timestamp, and has applied every commit from before the read began.
+   * The group has reached the timestamp, and has applied every move from before the read began.
    * If the group holds the keys after that, no other group had taken them then.
    */
   private CompletableFuture<Long> ofHeld(
-      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
-    CompletableFuture<Long> found = find(keys, options, deadline);
+      List<KeyRange> keys, boolean isForKeysOnly, ReadOptions options, Deadline deadline) {
+    CompletableFuture<Long> found = new Search(keys, isForKeysOnly, options, deadline).run();
     OwnedRanges known = held;
     return known == null
         ? found
@@ -137,11 +147,13 @@ final class ShardTimestamps implements TimestampSource {
   private final class Search {
 
     private final List<KeyRange> keys;
+    private final boolean isForKeysOnly;
     private final ReadOptions options;
     private final Deadline deadline;
     private int passes;
 
-    Search(List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    Search(List<KeyRange> keys, boolean isForKeysOnly, ReadOptions options, Deadline deadline) {
+      this.isForKeysOnly = isForKeysOnly;
       this.keys = keys;
       this.options = options;
       this.deadline = deadline;
@@ -154,7 +166,9 @@ final class ShardTimestamps implements TimestampSource {
       CompletableFuture<Long> found =
           options instanceof ReadOptions.AtLeast atLeast
               ? reached(atLeast.commitTs(), options, deadline)
-              : group.timestamps().find(options, deadline);
+              : isForKeysOnly && group.isLocal()
+                  ? group.timestamps().findOnly(keys, options, deadline)
+                  : group.timestamps().find(options, deadline);
       return found.thenCompose(this::settled);
     }
 

@@ -23,7 +23,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
   interface Oracle {
 
     /** Asks the current leader; null if another replica leads, and must not be asked. */
-    @Nullable CompletableFuture<Long> ask();
+    @Nullable CompletableFuture<ReadIndex> ask();
 
     /** The first part of the error message when no leader gave an index in time. */
     String cause(String lastError);
@@ -34,7 +34,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
   private final Deadline deadline;
   private final OpenCalls<ReadIndexSearch> open;
   private final Demand demand;
-  private final CompletableFuture<Long> result = new CompletableFuture<>();
+  private final CompletableFuture<ReadIndex> result = new CompletableFuture<>();
   private volatile String lastError = "the leader did not answer";
 
   // of the attempt under way
@@ -54,7 +54,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
     this.demand = demand;
   }
 
-  CompletableFuture<Long> result() {
+  CompletableFuture<ReadIndex> result() {
     return result;
   }
 
@@ -78,7 +78,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
       return;
     }
     newsSeen = scheduler.leaderNews().count();
-    CompletableFuture<Long> answer = oracle.ask();
+    CompletableFuture<ReadIndex> answer = oracle.ask();
     if (answer == null) {
       demand.answered();
       fail(new NotConfirmedException("this replica is not the leader"));
@@ -92,7 +92,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
             });
   }
 
-  private void answered(@Nullable Long index, @Nullable Throwable error) {
+  private void answered(@Nullable ReadIndex index, @Nullable Throwable error) {
     if (index == null) {
       tryLater(NotConfirmedException.why(error));
       return;

@@ -37,8 +37,8 @@ public final class ReadIndexes {
   private final long roundNanos;
   private final QuorumRounds rounds;
   private final LeaderLease lease;
-  private final SharedRounds<Long> strictQuestions;
-  private final SharedRounds<Long> leaseQuestions;
+  private final SharedRounds<ReadIndex> strictQuestions;
+  private final SharedRounds<ReadIndex> leaseQuestions;
   private final OpenCalls<ReadIndexSearch> open;
 
   private final Demand demand;
@@ -78,9 +78,9 @@ public final class ReadIndexes {
    *     when another replica leads
    * @param byLease whether the leader's lease is enough of a confirmation
    */
-  public CompletableFuture<Long> find(Deadline deadline, boolean mayForward, boolean byLease) {
+  public CompletableFuture<ReadIndex> find(Deadline deadline, boolean mayForward, boolean byLease) {
     Supplier<KvException> reason = stopped;
-    Long leased = byLease && reason == null ? leased(server.term()) : null;
+    ReadIndex leased = byLease && reason == null ? leased(server.term()) : null;
     if (leased != null) { // nothing to search for, and nothing that could last
       return CompletableFuture.completedFuture(leased);
     }
@@ -101,12 +101,12 @@ public final class ReadIndexes {
   }
 
   /** As {@link #find} for another replica, if this replica leads. */
-  public CompletableFuture<Long> findFor(PeerRequest.ReadIndex question, Deadline deadline) {
+  public CompletableFuture<ReadIndex> findFor(PeerRequest.ReadIndex question, Deadline deadline) {
     long term = server.term();
     if (stopped == null && server.isReadyLeader()) {
       long index = server.commitIndex();
       if (confirms(question, server.self(), term, server.voters()) && server.term() == term) {
-        return CompletableFuture.completedFuture(index);
+        return CompletableFuture.completedFuture(new ReadIndex(term, index));
       }
     }
     return find(deadline, false, question.byLease());
@@ -142,7 +142,7 @@ public final class ReadIndexes {
    * <p>The commit index is taken first: after the call began, and before the round that confirms
    * the leadership began.
    */
-  private CompletableFuture<Long> here() {
+  private CompletableFuture<ReadIndex> here() {
     long term = server.term();
     if (!server.isReadyLeader()) {
       return CompletableFuture.failedFuture(
@@ -156,27 +156,27 @@ public final class ReadIndexes {
               if (confirmed != term || server.term() != term || !server.isElected()) {
                 throw new NotConfirmedException("the leader changed during the read");
               }
-              return index;
+              return new ReadIndex(term, index);
             });
   }
 
   /* The commit index, taken before its lease was found to hold; null if this is no ready leader. */
-  private @Nullable Long leased(long term) {
+  private @Nullable ReadIndex leased(long term) {
     if (!server.isReadyLeader()) {
       return null;
     }
     long index = server.commitIndex();
-    return lease.holds(term) && server.term() == term ? index : null;
+    return lease.holds(term) && server.term() == term ? new ReadIndex(term, index) : null;
   }
 
   /**
    * The index as the leader, another replica, knows it; fails with {@link NotConfirmedException}.
    */
-  private CompletableFuture<Long> there(boolean byLease) {
+  private CompletableFuture<ReadIndex> there(boolean byLease) {
     return (byLease ? leaseQuestions : strictQuestions).ask();
   }
 
-  private CompletableFuture<Long> askLeader(boolean byLease) {
+  private CompletableFuture<ReadIndex> askLeader(boolean byLease) {
     String leader = server.leader().orElse(server.self());
     if (leader.equals(server.self())) {
       return CompletableFuture.failedFuture(new NotConfirmedException("no leader is known"));
@@ -197,8 +197,8 @@ public final class ReadIndexes {
             response ->
                 response
                     .answer()
-                    .orElseThrow(() -> new NotConfirmedException(leader + ": " + response.why()))
-                    .index());
+                    .orElseThrow(() -> new NotConfirmedException(leader + ": " + response.why())))
+        .thenApply(found -> new ReadIndex(found.term(), found.index()));
   }
 
   /** Gives up the questions to a replica that does not lead any more: it may never answer. */
@@ -228,7 +228,7 @@ public final class ReadIndexes {
     }
 
     @Override
-    public @Nullable CompletableFuture<Long> ask() {
+    public @Nullable CompletableFuture<ReadIndex> ask() {
       if (server.isElected()) {
         return here();
       }

@@ -1,16 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.fsm.apply.UnappliedEntries;
+import io.kvorum.fsm.interpret.Footprint;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -23,6 +29,7 @@ public final class ReadTimestamps implements TimestampSource {
 
   private final ReadIndexes indexes;
   private final AppliedWaiters applied;
+  private final UnappliedEntries unapplied;
   private final ForkCheck forks;
   private final Scheduler scheduler;
   private final Supplier<KvException> closed;
@@ -34,11 +41,13 @@ public final class ReadTimestamps implements TimestampSource {
   public ReadTimestamps(
       ReadIndexes indexes,
       AppliedWaiters applied,
+      UnappliedEntries unapplied,
       ForkCheck forks,
       Scheduler scheduler,
       Supplier<KvException> closed) {
     this.indexes = indexes;
     this.applied = applied;
+    this.unapplied = unapplied;
     this.forks = forks;
     this.scheduler = scheduler;
     this.closed = closed;
@@ -63,16 +72,66 @@ public final class ReadTimestamps implements TimestampSource {
     return confirmed(deadline, options instanceof ReadOptions.Lease);
   }
 
+  @Override
+  public CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
+    return findOnly(footprint -> footprint.touches(key), options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> findAll(
+      List<byte[]> keys, ReadOptions options, Deadline deadline) {
+    return findOnly(footprint -> keys.stream().anyMatch(footprint::touches), options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> findOnly(KeyRange keys, ReadOptions options, Deadline deadline) {
+    return findOnly(footprint -> footprint.touches(keys), options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> findOnly(
+      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    return findOnly(footprint -> keys.stream().anyMatch(footprint::touches), options, deadline);
+  }
+
+  private CompletableFuture<Long> findOnly(
+      Predicate<Footprint> isRead, ReadOptions options, Deadline deadline) {
+    return options instanceof ReadOptions.Linearizable || options instanceof ReadOptions.Lease
+        ? confirm(isRead, options, deadline).thenApply(Confirmation::timestamp)
+        : find(options, deadline);
+  }
+
+  /**
+   * As {@link #findOnly(List, ReadOptions, Deadline)}, for the keys that a transaction has read.
+   */
+  public CompletableFuture<Confirmation> confirm(List<KeyRange> keys, Deadline deadline) {
+    return confirm(
+        footprint -> keys.stream().anyMatch(footprint::touches), DefaultRead.OPTIONS, deadline);
+  }
+
+  private CompletableFuture<Confirmation> confirm(
+      Predicate<Footprint> isRead, ReadOptions options, Deadline deadline) {
+    long began = scheduler.nanos();
+    return indexes
+        .find(deadline, true, options instanceof ReadOptions.Lease)
+        .thenCompose(
+            found ->
+                found.index() > applied.applied().index()
+                        && unapplied.leaveAlone(found.term(), found.index(), isRead)
+                    ? CompletableFuture.completedFuture(
+                        new Confirmation(
+                            applied.lastCommitTs(), () -> reach(found, began, deadline)))
+                    : reach(found, began, deadline).thenApply(Confirmation::ofAllKeys));
+  }
+
   /**
    * Completes once all entries that are committed now are applied. The call is no read, and does
    * not count for the freshness of stale reads.
    */
   public CompletableFuture<LogPosition> catchUp(Deadline deadline) {
-    return catchUp(deadline, false);
-  }
-
-  private CompletableFuture<LogPosition> catchUp(Deadline deadline, boolean byLease) {
-    return indexes.find(deadline, true, byLease).thenCompose(index -> applied(index, deadline));
+    return indexes
+        .find(deadline, true, false)
+        .thenCompose(found -> applied(found.index(), deadline));
   }
 
   /** Completes once the log entry with this index is applied. */
@@ -101,7 +160,13 @@ public final class ReadTimestamps implements TimestampSource {
 
   private CompletableFuture<Long> confirmed(Deadline deadline, boolean byLease) {
     long began = scheduler.nanos();
-    return catchUp(deadline, byLease)
+    return indexes
+        .find(deadline, true, byLease)
+        .thenCompose(found -> reach(found, began, deadline));
+  }
+
+  private CompletableFuture<Long> reach(ReadIndex found, long began, Deadline deadline) {
+    return applied(found.index(), deadline)
         .thenApply(
             position -> {
               freshness.caughtUp(began);

@@ -36,13 +36,27 @@ public interface TimestampSource {
     return find(options, deadline);
   }
 
-  /** The timestamp for a read of these keys alone. */
+  /**
+   * As {@link #find(KeyRange, ReadOptions, Deadline)}, but the timestamp may lack newer commits of
+   * other keys. It is no clock, so no caller may see it.
+   */
+  default CompletableFuture<Long> findOnly(KeyRange keys, ReadOptions options, Deadline deadline) {
+    return find(keys, options, deadline);
+  }
+
+  /** Likewise for several ranges. The caller checks that the group holds them. */
+  default CompletableFuture<Long> findOnly(
+      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    return find(keys, options, deadline);
+  }
+
+  /** Likewise for these keys. */
   default CompletableFuture<Long> findAll(
       List<byte[]> keys, ReadOptions options, Deadline deadline) {
     return find(options, deadline);
   }
 
-  /** The timestamp for a read of this key alone. */
+  /** Likewise for this key. */
   default CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
     return find(options, deadline);
   }

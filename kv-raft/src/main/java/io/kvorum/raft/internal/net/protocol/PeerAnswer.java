@@ -52,8 +52,17 @@ public sealed interface PeerAnswer {
    */
   record Term(long term, long promiseMillis) implements PeerAnswer {}
 
-  /** A read may be served once this log index is applied. */
-  record Index(long index) implements PeerAnswer {}
+  /**
+   * A read may be served once this log index is applied.
+   *
+   * @param term of the leader; 0 from releases before 0.7
+   */
+  record Index(long index, long term) implements PeerAnswer {
+    /** Without a term. */
+    public Index(long index) {
+      this(index, 0);
+    }
+  }
 
   /** The request was not carried out, or its outcome is unknown. */
   record Refused(StatusProto status) implements PeerAnswer {

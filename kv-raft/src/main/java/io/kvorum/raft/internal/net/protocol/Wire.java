@@ -290,7 +290,7 @@ public final class Wire {
     } else if (answer instanceof PeerAnswer.Term term) {
       proto.setTerm(Protos.pair(term.term(), term.promiseMillis()));
     } else if (answer instanceof PeerAnswer.Index index) {
-      proto.setIndex(index.index());
+      proto.setIndex(index.index()).setIndexTerm(index.term());
     } else if (answer instanceof PeerAnswer.Result result) {
       proto.setResult(result.result());
     } else if (answer instanceof PeerAnswer.BlobIs blob) {
@@ -391,7 +391,7 @@ public final class Wire {
       case APPLIED -> new PeerAnswer.Applied(proto.getPayload());
       case ANSWERS -> answers(proto.getAnswers());
       case TERM -> new PeerAnswer.Term(proto.getTerm().getFirst(), proto.getTerm().getSecond());
-      case INDEX -> new PeerAnswer.Index(proto.getIndex());
+      case INDEX -> new PeerAnswer.Index(proto.getIndex(), proto.getIndexTerm());
       case DONE -> new PeerAnswer.Done();
       case ACQUAINTED -> {
         AcquaintedProto known = proto.getAcquainted();

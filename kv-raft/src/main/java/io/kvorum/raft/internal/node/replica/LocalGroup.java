@@ -15,12 +15,14 @@ import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.disk.StoreUse;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.read.Confirmation;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.CommitSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Pacing;
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -69,6 +71,11 @@ public record LocalGroup(Replica replica) implements GroupClient {
   @Override
   public TimestampSource timestamps() {
     return replica.readTimestamps();
+  }
+
+  @Override
+  public CompletableFuture<Confirmation> confirm(List<KeyRange> keys, Deadline deadline) {
+    return replica.readTimestamps().confirm(keys, deadline);
   }
 
   @Override

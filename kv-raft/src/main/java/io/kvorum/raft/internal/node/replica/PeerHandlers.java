@@ -122,7 +122,7 @@ record PeerHandlers(
         .thenApply(
             index -> {
               replica.server().tellCommitIndex(read.asker());
-              return new PeerAnswer.Index(index);
+              return new PeerAnswer.Index(index.index(), index.term());
             });
   }
 }

@@ -55,6 +55,7 @@ final class ReadSide {
         new ReadTimestamps(
             indexes,
             state.applied(),
+            state.machine().unapplied(),
             new ForkCheck(ServedStore.of(state)),
             scheduler,
             lifecycle::refusal);

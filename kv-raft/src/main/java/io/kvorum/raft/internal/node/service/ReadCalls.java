@@ -206,6 +206,8 @@ public final class ReadCalls implements AutoCloseable {
     } else if (read.getRangesCount() > 0) {
       List<KeyRange> ranges = read.getRangesList().stream().map(Protos::range).toList();
       return source.find(ranges, options, deadline);
+    } else if (read.hasKeys() && read.getKeysOnly()) {
+      return source.findOnly(Protos.range(read.getKeys()), options, deadline);
     }
     return read.hasKeys()
         ? source.find(Protos.range(read.getKeys()), options, deadline)

@@ -35,14 +35,14 @@ class FormerLeaderTest {
               .links("c", List.of("a", "b")),
           scheduler,
           asker -> OptionalLong.empty());
-  private final CompletableFuture<Long> index =
+  private final CompletableFuture<ReadIndex> index =
       reads.find(scheduler.deadline(Duration.ofSeconds(10)), true, false);
 
   @Test
   void theQuestionGoesToTheNewLeaderAtOnce() {
     hearOf(Optional.of("b"));
 
-    assertThat(index).isCompletedWithValue(9L);
+    assertThat(index).isCompletedWithValue(new ReadIndex(0, 9));
   }
 
   @Test
@@ -50,7 +50,7 @@ class FormerLeaderTest {
     hearOf(Optional.empty());
     answerOfA.complete(new PeerAnswer.Index(7));
 
-    assertThat(index).isCompletedWithValue(7L);
+    assertThat(index).isCompletedWithValue(new ReadIndex(0, 7));
   }
 
   private void hearOf(Optional<String> next) {

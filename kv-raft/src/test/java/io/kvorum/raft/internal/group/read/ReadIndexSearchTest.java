@@ -40,10 +40,10 @@ class ReadIndexSearchTest {
     }
 
     @Override
-    public CompletableFuture<Long> ask() {
+    public CompletableFuture<ReadIndex> ask() {
       End end = ends.get(asked.getAndIncrement() % ends.size());
       most.accumulateAndGet(open.incrementAndGet(), Math::max);
-      CompletableFuture<Long> answer = new CompletableFuture<>();
+      CompletableFuture<ReadIndex> answer = new CompletableFuture<>();
       if (end == End.FAILS) {
         fail(answer);
       } else {
@@ -52,7 +52,7 @@ class ReadIndexSearchTest {
       return answer;
     }
 
-    private void fail(CompletableFuture<Long> answer) {
+    private void fail(CompletableFuture<ReadIndex> answer) {
       open.decrementAndGet();
       answer.completeExceptionally(new NotConfirmedException("no leader is known"));
     }

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.read;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * A timestamp at which some keys show every write that was acknowledged before a call.
+ *
+ * @param widened finds such a timestamp for all keys, without a second round if it can
+ */
+public record Confirmation(long timestamp, Supplier<CompletableFuture<Long>> widened) {
+  /** Of a timestamp that is right for all keys already. */
+  public static Confirmation ofAllKeys(long timestamp) {
+    return new Confirmation(timestamp, () -> CompletableFuture.completedFuture(timestamp));
+  }
+}
