@@ -10,6 +10,7 @@ import io.kvorum.fsm.apply.ApplyItem;
 import io.kvorum.fsm.apply.ApplyLimits;
 import io.kvorum.fsm.apply.ApplyLoop;
 import io.kvorum.fsm.apply.Backlog;
+import io.kvorum.fsm.apply.NamedHolders;
 import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.apply.UnappliedEntries;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
@@ -103,6 +104,7 @@ public final class KvStateMachine extends BaseStateMachine {
   private final ApplyLoop loop;
   private final Backlog backlog;
   private final UnappliedEntries unapplied;
+  private final NamedHolders holders;
   private final LogFsyncs fsyncs;
   private final Checkpointer checkpointer;
 
@@ -124,12 +126,22 @@ public final class KvStateMachine extends BaseStateMachine {
       LogRange log,
       CheckpointSchedule schedule,
       LogTail tail) {
-    this(store, listener, limits, log, schedule, tail, System::currentTimeMillis);
+    this(
+        store,
+        listener,
+        limits,
+        log,
+        schedule,
+        tail,
+        System::currentTimeMillis,
+        new NamedHolders(store));
   }
 
   /**
    * Creates a state machine with another clock for this replica's proposals: milliseconds since
    * 1970.
+   *
+   * @param holders has noted the entries that the log holds now
    */
   public KvStateMachine(
       CheckpointableStore store,
@@ -138,12 +150,14 @@ public final class KvStateMachine extends BaseStateMachine {
       LogRange log,
       CheckpointSchedule schedule,
       LogTail tail,
-      LongSupplier epochMillis) {
+      LongSupplier epochMillis,
+      NamedHolders holders) {
     this.store = store;
     this.log = log;
     this.listener = listener;
     this.clock = new LeaderClock(epochMillis);
     this.unapplied = new UnappliedEntries(store);
+    this.holders = holders;
     this.loop =
         new ApplyLoop(store, new AppliedObserver(), limits, this::committed, "kvorum-apply");
     this.backlog =
@@ -202,7 +216,7 @@ public final class KvStateMachine extends BaseStateMachine {
   @Override
   public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
     backlog.appended(entry.getIndex(), entry.getSerializedSize());
-    unapplied.note(
+    note(
         new LogPosition(entry.getTerm(), entry.getIndex()),
         entry.getStateMachineLogEntry().getLogData());
     return super.startTransaction(entry, role);
@@ -223,11 +237,21 @@ public final class KvStateMachine extends BaseStateMachine {
     }
     RaftServer.Division known = division();
     if (known != null) {
-      unapplied.note(
+      note(
           new LogPosition(known.getInfo().getCurrentTerm(), known.getRaftLog().getNextIndex()),
           transaction.getStateMachineLogEntry().getLogData());
     }
     return transaction;
+  }
+
+  private void note(LogPosition position, ByteString logData) {
+    unapplied.note(position, logData);
+    holders.note(position.index(), logData);
+  }
+
+  private void restartNotes() {
+    unapplied.restart(store.appliedPosition());
+    holders.restart(store.appliedPosition().index());
   }
 
   // ---- applying ----------------------------------------------------------------------------
@@ -256,6 +280,11 @@ public final class KvStateMachine extends BaseStateMachine {
   /** The entries that this replica has appended, and not applied yet. */
   public UnappliedEntries unapplied() {
     return unapplied;
+  }
+
+  /** The replicas that may hold a read lease. */
+  public NamedHolders holders() {
+    return holders;
   }
 
   /** Checksums of the log entries that this replica has applied. */
@@ -352,7 +381,7 @@ public final class KvStateMachine extends BaseStateMachine {
               if (store.appliedPosition().isAfter(LogPosition.NONE)) {
                 listener.applied(store.appliedPosition());
               }
-              unapplied.restart(store.appliedPosition());
+              restartNotes();
             });
   }
 
@@ -446,6 +475,7 @@ public final class KvStateMachine extends BaseStateMachine {
   @Override
   public void pause() {
     checkpointer.pause();
+    holders.pause();
     if (getLifeCycle().compareAndTransition(LifeCycle.State.RUNNING, LifeCycle.State.PAUSING)) {
       getLifeCycle().transition(LifeCycle.State.PAUSED);
     }
@@ -461,7 +491,7 @@ public final class KvStateMachine extends BaseStateMachine {
       getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
     listener.applied(store.appliedPosition());
-    unapplied.restart(store.appliedPosition());
+    restartNotes();
   }
 
   /** Finishes the batch that is being written and stops; idempotent. The store stays open. */
@@ -503,6 +533,7 @@ public final class KvStateMachine extends BaseStateMachine {
       advance(position);
       listener.applied(position);
       unapplied.applied(position); // afterwards: a read then takes the listener's timestamp
+      holders.applied(position.index());
     }
 
     @Override

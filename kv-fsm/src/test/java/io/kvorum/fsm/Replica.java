@@ -4,6 +4,7 @@ package io.kvorum.fsm;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.apply.ApplyLimits;
+import io.kvorum.fsm.apply.NamedHolders;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.checkpoint.LogRange;
 import io.kvorum.fsm.checkpoint.LogTail;
@@ -70,7 +71,8 @@ public final class Replica implements AutoCloseable, ReplicaListener {
 
   private KvStateMachine machine(
       CheckpointableStore store, ApplyLimits limits, LogRange log, CheckpointSchedule schedule) {
-    return new KvStateMachine(store, this, limits, log, schedule, LogTail.NONE, () -> 1);
+    return new KvStateMachine(
+        store, this, limits, log, schedule, LogTail.NONE, () -> 1, new NamedHolders(store));
   }
 
   /** A log that fits whatever the store holds. */

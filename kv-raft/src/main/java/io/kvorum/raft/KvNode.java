@@ -604,6 +604,24 @@ public final class KvNode implements AutoCloseable {
     }
 
     /**
+     * Lets this node answer reads from its own store, without a message, in each group that it has
+     * a replica of. That holds for {@link io.kvorum.api.ReadOptions#lease()}, for reads that name
+     * no options, and for read-only transactions. They stay linearizable under the assumptions
+     * about clocks that {@code lease()} names. An explicit {@link
+     * io.kvorum.api.ReadOptions#linearizable()} still asks a majority. Off by default; it takes
+     * effect at feature level 5.
+     *
+     * <p>In return each write waits until this node has logged it, while the node is being read. If
+     * the node crashes or pauses, writes wait once, for up to 0.8 s. Nodes may differ in this
+     * setting.
+     *
+     * @since 0.7
+     */
+    default Builder localReads(boolean isOn) {
+      throw new UnsupportedOperationException("this builder does not support localReads(...)");
+    }
+
+    /**
      * Keeps the cluster from rising above this {@link KvNode#featureLevel feature level}
      * automatically, so that an upgrade can be rolled back after the last node. One node with this
      * setting holds the whole cluster; give it to all, so that the hold outlasts the removal of any

@@ -107,6 +107,7 @@ final class NodeBuilder
   private boolean isFoundingOn = true;
   private @Nullable Path backups;
   private @Nullable Integer heldLevel;
+  private boolean localReads;
   private List<String> seeds = List.of();
   private @Nullable NodeListener listener;
   private @Nullable Function<String, Optional<String>> addresses;
@@ -200,6 +201,12 @@ final class NodeBuilder
   public KvNode.Builder checkBackupsBeforeFounding(Path folder) {
     ArgumentChecks.notNull(folder, "folder");
     backups = folder;
+    return this;
+  }
+
+  @Override
+  public KvNode.Builder localReads(boolean isOn) {
+    localReads = isOn;
     return this;
   }
 
@@ -560,7 +567,8 @@ final class NodeBuilder
             transport,
             addresses,
             replicas,
-            heldLevel);
+            heldLevel,
+            localReads);
     return new GroupSettings(
         node,
         dir,

@@ -27,6 +27,7 @@ final class RecordKeys {
   static final byte MORE_VERSIONS = 'm';
   static final byte UNSETTLED_LOCK = 'n';
   static final byte OUTCOMES = 'o';
+  static final byte LEASE_HOLDERS = 'q';
   static final byte ROUTES = 'r';
   static final byte PLACEMENT = 'z';
   static final byte SESSION = 's';

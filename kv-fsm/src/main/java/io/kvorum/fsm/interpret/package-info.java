@@ -211,6 +211,9 @@
  * and carries the request out at its own place in the log. The outcome is UploadUnknown if the
  * upload is gone, and Invalid if the chunks are not such a request of the given length.
  *
+ * <p><b>Read leases.</b> {@code LeaseHolders} replaces the names of the replicas that may hold a
+ * read lease. It is {@code Invalid} in an entry of another term than it names.
+ *
  * <p><b>Histories.</b> {@code BeginHistory} appends to the {@link io.kvorum.fsm.interpret.Lineage}.
  * A group reaches level 3 by this request, so from that level on its history has an id.
  *
@@ -240,6 +243,7 @@
  *   'o' u64 session u64 run            -> OutcomesRecordProto         sequences of the run
  *   'p' u64 upload                     -> UploadRecordProto           of blobs
  *   'p' u64 upload u64 number          -> sha256(32) u32 length       blob, outside the log
+ *   'q'                                -> name (' ' name)*            may hold a read lease, UTF-8
  *   'r'                                -> u64 version bytes           catalog of routes
  *   's' u64 session                    -> SessionRecordProto
  *   'u' u64 upload                     -> UploadRecordProto

@@ -15,6 +15,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes commands. Encoded commands are byte strings of Ratis, which go into the log
@@ -23,10 +24,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 public final class Commands {
 
   /** The newest version this build reads, which is the highest feature level that it supports. */
-  public static final int VERSION = 4;
+  public static final int VERSION = 5;
 
   /** The version that a command states before the leader has inspected its requests. */
   static final int UNSTAMPED = 1;
+
+  /** Enough for the version, and the length and kind of the first request. */
+  private static final int HEAD_BYTES = 16;
 
   private Commands() {}
 
@@ -195,14 +199,39 @@ public final class Commands {
   public static boolean isLease(ByteString bytes) {
     CodedInputStream in = bytes.newCodedInput();
     try {
-      return WireFormat.getTagFieldNumber(in.readTag()) == CommandProto.VERSION_FIELD_NUMBER
-          && in.readUInt32() == UNSTAMPED
-          && WireFormat.getTagFieldNumber(in.readTag()) == CommandProto.REQUESTS_FIELD_NUMBER
+      return reachesRequests(in)
           && in.readUInt32() == bytes.size() - in.getTotalBytesRead()
           && WireFormat.getTagFieldNumber(in.readTag()) == RequestProto.LEASE_FIELD_NUMBER;
     } catch (IOException e) {
       return false;
     }
+  }
+
+  /**
+   * The replicas that a command names, if it begins with {@link Request.LeaseHolders}; else null.
+   * Reads only the head of any other command.
+   */
+  public static @Nullable List<String> leaseHolders(ByteString bytes) {
+    CodedInputStream in = bytes.substring(0, Math.min(bytes.size(), HEAD_BYTES)).newCodedInput();
+    try {
+      boolean names =
+          reachesRequests(in)
+              && in.readUInt32() > 0
+              && WireFormat.getTagFieldNumber(in.readTag())
+                  == RequestProto.LEASE_HOLDERS_FIELD_NUMBER;
+      return names
+          ? CommandProto.parseFrom(bytes).getRequests(0).getLeaseHolders().getReplicasList()
+          : null;
+    } catch (IOException e) {
+      return null; // the apply stops at such an entry
+    }
+  }
+
+  /* Reads up to the length of the first request, as of() writes it. */
+  private static boolean reachesRequests(CodedInputStream in) throws IOException {
+    return WireFormat.getTagFieldNumber(in.readTag()) == CommandProto.VERSION_FIELD_NUMBER
+        && in.readUInt32() == UNSTAMPED
+        && WireFormat.getTagFieldNumber(in.readTag()) == CommandProto.REQUESTS_FIELD_NUMBER;
   }
 
   /**

@@ -74,6 +74,9 @@ public sealed interface Request {
   /** From this level on a {@link FinishUpload} may require that its key is unchanged. */
   int CONDITIONAL_UPLOAD_LEVEL = 4;
 
+  /** From this level on replicas may hold read leases. The level fixes their length. */
+  int READ_LEASE_LEVEL = 5;
+
   /**
    * The feature level of the group from which on its log may hold this request; 1: always. A new
    * kind of request names the level it came with.
@@ -626,6 +629,22 @@ public sealed interface Request {
           timeToLiveMillis,
           move,
           unchangedSince);
+    }
+  }
+
+  /**
+   * Name the replicas that may hold a read lease. A later leader waits for these.
+   *
+   * @param term of the leader that grants the leases; the request is refused in any other
+   */
+  record LeaseHolders(long term, List<String> replicas) implements Request {
+    public LeaseHolders {
+      replicas = List.copyOf(replicas);
+    }
+
+    @Override
+    public int level() {
+      return READ_LEASE_LEVEL;
     }
   }
 

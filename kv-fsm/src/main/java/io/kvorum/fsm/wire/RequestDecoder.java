@@ -163,6 +163,11 @@ final class RequestDecoder {
         yield new Request.BeginHistory(
             new UUID(begin.getIdHigh(), begin.getIdLow()), begin.getForkAt(), begin.getFoundedAt());
       }
+      case LEASE_HOLDERS -> {
+        checkKnown(request.getLeaseHolders(), "list of lease holders");
+        yield new Request.LeaseHolders(
+            request.getLeaseHolders().getTerm(), request.getLeaseHolders().getReplicasList());
+      }
       case STAGED -> {
         checkKnown(request.getStaged(), "staged request");
         yield new Request.Staged(

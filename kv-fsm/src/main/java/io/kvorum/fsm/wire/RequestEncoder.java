@@ -12,6 +12,7 @@ import io.kvorum.fsm.wire.WireProto.FenceProto;
 import io.kvorum.fsm.wire.WireProto.FinishUploadProto;
 import io.kvorum.fsm.wire.WireProto.HandOverProto;
 import io.kvorum.fsm.wire.WireProto.LargeCopyProto;
+import io.kvorum.fsm.wire.WireProto.LeaseHoldersProto;
 import io.kvorum.fsm.wire.WireProto.MutationProto;
 import io.kvorum.fsm.wire.WireProto.OnceProto;
 import io.kvorum.fsm.wire.WireProto.PrepareProto;
@@ -103,6 +104,11 @@ final class RequestEncoder {
               .setIdLow(begin.id().getLeastSignificantBits())
               .setForkAt(begin.forkAt())
               .setFoundedAt(begin.foundedAt()));
+    } else if (inner instanceof Request.LeaseHolders holders) {
+      proto.setLeaseHolders(
+          LeaseHoldersProto.newBuilder()
+              .setTerm(holders.term())
+              .addAllReplicas(holders.replicas()));
     } else if (inner instanceof Request.Staged staged) {
       proto.setStaged(
           StagedProto.newBuilder()

@@ -31,6 +31,7 @@ import io.kvorum.api.internal.IndexReads;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.api.internal.RangeSnapshots;
 import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.internal.StoreLifeCycle;
 import io.kvorum.fsm.wire.Request;
@@ -79,7 +80,7 @@ import org.jspecify.annotations.Nullable;
  * that hold its keys. A call for one group of many costs what it costs in a store of one group.
  */
 public final class KvClient
-    implements ReplicatedKv, StoreLifeCycle, LeaseLog.Source, CallSteps, IndexReads, RangeSnapshots {
+    implements ReplicatedKv, StoreLifeCycle, LeaseLog.Source, CallSteps, IndexReads, RangeSnapshots, ReadCounts {
 
   private static final byte[] NO_BYTES = {};
   private static final byte[] FIRST_KEY = {0};
@@ -117,6 +118,16 @@ public final class KvClient
   /* For the steps of a call that is timed as a whole. */
   private KvClient within(Deadline deadline) {
     return new KvClient(router, threads, new TimeObservers(deadline.ticker()), timeout, deadline);
+  }
+
+  @Override
+  public long reads(Way way) {
+    return router.observation().counts().reads(way);
+  }
+
+  @Override
+  public long delayedByHoldersNanos() {
+    return router.observation().counts().delayedByHoldersNanos();
   }
 
   @Override

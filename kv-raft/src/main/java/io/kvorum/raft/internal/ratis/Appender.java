@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -73,6 +74,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
   private final RaftLog log;
   private final KvStateMachine machine;
   private final UUID group;
+  private final long leaderTerm;
   private final long maxAppendBytes;
   private final DrainLoop passes;
   private final AppendRequests requests;
@@ -88,6 +90,9 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
 
   private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
   private volatile boolean isTickDue = true;
+
+  /* The true match index. Ratis's own stays within the CommitLimit. */
+  private final AtomicLong confirmed = new AtomicLong(RaftLog.INVALID_LOG_INDEX);
 
   // Of the passes.
   private final AppendStream appends;
@@ -110,6 +115,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
     this.log = server.getRaftLog();
     this.machine = (KvStateMachine) server.getStateMachine();
     this.group = server.getMemberId().getGroupId().getUuid();
+    this.leaderTerm = server.getInfo().getCurrentTerm();
     this.maxAppendBytes =
         RaftServerConfigKeys.Log.Appender.bufferByteLimit(server.getRaftServer().getProperties())
             .getSize();
@@ -197,6 +203,19 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
 
   @Override
   public void matched(long index) {
+    boolean raisesLimit = shared.followers().limit(group).confirmed(leaderTerm, id(), index);
+    long unused = confirmed.accumulateAndGet(index, Math::max);
+    if (raisesLimit) {
+      shared.followers().countMatches(group);
+    } else {
+      countMatch();
+    }
+  }
+
+  @Override
+  public void countMatch() {
+    long held = confirmed.get(); // first: the floor of a lease that is granted later covers it
+    long index = Math.min(held, shared.followers().limit(group).highest(leaderTerm));
     if (follower.updateMatchIndex(index) && (isNewcomer() || !shared.followers().commit(group))) {
       tellRatis();
     }
@@ -227,6 +246,11 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
 
   @Override
   public long matchIndex() {
+    return Math.max(confirmed.get(), follower.getMatchIndex());
+  }
+
+  @Override
+  public long countedIndex() {
     return follower.getMatchIndex();
   }
 
@@ -423,7 +447,10 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
 
   private void followProgress() {
     if (catchUp.poll(this::admit)) {
-      replication.installed(follower.getMatchIndex());
+      long installed = follower.getSnapshotIndex();
+      confirmed.set(installed); // the follower may have lost what it had confirmed
+      replication.installed(installed);
+      matched(installed);
     }
     if (!isNewcomer()) {
       return;
@@ -572,7 +599,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
         voters,
         getServer().getId().toString(),
         log.getFlushIndex(),
-        shared.followers().matchIndexes(group));
+        shared.followers().indexes(group, Followers.Follower::matchIndex));
   }
 
   @Override

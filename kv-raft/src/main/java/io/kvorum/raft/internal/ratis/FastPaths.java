@@ -75,7 +75,10 @@ final class FastPaths {
     }
     long held =
         CommitRule.durableIndex(
-            voters, group.self(), log.getFlushIndex(), followers.matchIndexes(group.group()));
+            voters,
+            group.self(),
+            log.getFlushIndex(),
+            followers.indexes(group.group(), Followers.Follower::countedIndex));
     // All that was read is of one leadership and one configuration.
     if (!group.isElected() || group.term() != term || !members.equals(division.getRaftConf())) {
       return false;

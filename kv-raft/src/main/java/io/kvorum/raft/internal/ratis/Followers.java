@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.raft.internal.group.rules.CommitLimit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +27,14 @@ public final class Followers {
 
     /** The last entry of the log that the follower is known to have. */
     long matchIndex();
+
+    /** The match index as far as it counts for commits, see {@link CommitLimit}. */
+    default long countedIndex() {
+      return matchIndex();
+    }
+
+    /** Counts the match index as far as the limit allows now. */
+    default void countMatch() {}
 
     /** For how long the follower has not answered. */
     long silentMillis();
@@ -81,6 +90,15 @@ public final class Followers {
     return found != null && found.commitWhatIsHeld();
   }
 
+  CommitLimit limit(UUID group) {
+    RatisGroup found = groups.apply(group);
+    return found == null ? CommitLimit.NONE : found.commitLimit();
+  }
+
+  void countMatches(UUID group) {
+    of(group).values().forEach(Follower::countMatch);
+  }
+
   /** A new member is about to count as caught up; see {@link AppendGuard#admitChange}. */
   void admitChange(UUID group) {
     Optional.ofNullable(groups.apply(group)).ifPresent(RatisGroup::admitChange);
@@ -132,12 +150,12 @@ public final class Followers {
     of(group).values().forEach(Follower::notifyLogAppender);
   }
 
-  /** The match index of each follower of a group, by its name; -1 for an unknown one. */
-  ToLongFunction<String> matchIndexes(UUID group) {
+  /** An index of each follower of a group, by its name; -1 for an unknown one. */
+  ToLongFunction<String> indexes(UUID group, ToLongFunction<Follower> index) {
     Map<String, Follower> ofGroup = of(group);
     return id -> {
       Follower follower = ofGroup.get(id);
-      return follower == null ? -1 : follower.matchIndex();
+      return follower == null ? -1 : index.applyAsLong(follower);
     };
   }
 }

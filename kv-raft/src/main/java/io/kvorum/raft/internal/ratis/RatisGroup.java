@@ -11,6 +11,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.group.rules.CommitLimit;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
@@ -85,6 +86,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   private volatile @Nullable KnownVoters knownVoters;
   private volatile @Nullable RaftVoter voter;
   private volatile @Nullable FastPaths shortcuts;
+  private volatile CommitLimit limit = CommitLimit.NONE;
   private volatile Consumer<Throwable> failed = Scheduler.SYSTEM::report;
   private final AtomicInteger proposing = new AtomicInteger();
 
@@ -133,6 +135,20 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   boolean commitWhatIsHeld() {
     FastPaths installed = shortcuts;
     return installed != null && installed.commit();
+  }
+
+  @Override
+  public void limitCommits(CommitLimit commits) {
+    limit = commits;
+  }
+
+  CommitLimit commitLimit() {
+    return limit;
+  }
+
+  @Override
+  public void commitLimitRose() {
+    followers.countMatches(group());
   }
 
   @Override

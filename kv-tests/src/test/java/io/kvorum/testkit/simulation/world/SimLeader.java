@@ -55,6 +55,8 @@ final class SimLeader {
     final long caughtUpAt = log.lastIndex();
     long next = log.lastIndex() + 1;
     long match = -1;
+    long counted = -1; // as far as the limit allows
+
     long commit = -1;
     long heardNanos = kernel.nanos();
     long copiedNanos = -COPY_NANOS;
@@ -163,6 +165,7 @@ final class SimLeader {
             if (isCurrent() && ack.term() > term) {
               replica.becomeFollower(ack.term());
             } else if (isCurrent()) {
+              matched(Replication.NONE);
               heardNanos = kernel.nanos();
               commit = Math.max(commit, ack.commitIndex());
               replica.heardCommits.merge(name, ack.commitIndex(), Math::max);
@@ -258,6 +261,7 @@ final class SimLeader {
 
     @Override
     public void matched(long index) {
+      boolean unused = replica.limit.confirmed(term, name, index);
       match = Math.max(match, index);
     }
 
@@ -484,19 +488,26 @@ final class SimLeader {
     return Objects.requireNonNull(followers.get(voter)).match;
   }
 
-  private void advance() {
+  private long countedOf(String voter) {
+    return Objects.requireNonNull(followers.get(voter)).counted;
+  }
+
+  void advance() {
     if (hasEnded) {
       return;
     }
+    for (Follower each : List.copyOf(followers.values())) {
+      each.counted = Math.max(each.counted, Math.min(each.match, replica.limit.highest(term)));
+    }
     long held =
-        CommitRule.durableIndex(replica.voters(), replica.self(), log.fsynced, this::matchOf);
+        CommitRule.durableIndex(replica.voters(), replica.self(), log.fsynced, this::countedOf);
     if (held > replica.commitIndex
         && CommitRule.commits(Objects.requireNonNull(log.get(held)).getTerm(), term)) {
       replica.commit(held);
       later(0, this::sendEntries);
     }
     Follower next = successor == null ? null : followers.get(successor);
-    if (next != null && next.match == log.lastIndex() && !isOrdered) {
+    if (next != null && next.counted == log.lastIndex() && !isOrdered) {
       isOrdered = true;
       replica.send(next.name, new RaftMessage.TakeOver(log.last()));
     }
@@ -623,7 +634,7 @@ final class SimLeader {
   }
 
   private boolean hasCaughtUp(Follower newcomer) {
-    return newcomer.match >= newcomer.caughtUpAt
+    return newcomer.counted >= newcomer.caughtUpAt
         && silentMillis(newcomer) < replica.electionMaxMillis()
         && !replica.heldBack().containsKey(newcomer.name);
   }

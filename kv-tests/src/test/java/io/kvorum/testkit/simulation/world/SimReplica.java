@@ -15,6 +15,7 @@ import io.kvorum.raft.internal.group.member.VoteGate;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.group.rules.CommitLimit;
 import io.kvorum.raft.internal.group.rules.FollowerRule;
 import io.kvorum.raft.internal.group.rules.VoteRule;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
@@ -74,6 +75,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
   final Map<Long, Proposal> proposals = new TreeMap<>();
   final Map<String, Long> heardCommits = new TreeMap<>();
   long commitIndex = -1;
+  CommitLimit limit = CommitLimit.NONE;
 
   private final Kernel kernel = Kernel.current();
   private final GroupSettings settings;
@@ -707,6 +709,16 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
       refuse.run();
     }
     return moved;
+  }
+
+  @Override
+  public void limitCommits(CommitLimit commits) {
+    limit = commits;
+  }
+
+  @Override
+  public void commitLimitRose() {
+    later(0, () -> Optional.ofNullable(office).ifPresent(SimLeader::advance));
   }
 
   @Override

@@ -10,7 +10,7 @@ import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.group.read.Confirmation;
+import io.kvorum.raft.internal.group.read.ConfirmedKeys;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.ChangeWait;
 import io.kvorum.raft.internal.group.watch.CommitSource;
@@ -58,8 +58,8 @@ public interface GroupClient {
   TimestampSource timestamps();
 
   /** Confirms the keys that a transaction has read, as a read without options would. */
-  default CompletableFuture<Confirmation> confirm(List<KeyRange> keys, Deadline deadline) {
-    return timestamps().find(DefaultRead.OPTIONS, deadline).thenApply(Confirmation::ofAllKeys);
+  default CompletableFuture<ConfirmedKeys> confirm(List<KeyRange> keys, Deadline deadline) {
+    return timestamps().find(DefaultRead.OPTIONS, deadline).thenApply(ConfirmedKeys::ofAllKeys);
   }
 
   GroupWrites writes();

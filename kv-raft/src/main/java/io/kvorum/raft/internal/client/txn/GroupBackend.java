@@ -12,7 +12,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupWrites;
-import io.kvorum.raft.internal.group.read.Confirmation;
+import io.kvorum.raft.internal.group.read.ConfirmedKeys;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.List;
 import java.util.Map;
@@ -86,10 +86,10 @@ public final class GroupBackend
       return CompletableFuture.completedFuture(Optional.empty());
     }
     // A timestamp that the body has seen may serve as a clock, so it must cover all keys.
-    CompletableFuture<Confirmation> found =
+    CompletableFuture<ConfirmedKeys> found =
         run.canAdvanceTo(run.snapshotTs())
             ? group.confirm(run.readSet(), deadline)
-            : newest(deadline).thenApply(newest -> Confirmation.ofAllKeys(newest.readTs()));
+            : newest(deadline).thenApply(newest -> ConfirmedKeys.ofAllKeys(newest.readTs()));
     return found.thenCompose(
         confirmed ->
             readsTheSame(run, confirmed.timestamp(), deadline)
@@ -101,7 +101,7 @@ public final class GroupBackend
   }
 
   /* The next run may read other keys. With a snapshot that is confirmed for all, it is the last. */
-  private static CompletableFuture<Optional<Snapshot>> rerun(Confirmation confirmed) {
+  private static CompletableFuture<Optional<Snapshot>> rerun(ConfirmedKeys confirmed) {
     return confirmed.widened().get().thenApply(readTs -> Optional.of(new Snapshot(readTs, true)));
   }
 

@@ -83,7 +83,7 @@ public final class StoreReads {
     OpenTransaction part = run.partFor(key);
     part.noteStoreRead(key);
     hasKeys = true;
-    return isPinned ? ReadOptions.at(part.snapshotTs()) : ReadOptions.linearizable();
+    return isPinned ? ReadOptions.at(part.snapshotTs()) : DefaultRead.OPTIONS;
   }
 
   /* A listing through an index fetches its values by key. */
@@ -115,12 +115,12 @@ public final class StoreReads {
             .distinct()
             .toArray();
     if (!isPinned) {
-      return ReadOptions.linearizable();
+      return DefaultRead.OPTIONS;
     } else if (snapshots.length == 1) {
       return ReadOptions.at(snapshots[0]);
     }
     long unused = run.readTimestamp(); // the body will run again, at one timestamp of all groups
-    return ReadOptions.linearizable();
+    return DefaultRead.OPTIONS;
   }
 
   boolean isEmpty() {

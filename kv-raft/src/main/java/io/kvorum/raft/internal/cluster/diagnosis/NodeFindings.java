@@ -45,6 +45,7 @@ public final class NodeFindings {
   private static final Duration GROWTH_WINDOW = Duration.ofMinutes(1);
   private static final long GROWTH_BYTES = 1_000_000;
   private static final int GROWTH_SAMPLES = 8;
+  private static final int MIN_LAPSES = 3;
   private static final int MAX_OF_GROUP = 3;
   private static final int MAX_FINDINGS = 100;
 
@@ -92,6 +93,7 @@ public final class NodeFindings {
     List<Finding> found = new ArrayList<>();
     slowDisk(running.values()).ifPresent(found::add);
     certificate().ifPresent(found::add);
+    lostReadLease(running).ifPresent(found::add);
     replicas.additional().values().forEach(own -> failingBackups(own).ifPresent(found::add));
     running.forEach(
         (name, replica) -> {
@@ -159,6 +161,20 @@ public final class NodeFindings {
                         ? "It is a leader, so writes wait for it. Check the disk, or restart the"
                             + " node to move the leadership."
                         : "Writes wait for it when another node is away. Check the disk."));
+  }
+
+  private Optional<Finding> lostReadLease(SortedMap<String, Replica> running) {
+    return running.entrySet().stream()
+        .map(each -> Map.entry(each.getKey(), each.getValue().leaseLapses()))
+        .max(Map.Entry.comparingByValue())
+        .filter(most -> most.getValue() >= MIN_LAPSES)
+        .map(
+            most ->
+                Topic.READ_LEASE.finding(
+                    "%s keeps losing its read lease%s: it has lately held up writes %s times. Its reads ask"
+                        + " the leader meanwhile. Check its pauses, disk and network, or turn its local"
+                        + " reads off.",
+                    context.id(), where(most.getKey()), Amounts.count(most.getValue())));
   }
 
   private Optional<Finding> failingBackups(HostedReplica group) {

@@ -147,7 +147,10 @@ final class DistributedBackend
 
   /* No lock is checked: the keys are not known yet. */
   private static long newest(Shard shard, Deadline deadline) {
-    return shard.access().timestamps().awaitNewest(deadline);
+    return Waiting.until(
+        deadline,
+        shard.access().timestamps().find(DefaultRead.OPTIONS, deadline),
+        UnavailableException::new);
   }
 
   @Override

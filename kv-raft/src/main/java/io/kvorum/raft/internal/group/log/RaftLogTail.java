@@ -17,6 +17,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,9 +54,32 @@ public final class RaftLogTail {
    * @throws StoreFailedException if it cannot be read or cut
    */
   public static Result check(Path directory, int maxEntryBytes) {
-    Result found = scan(directory, maxEntryBytes, true);
+    return checkRecords(directory, maxEntryBytes, record -> {});
+  }
+
+  /** The same, and shows each command with its index. It shares the array of its whole file. */
+  public static Result check(
+      Path directory, int maxEntryBytes, BiConsumer<Long, ByteString> commands) {
+    return checkRecords(directory, maxEntryBytes, record -> show(record, commands));
+  }
+
+  private static void show(ByteString record, BiConsumer<Long, ByteString> commands) {
+    CodedInputStream in = record.newCodedInput();
+    in.enableAliasing(true);
+    try {
+      int unusedLength = in.readRawVarint32();
+      LogEntryProto entry = LogEntryProto.parseFrom(in);
+      commands.accept(entry.getIndex(), entry.getStateMachineLogEntry().getLogData());
+    } catch (IOException e) {
+      throw new StoreCorruptException("the Raft log holds a record that is no entry", e);
+    }
+  }
+
+  private static Result checkRecords(
+      Path directory, int maxEntryBytes, Consumer<ByteString> records) {
+    Result found = scan(directory, maxEntryBytes, true, records);
     return dropDeadEntries(directory)
-        ? new Result(scan(directory, maxEntryBytes, false).range(), found.cutBytes())
+        ? new Result(verify(directory, maxEntryBytes).range(), found.cutBytes())
         : found;
   }
 
@@ -85,10 +113,11 @@ public final class RaftLogTail {
 
   /** As {@link #check}, but changes nothing: a torn last write stays. */
   public static Result verify(Path directory, int maxEntryBytes) {
-    return scan(directory, maxEntryBytes, false);
+    return scan(directory, maxEntryBytes, false, record -> {});
   }
 
-  private static Result scan(Path directory, int maxEntryBytes, boolean settles) {
+  private static Result scan(
+      Path directory, int maxEntryBytes, boolean settles, Consumer<ByteString> records) {
     try {
       List<Segment> segments = segments(directory);
       if (segments.isEmpty()) {
@@ -98,7 +127,7 @@ public final class RaftLogTail {
       long first = segments.get(0).start();
       Result result = new Result(new LogRange(first, first - 1), 0);
       for (Segment segment : segments) {
-        result = scan(segment, maxEntryBytes, settles); // only the last one can be cut
+        result = scan(segment, maxEntryBytes, settles, records); // only the last one can be cut
       }
       return new Result(new LogRange(first, result.range().last()), result.cutBytes());
     } catch (IOException e) {
@@ -152,10 +181,11 @@ public final class RaftLogTail {
     }
   }
 
-  private static Result scan(Segment segment, int maxEntryBytes, boolean settles)
+  private static Result scan(
+      Segment segment, int maxEntryBytes, boolean settles, Consumer<ByteString> records)
       throws IOException {
     byte[] bytes = Files.readAllBytes(segment.file());
-    SegmentScan.Verdict verdict = new SegmentScan(bytes, maxEntryBytes).run();
+    SegmentScan.Verdict verdict = new SegmentScan(bytes, maxEntryBytes).run(records);
     if (verdict.end() == SegmentScan.End.TOO_LONG) {
       throw new InvalidArgumentException(
           "cannot read the Raft log file "

@@ -4,7 +4,10 @@ package io.kvorum.raft.internal.group.log;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /** Walks over the bytes of one segment and judges the first record that does not verify. */
 final class SegmentScan {
@@ -42,7 +45,8 @@ final class SegmentScan {
     this.maxEntryBytes = maxEntryBytes;
   }
 
-  Verdict run() {
+  /** Shows each good record, with its length in front. */
+  Verdict run(Consumer<ByteString> visitor) {
     int matching = headerBytesThatMatch();
     if (matching < HEADER.length) {
       return new Verdict(isZero(matching, bytes.length) ? End.TORN : End.DAMAGED, 0, 0);
@@ -65,6 +69,7 @@ final class SegmentScan {
         boolean isCut = at < repeatedAt && endOfRecord(at, maxEntryBytes, repeatedAt) > repeatedAt;
         return new Verdict(isCut || isTorn(at) ? End.TORN : End.DAMAGED, at, records);
       }
+      visitor.accept(UnsafeByteOperations.unsafeWrap(bytes, at, next - CRC_BYTES - at));
       at = next;
     }
   }

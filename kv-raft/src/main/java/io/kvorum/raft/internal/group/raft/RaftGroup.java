@@ -5,6 +5,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.group.rules.CommitLimit;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.HashSet;
@@ -148,6 +149,12 @@ public interface RaftGroup {
 
   /** An entry of the log; null if the log does not hold it. May read the disk. */
   LogReplay.@Nullable Entry entry(long index) throws IOException;
+
+  /** Sets the limit of this replica's commits as a leader; once, before it can be elected. */
+  void limitCommits(CommitLimit limit);
+
+  /** The limit has risen without an answer of a follower. */
+  void commitLimitRose();
 
   /** Tells this replica that an entry which its log holds is committed. */
   void commit(long index);

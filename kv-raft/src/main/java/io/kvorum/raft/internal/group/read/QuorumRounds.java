@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.group.read;
 
 import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.OpenCalls;
@@ -55,15 +56,16 @@ final class QuorumRounds {
       return CompletableFuture.failedFuture(
           new NotConfirmedException("this replica is not the leader"));
     }
-    Round round = new Round(term, server.self(), server.voters());
+    Voters voters = server.voters();
+    Round round = new Round(term, server.self(), voters);
     Probes probes = new Probes(round, lastMajority, peers, scheduler, roundNanos);
     probes.begin(patient);
-    return round.verdict().thenApply(confirmation -> granted(confirmation, began));
+    return round.verdict().thenApply(confirmation -> granted(confirmation, voters, began));
   }
 
-  private long granted(Round.Confirmation confirmation, long beganNanos) {
+  private long granted(Round.Confirmation confirmation, Voters voters, long beganNanos) {
     lastMajority = confirmation.majority();
-    lease.grant(confirmation.term(), beganNanos, confirmation.promiseMillis());
+    lease.grant(confirmation.term(), voters, beganNanos, confirmation.promiseMillis());
     return confirmation.term();
   }
 }

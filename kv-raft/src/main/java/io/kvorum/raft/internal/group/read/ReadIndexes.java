@@ -79,8 +79,7 @@ public final class ReadIndexes {
    * @param byLease whether the leader's lease is enough of a confirmation
    */
   public CompletableFuture<ReadIndex> find(Deadline deadline, boolean mayForward, boolean byLease) {
-    Supplier<KvException> reason = stopped;
-    ReadIndex leased = byLease && reason == null ? leased(server.term()) : null;
+    ReadIndex leased = byLease ? leased() : null;
     if (leased != null) { // nothing to search for, and nothing that could last
       return CompletableFuture.completedFuture(leased);
     }
@@ -93,7 +92,7 @@ public final class ReadIndexes {
       scheduler.fail(e);
       throw e;
     }
-    reason = stopped;
+    Supplier<KvException> reason = stopped;
     if (reason != null) {
       search.fail(reason.get());
     }
@@ -118,6 +117,21 @@ public final class ReadIndexes {
         && question.term().getAsLong() <= term
         && !question.asker().equals(leader)
         && voters.isMajority(Set.of(leader, question.asker()));
+  }
+
+  /** The index for a read that begins now, if this replica leads by its lease; else null. */
+  @Nullable ReadIndex leased() {
+    return stopped == null ? leased(server.term()) : null;
+  }
+
+  /** Begins a round that prolongs the leader lease. */
+  void renewLease() {
+    CompletableFuture<Long> unused = rounds.confirm();
+  }
+
+  /** The term that this replica adds to a question to a leader. */
+  OptionalLong termFor(String leader) {
+    return ownTerm.apply(leader);
   }
 
   /** Whether reads get their index. */
@@ -166,7 +180,9 @@ public final class ReadIndexes {
       return null;
     }
     long index = server.commitIndex();
-    return lease.holds(term) && server.term() == term ? new ReadIndex(term, index) : null;
+    Voters voters = server.voters();
+    boolean holds = lease.holds(term, voters) || voters.isMajority(Set.of(server.self()));
+    return holds && server.term() == term ? new ReadIndex(term, index) : null;
   }
 
   /**

@@ -7,8 +7,12 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.fsm.apply.UnappliedEntries;
 import io.kvorum.fsm.interpret.Footprint;
+import io.kvorum.raft.internal.group.health.Counts;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.ArgumentChecks;
@@ -18,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the timestamp at which this replica's own store is to be read, and waits until the store
@@ -27,7 +32,10 @@ import java.util.function.Supplier;
  */
 public final class ReadTimestamps implements TimestampSource {
 
+  private final RaftGroup server;
   private final ReadIndexes indexes;
+  private final ReadLease lease;
+  private final Counts counts;
   private final AppliedWaiters applied;
   private final UnappliedEntries unapplied;
   private final ForkCheck forks;
@@ -39,13 +47,19 @@ public final class ReadTimestamps implements TimestampSource {
    * @param closed the exception with which a read fails once the timer is closed
    */
   public ReadTimestamps(
+      RaftGroup server,
       ReadIndexes indexes,
+      ReadLease lease,
+      Counts counts,
       AppliedWaiters applied,
       UnappliedEntries unapplied,
       ForkCheck forks,
       Scheduler scheduler,
       Supplier<KvException> closed) {
+    this.server = server;
     this.indexes = indexes;
+    this.lease = lease;
+    this.counts = counts;
     this.applied = applied;
     this.unapplied = unapplied;
     this.forks = forks;
@@ -69,59 +83,103 @@ public final class ReadTimestamps implements TimestampSource {
     } else if (options instanceof ReadOptions.Stale stale) {
       return notOlderThan(stale.maxAge(), deadline);
     }
-    return confirmed(deadline, options instanceof ReadOptions.Lease);
+    return findOnly(footprint -> true, false, options, deadline);
   }
 
   @Override
   public CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
-    return findOnly(footprint -> footprint.touches(key), options, deadline);
+    return findOnly(footprint -> footprint.touches(key), LockKeys.contains(key), options, deadline);
   }
 
   @Override
   public CompletableFuture<Long> findAll(
       List<byte[]> keys, ReadOptions options, Deadline deadline) {
-    return findOnly(footprint -> keys.stream().anyMatch(footprint::touches), options, deadline);
+    return findOnly(
+        footprint -> keys.stream().anyMatch(footprint::touches),
+        keys.stream().anyMatch(LockKeys::contains),
+        options,
+        deadline);
   }
 
   @Override
   public CompletableFuture<Long> findOnly(KeyRange keys, ReadOptions options, Deadline deadline) {
-    return findOnly(footprint -> footprint.touches(keys), options, deadline);
+    return findOnly(footprint -> footprint.touches(keys), isOfLocks(keys), options, deadline);
   }
 
   @Override
   public CompletableFuture<Long> findOnly(
       List<KeyRange> keys, ReadOptions options, Deadline deadline) {
-    return findOnly(footprint -> keys.stream().anyMatch(footprint::touches), options, deadline);
-  }
-
-  private CompletableFuture<Long> findOnly(
-      Predicate<Footprint> isRead, ReadOptions options, Deadline deadline) {
-    return options instanceof ReadOptions.Linearizable || options instanceof ReadOptions.Lease
-        ? confirm(isRead, options, deadline).thenApply(Confirmation::timestamp)
+    return isNewest(options)
+        ? confirm(keys, options, deadline).thenApply(ConfirmedKeys::timestamp)
         : find(options, deadline);
   }
 
-  /**
-   * As {@link #findOnly(List, ReadOptions, Deadline)}, for the keys that a transaction has read.
-   */
-  public CompletableFuture<Confirmation> confirm(List<KeyRange> keys, Deadline deadline) {
-    return confirm(
-        footprint -> keys.stream().anyMatch(footprint::touches), DefaultRead.OPTIONS, deadline);
+  private CompletableFuture<Long> findOnly(
+      Predicate<Footprint> isRead, boolean isOfLocks, ReadOptions options, Deadline deadline) {
+    return isNewest(options)
+        ? confirm(isRead, isOfLocks, options, deadline).thenApply(ConfirmedKeys::timestamp)
+        : find(options, deadline);
   }
 
-  private CompletableFuture<Confirmation> confirm(
-      Predicate<Footprint> isRead, ReadOptions options, Deadline deadline) {
+  private static boolean isNewest(ReadOptions options) {
+    return options instanceof ReadOptions.Linearizable || options instanceof ReadOptions.Lease;
+  }
+
+  private static boolean isOfLocks(KeyRange keys) {
+    byte[] start = keys.start();
+    return start != null && LockKeys.contains(start);
+  }
+
+  /** As {@link #findOnly(List, ReadOptions, Deadline)}, for a linearizable or a lease read. */
+  public CompletableFuture<ConfirmedKeys> confirm(
+      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    return confirm(
+        footprint -> keys.stream().anyMatch(footprint::touches),
+        keys.stream().anyMatch(ReadTimestamps::isOfLocks),
+        options,
+        deadline);
+  }
+
+  /* A read of a lock decides who holds it, so it relies on no clock unless its caller says so. */
+  private CompletableFuture<ConfirmedKeys> confirm(
+      Predicate<Footprint> isRead, boolean isOfLocks, ReadOptions options, Deadline deadline) {
+    boolean asksForLease = options instanceof ReadOptions.Lease;
+    boolean mayBeLocal = asksForLease || (DefaultRead.is(options) && !isOfLocks);
+    boolean byLease = (mayBeLocal && lease.want()) || asksForLease;
+    ReadIndex known = byLease ? knownHere() : null;
+    if (known != null && known.index() <= applied.applied().index()) {
+      counts.read(ReadCounts.Way.LOCAL);
+      return CompletableFuture.completedFuture(ConfirmedKeys.ofAllKeys(applied.lastCommitTs()));
+    } else if (known != null && leaveAlone(known, isRead)) {
+      counts.read(ReadCounts.Way.LOCAL);
+      return CompletableFuture.completedFuture(
+          new ConfirmedKeys(applied.lastCommitTs(), () -> find(options, deadline)));
+    }
     long began = scheduler.nanos();
+    if (known != null && known.index() <= server.commitIndex()) { // else it may never commit
+      counts.read(ReadCounts.Way.LOCAL);
+      return reach(known, began, deadline).thenApply(ConfirmedKeys::ofAllKeys);
+    }
+    counts.read(mayBeLocal ? ReadCounts.Way.ASKED : ReadCounts.Way.LINEARIZABLE);
     return indexes
-        .find(deadline, true, options instanceof ReadOptions.Lease)
+        .find(deadline, true, byLease)
         .thenCompose(
             found ->
-                found.index() > applied.applied().index()
-                        && unapplied.leaveAlone(found.term(), found.index(), isRead)
+                found.index() > applied.applied().index() && leaveAlone(found, isRead)
                     ? CompletableFuture.completedFuture(
-                        new Confirmation(
+                        new ConfirmedKeys(
                             applied.lastCommitTs(), () -> reach(found, began, deadline)))
-                    : reach(found, began, deadline).thenApply(Confirmation::ofAllKeys));
+                    : reach(found, began, deadline).thenApply(ConfirmedKeys::ofAllKeys));
+  }
+
+  /* An index for a read that begins now, found without a message; null if there is none. */
+  private @Nullable ReadIndex knownHere() {
+    ReadIndex held = lease.index();
+    return held != null ? held : indexes.leased();
+  }
+
+  private boolean leaveAlone(ReadIndex upTo, Predicate<Footprint> isRead) {
+    return unapplied.leaveAlone(upTo.term(), upTo.index(), isRead);
   }
 
   /**
@@ -158,13 +216,6 @@ public final class ReadTimestamps implements TimestampSource {
                 + applied.lastCommitTs());
   }
 
-  private CompletableFuture<Long> confirmed(Deadline deadline, boolean byLease) {
-    long began = scheduler.nanos();
-    return indexes
-        .find(deadline, true, byLease)
-        .thenCompose(found -> reach(found, began, deadline));
-  }
-
   private CompletableFuture<Long> reach(ReadIndex found, long began, Deadline deadline) {
     return applied(found.index(), deadline)
         .thenApply(
@@ -178,7 +229,8 @@ public final class ReadTimestamps implements TimestampSource {
     if (freshness.isWithin(maxAge)) {
       return CompletableFuture.completedFuture(applied.lastCommitTs());
     }
-    return confirmed(deadline, false);
+    long began = scheduler.nanos();
+    return indexes.find(deadline, true, false).thenCompose(found -> reach(found, began, deadline));
   }
 
   private <T> CompletableFuture<T> within(

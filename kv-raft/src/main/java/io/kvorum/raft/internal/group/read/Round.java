@@ -107,7 +107,8 @@ final class Round {
       if (!voters.isMajority(agreeing)) {
         return;
       }
-      confirmation = new Confirmation(term, promiseMillis, Set.copyOf(agreeing));
+      long promised = agreeing.size() == 1 ? 0 : promiseMillis; // a lone voter has no promise
+      confirmation = new Confirmation(term, promised, Set.copyOf(agreeing));
     }
     verdict.complete(confirmation);
   }

@@ -64,6 +64,25 @@ public sealed interface PeerAnswer {
     }
   }
 
+  /**
+   * The leader's decision about a read lease.
+   *
+   * @param floor of a granted lease: the holder reads locally once it has applied this index
+   * @param lapses how often the holder has lately lost a lease because it held up writes
+   */
+  record ReadLease(Verdict verdict, long term, long floor, int lapses) implements PeerAnswer {
+    /** No lease, and nothing to tell. */
+    public static final ReadLease NONE = new ReadLease(Verdict.REFUSED, 0, 0, 0);
+
+    /** The order is that of the codes on the wire. */
+    public enum Verdict {
+      REFUSED,
+      GRANTED,
+      /** Refused, and writes still wait for the holder: it is to return its lease. */
+      RECALLED
+    }
+  }
+
   /** The request was not carried out, or its outcome is unknown. */
   record Refused(StatusProto status) implements PeerAnswer {
 

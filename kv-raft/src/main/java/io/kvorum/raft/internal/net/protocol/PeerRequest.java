@@ -85,6 +85,27 @@ public sealed interface PeerRequest {
   }
 
   /**
+   * About a read lease. Sent only in a group of feature level 5 or above.
+   *
+   * @param holder the replica whose lease it is
+   * @param start of that replica, as in its greeting
+   * @param number rises with each request of that start for a lease
+   * @param term as in {@link ReadIndex}
+   */
+  record ReadLease(Step step, String holder, String start, long number, OptionalLong term)
+      implements Expects<PeerAnswer.ReadLease> {
+    /** The kind of message. The order is that of the codes on the wire. */
+    public enum Step {
+      /** You lead: grant me a lease, or renew it. */
+      TAKE,
+      /** You lead: I use no lease that I have asked for up to this number. */
+      RETURN,
+      /** Return your lease. */
+      RECALL
+    }
+  }
+
+  /**
    * You lead: hand leadership over to this replica.
    *
    * @param timeoutMillis how long the asker will wait

@@ -9,6 +9,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto.Kind;
@@ -61,7 +62,9 @@ public final class Protos {
       return read.setConsistency(Consistency.STALE)
           .setValue(TimeUnit.MILLISECONDS.convert(stale.maxAge()));
     }
-    return options instanceof ReadOptions.Lease ? read.setConsistency(Consistency.LEASE) : read;
+    return options instanceof ReadOptions.Lease
+        ? read.setConsistency(Consistency.LEASE)
+        : read.setIsDefault(DefaultRead.is(options));
   }
 
   /** A read at a timestamp that the client has found. */
@@ -78,7 +81,7 @@ public final class Protos {
   /** The options of any other read. */
   public static ReadOptions options(ReadProto read) {
     return switch (read.getConsistency()) {
-      case LINEARIZABLE -> ReadOptions.linearizable();
+      case LINEARIZABLE -> read.getIsDefault() ? DefaultRead.OPTIONS : ReadOptions.linearizable();
       case LEASE -> ReadOptions.lease();
       case AT_LEAST -> ReadOptions.atLeast(read.getValue());
       case AT -> ReadOptions.at(read.getValue());

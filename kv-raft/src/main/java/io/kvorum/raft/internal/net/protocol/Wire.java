@@ -12,9 +12,11 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.AnswersProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ChecksumsProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.GreetingProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.HeartbeatsProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.LeaseVerdictProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.MembersProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.PausedProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadIndexProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadLeaseProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.RequestProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.SubmitAllProto;
@@ -45,6 +47,12 @@ public final class Wire {
   private static final byte VERSION = 2;
   private static final int ID_BYTES = 2 * Long.BYTES;
   private static final int PAYLOAD = RequestProto.PAYLOAD_FIELD_NUMBER; // of an answer too
+
+  // In the order of their codes.
+  private static final List<PeerRequest.ReadLease.Step> LEASE_STEPS =
+      List.of(PeerRequest.ReadLease.Step.values());
+  private static final List<PeerAnswer.ReadLease.Verdict> VERDICTS =
+      List.of(PeerAnswer.ReadLease.Verdict.values());
 
   private Wire() {}
 
@@ -101,6 +109,14 @@ public final class Wire {
               .setNumber(turn.number())
               .setKey(turn.key())
               .setAgeNanos(turn.ageNanos()));
+    } else if (request instanceof PeerRequest.ReadLease lease) {
+      ReadLeaseProto.Builder step =
+          ReadLeaseProto.newBuilder()
+              .setStep(LEASE_STEPS.indexOf(lease.step()))
+              .setStart(lease.start())
+              .setNumber(lease.number());
+      lease.term().ifPresent(step::setTerm);
+      proto.setReadLease(step).setMember(lease.holder());
     } else if (request instanceof PeerRequest.Transfer transfer) {
       proto.setTransfer(true).setMember(transfer.to()).setTimeoutMillis(transfer.timeoutMillis());
     } else if (request instanceof PeerRequest.HandshakeRequest greeting) {
@@ -173,6 +189,15 @@ public final class Wire {
         ReadIndexProto read = proto.getReadIndex();
         OptionalLong term = read.hasTerm() ? OptionalLong.of(read.getTerm()) : OptionalLong.empty();
         yield new PeerRequest.ReadIndex(member, millis, read.getByLease(), term);
+      }
+      case READ_LEASE -> {
+        ReadLeaseProto lease = proto.getReadLease();
+        yield new PeerRequest.ReadLease(
+            ofCode(lease.getStep(), LEASE_STEPS),
+            member,
+            name(lease.getStart()),
+            lease.getNumber(),
+            lease.hasTerm() ? OptionalLong.of(lease.getTerm()) : OptionalLong.empty());
       }
       case TRANSFER -> new PeerRequest.Transfer(member, millis);
       case GREETING -> {
@@ -268,6 +293,13 @@ public final class Wire {
         "malformed request: unknown operation code in a transaction's request to wait for a key");
   }
 
+  private static <T> T ofCode(int code, List<T> all) throws IOException {
+    if (code < 0 || code >= all.size()) {
+      throw new IOException("malformed message: unknown code " + code + " about a read lease");
+    }
+    return all.get(code);
+  }
+
   private static Blob blob(ByteString encoded) throws IOException {
     try {
       return Blob.decode(encoded.toByteArray());
@@ -305,6 +337,13 @@ public final class Wire {
   private static void fill(AnswerProto.Builder proto, PeerAnswer answer) {
     if (answer instanceof PeerAnswer.Heartbeats heartbeats) {
       proto.setHeartbeats(HeartbeatsProto.newBuilder().addAllMessages(heartbeats.replies()));
+    } else if (answer instanceof PeerAnswer.ReadLease lease) {
+      proto.setReadLease(
+          LeaseVerdictProto.newBuilder()
+              .setVerdict(VERDICTS.indexOf(lease.verdict()))
+              .setTerm(lease.term())
+              .setFloor(lease.floor())
+              .setLapses(lease.lapses()));
     } else if (answer instanceof PeerAnswer.Done) {
       proto.setDone(true);
     } else if (answer instanceof PeerAnswer.HandshakeResponse known) {
@@ -392,6 +431,14 @@ public final class Wire {
       case ANSWERS -> answers(proto.getAnswers());
       case TERM -> new PeerAnswer.Term(proto.getTerm().getFirst(), proto.getTerm().getSecond());
       case INDEX -> new PeerAnswer.Index(proto.getIndex(), proto.getIndexTerm());
+      case READ_LEASE -> {
+        LeaseVerdictProto lease = proto.getReadLease();
+        yield new PeerAnswer.ReadLease(
+            ofCode(lease.getVerdict(), VERDICTS),
+            lease.getTerm(),
+            lease.getFloor(),
+            lease.getLapses());
+      }
       case DONE -> new PeerAnswer.Done();
       case ACQUAINTED -> {
         AcquaintedProto known = proto.getAcquainted();

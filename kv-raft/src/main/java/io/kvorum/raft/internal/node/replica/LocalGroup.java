@@ -5,6 +5,7 @@ import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
@@ -15,7 +16,7 @@ import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.disk.StoreUse;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
-import io.kvorum.raft.internal.group.read.Confirmation;
+import io.kvorum.raft.internal.group.read.ConfirmedKeys;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.CommitSource;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -74,8 +75,8 @@ public record LocalGroup(Replica replica) implements GroupClient {
   }
 
   @Override
-  public CompletableFuture<Confirmation> confirm(List<KeyRange> keys, Deadline deadline) {
-    return replica.readTimestamps().confirm(keys, deadline);
+  public CompletableFuture<ConfirmedKeys> confirm(List<KeyRange> keys, Deadline deadline) {
+    return replica.readTimestamps().confirm(keys, DefaultRead.OPTIONS, deadline);
   }
 
   @Override

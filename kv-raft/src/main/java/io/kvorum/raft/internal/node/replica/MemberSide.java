@@ -83,6 +83,7 @@ final class MemberSide {
             handle.memberView(),
             links,
             leadership,
+            readSide.grants,
             () -> FeatureLevel.of(state.store()),
             members,
             scheduler,

@@ -17,6 +17,7 @@ import io.kvorum.raft.internal.group.raft.Newcomer;
 import io.kvorum.raft.internal.group.raft.NodeStatuses;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.group.read.LeaseGrants;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
@@ -55,6 +56,7 @@ public final class Membership {
   private final MemberView memberView;
   private final PeerLinks links;
   private final Leadership leadership;
+  private final LeaseGrants leases;
   private final IntSupplier level;
   private final Peers peers;
   private final Scheduler scheduler;
@@ -80,6 +82,7 @@ public final class Membership {
       MemberView memberView,
       PeerLinks links,
       Leadership leadership,
+      LeaseGrants leases,
       IntSupplier level,
       Peers peers,
       Scheduler scheduler,
@@ -95,6 +98,7 @@ public final class Membership {
     this.memberView = memberView;
     this.links = links;
     this.leadership = leadership;
+    this.leases = leases;
     this.level = level;
     this.peers = peers;
     this.scheduler = scheduler;
@@ -327,7 +331,9 @@ public final class Membership {
 
   private CompletableFuture<Void> dropLearner(String id) {
     SortedMap<String, String> voters = members.addresses();
-    return members.change(voters, voters, learners -> learners.remove(id)).handle(this::settled);
+    return leases
+        .withoutLeases(() -> members.change(voters, voters, learners -> learners.remove(id)))
+        .handle(this::settled);
   }
 
   private CompletableFuture<Void> addVoter(Newcomer learner, SortedMap<String, String> from) {
@@ -402,7 +408,11 @@ public final class Membership {
                     nothing ->
                         remove.id().equals(server.self())
                             ? handOver()
-                            : audited(members.change(from, to).handle(this::settled), event)),
+                            : audited(
+                                leases
+                                    .withoutLeases(() -> members.change(from, to))
+                                    .handle(this::settled),
+                                event)),
             remove.timeoutMillis(),
             TimeUnit.MILLISECONDS)
         .exceptionallyCompose(

@@ -8,7 +8,6 @@ import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.blob.NodeBlobs;
 import io.kvorum.raft.internal.group.member.Handshake;
 import io.kvorum.raft.internal.group.member.Identities;
-import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.ReadIndexes;
 import io.kvorum.raft.internal.group.write.Submitter;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
@@ -18,6 +17,7 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.node.service.Dispatcher;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** A replica's handlers for the requests of other nodes. */
 record PeerHandlers(
@@ -30,13 +30,13 @@ record PeerHandlers(
     GroupBlobs groupBlobs) {
 
   void register(Dispatcher dispatcher) {
-    RaftGroup server = replica.server();
     Membership membership = replica.membership();
     dispatcher.on(PeerRequest.Submit.class, this::submit);
     dispatcher.onOwned(
         PeerRequest.SubmitAll.class,
         (all, caller) -> submitter.together(() -> dispatcher.answerEach(all, caller)));
     dispatcher.on(PeerRequest.ReadIndex.class, this::readIndex);
+    dispatcher.on(PeerRequest.ReadLease.class, replica.readSide()::answer);
     dispatcher.onOwned(PeerRequest.Turn.class, submitter.turns()::answer);
     dispatcher.on(PeerRequest.Pause.class, replica.writeSide()::answerBarrier);
     dispatcher.on(PeerRequest.Resume.class, replica.writeSide()::answerBarrier);
@@ -77,8 +77,7 @@ record PeerHandlers(
         (greeting, sender) ->
             identities.isOutsider(greeting, sender)
                 ? CompletableFuture.completedFuture(handshake.answerOutsider())
-                : ids.answer(greeting)
-                    .whenComplete((answer, error) -> server.greetedBy(greeting.asker())));
+                : ids.answer(greeting).whenComplete((answer, error) -> greeted(greeting, answer)));
     dispatcher.atOnce(
         PeerRequest.Clock.class,
         (clock, sender) -> new PeerAnswer.Clock(handshake.ownMillis(), replica.level().allowed()));
@@ -90,6 +89,14 @@ record PeerHandlers(
     dispatcher.on(
         PeerRequest.PrepareHandOver.class,
         prepare -> done(replica.leadership().prepareFor(prepare.successor())));
+  }
+
+  /* Before the answer is sent, because the replica follows this one only afterwards. */
+  private void greeted(PeerRequest.HandshakeRequest greeting, @Nullable PeerAnswer answer) {
+    if (answer instanceof PeerAnswer.HandshakeResponse) {
+      replica.readSide().grants.greeted(greeting.asker(), greeting.start());
+    }
+    replica.server().greetedBy(greeting.asker());
   }
 
   private PeerAnswer members() {

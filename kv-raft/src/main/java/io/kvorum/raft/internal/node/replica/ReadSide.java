@@ -5,14 +5,20 @@ import io.kvorum.api.KvException;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.LargeReads;
 import io.kvorum.raft.internal.group.blob.BlobSource;
+import io.kvorum.raft.internal.group.health.Counts;
+import io.kvorum.raft.internal.group.maintenance.OutageGate;
 import io.kvorum.raft.internal.group.member.Handshake;
 import io.kvorum.raft.internal.group.read.ForkCheck;
+import io.kvorum.raft.internal.group.read.LeaseGrants;
 import io.kvorum.raft.internal.group.read.ReadIndexes;
+import io.kvorum.raft.internal.group.read.ReadLease;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.CommitSource;
 import io.kvorum.raft.internal.group.watch.Watches;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.node.resources.GroupHandle;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.node.service.FeedCalls;
@@ -20,6 +26,8 @@ import io.kvorum.raft.internal.node.service.ReadCalls;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -27,6 +35,8 @@ import java.util.function.Supplier;
 final class ReadSide {
 
   final ReadIndexes indexes;
+  final ReadLease lease;
+  final LeaseGrants grants;
   final ReadTimestamps readTimestamps;
   final Watches watches;
   final BlobSource blobSource;
@@ -37,6 +47,7 @@ final class ReadSide {
   final ReadCalls readCalls;
 
   /**
+   * @param log proposes on this replica
    * @param others returns the other members, from which missing blobs are fetched
    * @param remoteTimestamps chooses the timestamps for a read that another node or a client sends
    */
@@ -45,15 +56,42 @@ final class ReadSide {
       ReplicaState state,
       GroupHandle handle,
       Handshake handshake,
+      OutageGate log,
+      BooleanSupplier hasLeaseLevel,
       Supplier<Set<String>> others,
       Function<ReadProto.Scope, TimestampSource> remoteTimestamps) {
     Scheduler scheduler = context.scheduler();
     Lifecycle lifecycle = state.lifecycle();
     this.indexes =
         new ReadIndexes(handle.server(), handle.links(), scheduler, handshake::knownTerm);
+    Counts counts = state.observation().counts();
+    this.lease =
+        new ReadLease(
+            handle.server(),
+            indexes,
+            state.applied(),
+            state.machine().unapplied(),
+            handle.links(),
+            scheduler,
+            context.directory().identity().start().toString(),
+            context.settings().localReads(),
+            hasLeaseLevel);
+    this.grants =
+        new LeaseGrants(
+            handle.server(),
+            state.machine().holders(),
+            indexes,
+            log::propose,
+            handle.links(),
+            scheduler,
+            counts);
+    handle.server().limitCommits(grants);
     this.readTimestamps =
         new ReadTimestamps(
+            handle.server(),
             indexes,
+            lease,
+            counts,
             state.applied(),
             state.machine().unapplied(),
             new ForkCheck(ServedStore.of(state)),
@@ -88,8 +126,16 @@ final class ReadSide {
             scheduler);
   }
 
+  /** Answers a request about a read lease, as the leader or as the holder. */
+  CompletableFuture<PeerAnswer> answer(PeerRequest.ReadLease request) {
+    return request.step() == PeerRequest.ReadLease.Step.RECALL
+        ? lease.giveBack().thenApply(returned -> PeerAnswer.ReadLease.NONE)
+        : grants.answer(request);
+  }
+
   /** Refuses new calls, and fails those that wait. */
   void stop(Supplier<KvException> reason) {
+    CompletableFuture<?> unused = lease.close();
     indexes.stop(reason);
     watches.stop(reason);
   }

@@ -167,7 +167,14 @@ public final class Replica implements Watchdog.Part {
     this.writeSide = new WriteSide(context, state, handle, opened);
     this.readSide =
         new ReadSide(
-            context, state, handle, handshake, () -> membership().others(), this::timestamps);
+            context,
+            state,
+            handle,
+            handshake,
+            writeSide.log,
+            () -> level().has(Request.READ_LEASE_LEVEL),
+            () -> membership().others(),
+            this::timestamps);
     this.memberSide =
         new MemberSide(context, state, handle, writeSide, readSide, this::ask, owner, limit);
 
@@ -569,6 +576,11 @@ public final class Replica implements Watchdog.Part {
     return readSide.watches;
   }
 
+  /** How often this replica has lately lost its read lease because it held up writes. */
+  public int leaseLapses() {
+    return readSide.lease.lapses();
+  }
+
   /** The voters that have applied other entries than this replica, each with a differing index. */
   public Map<String, Long> differences() {
     return divergence.differences();
@@ -685,6 +697,7 @@ public final class Replica implements Watchdog.Part {
     if (lifecycle.failure().isPresent()) {
       return;
     }
+    Object unused = readSide.lease.close().join(); // bounded; else writes would wait for its end
     writeSide.endSessions(lifecycle);
     memberSide.handOver();
   }

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.node.replica;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.fsm.apply.ApplyLimits;
+import io.kvorum.fsm.apply.NamedHolders;
 import io.kvorum.raft.internal.group.clock.GroupClock;
 import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.log.RaftLogTail;
@@ -58,7 +59,9 @@ public record ReplicaState(
     ReplicaIdentity identity = context.directory().identity();
     identity.noteHistory(store);
     Path logDir = context.directory().log(context.group());
-    RaftLogTail.Result log = RaftLogTail.check(logDir, context.group().maxEntryBytes());
+    NamedHolders holders = new NamedHolders(store);
+    RaftLogTail.Result log =
+        RaftLogTail.check(logDir, context.group().maxEntryBytes(), holders::note);
     Lifecycle lifecycle = new Lifecycle(context.id(), context.blobs().activity());
     AppliedWaiters applied = new AppliedWaiters(store.appliedPosition(), store.lastCommitTs());
     GroupClock clock =
@@ -88,7 +91,8 @@ public record ReplicaState(
                 log.range(),
                 settings.checkpoints(),
                 context.logs().tail(context.group().id(), context.group().tail(logDir)),
-                clock::millis));
+                clock::millis,
+                holders));
     return new ReplicaState(
         store, machine, applied, clock, events, lifecycle, observation, context.scheduler());
   }

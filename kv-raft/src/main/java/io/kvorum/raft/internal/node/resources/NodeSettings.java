@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  *     names in the settings are enough
  * @param replicas how many voters each group is to have; 0: the operator changes the members
  * @param heldLevel the feature level above which the cluster does not rise by itself; null: none
+ * @param localReads whether its replicas take read leases
  * @param route stands around the node's ways into the log, to put faults into it
  */
 public record NodeSettings(
@@ -64,7 +65,8 @@ public record NodeSettings(
     Transport transport,
     @Nullable Function<String, Optional<String>> addresses,
     int replicas,
-    @Nullable Integer heldLevel) {
+    @Nullable Integer heldLevel,
+    boolean localReads) {
 
   /** The longest value that fits into a log entry, whatever the store allows. */
   public static final int MAX_VALUE_BYTES = 256 * 1024 * 1024;
@@ -143,6 +145,7 @@ public record NodeSettings(
         transport,
         addresses,
         replicas,
-        heldLevel);
+        heldLevel,
+        localReads);
   }
 }

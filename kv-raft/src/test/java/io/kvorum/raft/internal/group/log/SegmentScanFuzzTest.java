@@ -39,11 +39,11 @@ class SegmentScanFuzzTest {
   @MethodSource("segments")
   @FuzzTest
   void segment(byte[] bytes) {
-    SegmentScan.Verdict verdict = new SegmentScan(bytes, MAX_ENTRY_BYTES).run();
+    SegmentScan.Verdict verdict = new SegmentScan(bytes, MAX_ENTRY_BYTES).run(record -> {});
     assertThat(verdict.offset()).isBetween(0, bytes.length);
     if (verdict.offset() >= HEADER.length) {
       byte[] good = Arrays.copyOf(bytes, verdict.offset());
-      SegmentScan.Verdict again = new SegmentScan(good, MAX_ENTRY_BYTES).run();
+      SegmentScan.Verdict again = new SegmentScan(good, MAX_ENTRY_BYTES).run(record -> {});
       if (again.end() == SegmentScan.End.TORN) { // good records may end in a repetition
         int cut = again.offset();
         assertThat(Arrays.copyOfRange(good, cut, good.length))

@@ -4,55 +4,78 @@ package io.kvorum.raft.internal.group.read;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.internal.group.raft.Voters;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class LeaderLeaseTest {
+
+  private static final Voters THREE = new Voters(Set.of("a", "b", "c"), Set.of());
 
   private final AtomicLong clock = new AtomicLong(Long.MAX_VALUE - 5); // overflows in the tests
   private final LeaderLease lease = new LeaderLease(MILLISECONDS.toNanos(2_000), clock::get);
 
   @Test
   void nothingHoldsBeforeTheFirstRound() {
-    assertThat(lease.holds(-1)).isFalse();
-    assertThat(lease.holds(1)).isFalse();
+    assertThat(lease.holds(-1, THREE)).isFalse();
+    assertThat(lease.holds(1, THREE)).isFalse();
   }
 
   @Test
   void holdsForThreeQuartersOfThePromiseFromTheBeginningOfTheRound() {
     long began = clock.get();
     pass(100);
-    lease.grant(3, began, 1_000);
-    assertThat(lease.holds(3)).isTrue();
+    lease.grant(3, THREE, began, 1_000);
+    assertThat(lease.holds(3, THREE)).isTrue();
     pass(649);
-    assertThat(lease.holds(3)).isTrue();
+    assertThat(lease.holds(3, THREE)).isTrue();
     pass(1);
-    assertThat(lease.holds(3)).isFalse();
+    assertThat(lease.holds(3, THREE)).isFalse();
   }
 
   @Test
   void belongsToOneTermAndNeverFallsBack() {
-    lease.grant(3, clock.get(), 1_000);
-    assertThat(lease.holds(4)).isFalse();
-    lease.grant(4, clock.get(), 400);
-    assertThat(lease.holds(3)).isFalse();
-    lease.grant(3, clock.get(), 1_000); // a late answer
-    assertThat(lease.holds(4)).isTrue();
-    lease.grant(4, clock.get(), 100); // shorter than what was promised already
+    lease.grant(3, THREE, clock.get(), 1_000);
+    assertThat(lease.holds(4, THREE)).isFalse();
+    lease.grant(4, THREE, clock.get(), 400);
+    assertThat(lease.holds(3, THREE)).isFalse();
+    lease.grant(3, THREE, clock.get(), 1_000); // a late answer
+    assertThat(lease.holds(4, THREE)).isTrue();
+    lease.grant(4, THREE, clock.get(), 100); // shorter than what was promised already
     pass(200);
-    assertThat(lease.holds(4)).isTrue();
+    assertThat(lease.holds(4, THREE)).isTrue();
   }
 
   @Test
   void aHandOverEndsItAndKeepsItAwayForAWhile() {
-    lease.grant(3, clock.get(), 1_000);
+    lease.grant(3, THREE, clock.get(), 1_000);
     lease.block();
-    assertThat(lease.holds(3)).isFalse();
-    lease.grant(3, clock.get(), 10_000);
+    assertThat(lease.holds(3, THREE)).isFalse();
+    lease.grant(3, THREE, clock.get(), 10_000);
     pass(1_999);
-    assertThat(lease.holds(3)).isFalse();
+    assertThat(lease.holds(3, THREE)).isFalse();
     pass(1);
-    assertThat(lease.holds(3)).isTrue();
+    assertThat(lease.holds(3, THREE)).isTrue();
+  }
+
+  @Test
+  void promisesCountOnlyAmongTheVotersThatGaveThem() {
+    Voters five = new Voters(Set.of("a", "b", "c", "d", "e"), Set.of());
+    lease.grant(3, THREE, clock.get(), 1_000);
+    assertThat(lease.holds(3, five)).isFalse();
+    lease.grant(3, five, clock.get(), 400);
+    assertThat(lease.holds(3, five)).isTrue();
+    pass(300);
+    assertThat(lease.holds(3, five)).isFalse();
+  }
+
+  @Test
+  void theRoundOfALoneVoterLeavesNoLease() {
+    Voters alone = new Voters(Set.of("a"), Set.of());
+    Round.Confirmation confirmed = new Round(3, "a", alone).verdict().join();
+    lease.grant(3, alone, clock.get(), confirmed.promiseMillis());
+    assertThat(lease.holds(3, alone)).isFalse();
   }
 
   private void pass(long millis) {

@@ -76,6 +76,7 @@ class WireTest {
           new PeerAnswer.Term(7, 8),
           new PeerAnswer.Index(-1),
           new PeerAnswer.Index(0),
+          new PeerAnswer.ReadLease(PeerAnswer.ReadLease.Verdict.RECALLED, 3, 9, 2),
           new PeerAnswer.Index(7, 3),
           new PeerAnswer.Refused(Refusal.OVERLOADED, "why"),
           new PeerAnswer.OtherHistory(),

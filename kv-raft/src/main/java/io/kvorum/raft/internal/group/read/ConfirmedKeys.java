@@ -9,9 +9,9 @@ import java.util.function.Supplier;
  *
  * @param widened finds such a timestamp for all keys, without a second round if it can
  */
-public record Confirmation(long timestamp, Supplier<CompletableFuture<Long>> widened) {
+public record ConfirmedKeys(long timestamp, Supplier<CompletableFuture<Long>> widened) {
   /** Of a timestamp that is right for all keys already. */
-  public static Confirmation ofAllKeys(long timestamp) {
-    return new Confirmation(timestamp, () -> CompletableFuture.completedFuture(timestamp));
+  public static ConfirmedKeys ofAllKeys(long timestamp) {
+    return new ConfirmedKeys(timestamp, () -> CompletableFuture.completedFuture(timestamp));
   }
 }

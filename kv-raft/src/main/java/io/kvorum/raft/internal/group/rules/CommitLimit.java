@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.rules;
+
+/**
+ * Holds a leader's commits back for the holders of read leases. The leader counts no match index
+ * above the limit, so every way in which it commits obeys. Any thread; no method blocks.
+ */
+public interface CommitLimit {
+  /** Holds nothing back. */
+  CommitLimit NONE =
+      new CommitLimit() {
+        @Override
+        public boolean confirmed(long term, String follower, long index) {
+          return false;
+        }
+
+        @Override
+        public long highest(long term) {
+          return Long.MAX_VALUE;
+        }
+      };
+
+  /**
+   * A follower has answered the leader of this term. To be called before the answer counts.
+   *
+   * @param index up to which the follower holds the log; negative if the answer does not tell
+   * @return whether that has raised the limit, so that the other followers may count for more
+   */
+  boolean confirmed(long term, String follower, long index);
+
+  /** The highest match index that the leader of this term may count now. */
+  long highest(long term);
+}
