@@ -102,7 +102,7 @@ final class RandomClient implements Client {
       case 0 -> ReadOptions.atLeast(newest);
       case 1 -> ReadOptions.at(newest);
       case 2 -> ReadOptions.stale(MAX_AGE);
-      case 3 -> ReadOptions.lease();
+      case 3, 4, 5 -> ReadOptions.lease();
       default -> ReadOptions.linearizable();
     };
   }

@@ -17,6 +17,7 @@ import io.kvorum.api.ScanPage;
 import io.kvorum.api.ScanToken;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.testkit.history.BasicKv;
 import io.kvorum.testkit.history.ScriptedTransaction;
 import java.util.ArrayList;
@@ -91,7 +92,8 @@ record AnyCall(Session session, Random random) implements BasicKv {
   }
 
   @Override
-  public byte @Nullable [] get(byte[] key, ReadOptions options) {
+  public byte @Nullable [] get(byte[] key, ReadOptions asked) {
+    ReadOptions options = perhapsUnnamed(asked);
     return switch (random.nextInt(4)) {
       case 0 -> session.await("getAsync", kv -> kv.getAsync(key, options));
       case 1 -> getAll(List.of(key), options).stream().map(KeyValue::value).findAny().orElse(null);
@@ -99,8 +101,16 @@ record AnyCall(Session session, Random random) implements BasicKv {
     };
   }
 
-  List<KeyValue> getAll(List<byte[]> keys, ReadOptions options) {
+  List<KeyValue> getAll(List<byte[]> keys, ReadOptions asked) {
+    ReadOptions options = perhapsUnnamed(asked);
     return session.call("getAll", kv -> kv.getAll(keys, options));
+  }
+
+  /** A read without options promises the same as a linearizable one, but may be local. */
+  private ReadOptions perhapsUnnamed(ReadOptions options) {
+    return options instanceof ReadOptions.Linearizable && random.nextInt(4) > 0
+        ? DefaultRead.OPTIONS
+        : options;
   }
 
   /** All entries of a short range. */
@@ -111,7 +121,8 @@ record AnyCall(Session session, Random random) implements BasicKv {
   @Override
   public List<KeyValue> scan(KeyRange range, int limit, ReadOptions options) {
     boolean reverse = random.nextInt(3) == 0;
-    List<KeyValue> found = new ArrayList<>(walk(range, reverse, reverse ? ALL : limit, options));
+    List<KeyValue> found =
+        new ArrayList<>(walk(range, reverse, reverse ? ALL : limit, perhapsUnnamed(options)));
     if (reverse) {
       Collections.reverse(found);
     }

@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.kvorum.api.KvException;
 import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
@@ -43,6 +44,15 @@ final class Deployment {
 
   /** Whether the nodes hold the feature level of the previous release, as during an upgrade. */
   boolean holdsLevel;
+
+  /** The level that they hold then. */
+  int heldLevel = FeatureLevel.NEWEST - 1;
+
+  /** Of 100 starts of a node, how many turn local reads on. */
+  int localReadsPercent;
+
+  /** By how much the monotonic clock of a node may be slow. */
+  int driftPerMille;
 
   boolean hasRaisedLevel;
 
@@ -129,7 +139,10 @@ final class Deployment {
         .startTimeout(Duration.ofSeconds(20));
     limits.applyTo(node);
     if (holdsLevel) {
-      node.holdFeatureLevel(FeatureLevel.NEWEST - 1);
+      node.holdFeatureLevel(heldLevel);
+    }
+    if (localReadsPercent > 0) {
+      node.localReads(kernel.random().nextInt(100) < localReadsPercent);
     }
     return shape.isPlaced()
         ? node.seeds(seeds()).replicas(shape.replicas())
@@ -137,7 +150,7 @@ final class Deployment {
   }
 
   boolean isAtOldLevel() {
-    return holdsLevel && !hasRaisedLevel;
+    return holdsLevel && !hasRaisedLevel && heldLevel < Request.FULL_RESERVATION_LEVEL;
   }
 
   String members() {

@@ -127,6 +127,9 @@ final class Machine {
     }
     SimProcess process = kernel.process(name + "#" + ++lives);
     process.shiftWallClock(clockShiftMillis);
+    if (deployment.driftPerMille > 0) {
+      process.slowClockBy(kernel.random().nextInt(3) * deployment.driftPerMille / 2);
+    }
     Life begun =
         new Life(process, deployment.hostFor(new Endpoint(name, process), disk), directory);
     life = begun;

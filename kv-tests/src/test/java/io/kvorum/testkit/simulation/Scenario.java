@@ -50,6 +50,9 @@ final class Scenario {
     this.deployment =
         new Deployment(Shape.draw(random), Limits.draw(random), new SimNetwork(kernel));
     deployment.holdsLevel = random.nextInt(4) == 0;
+    deployment.heldLevel -= random.nextInt(2);
+    deployment.localReadsPercent = List.of(0, 0, 70, 100).get(random.nextInt(4));
+    deployment.driftPerMille = List.of(0, 10).get(random.nextInt(2));
     this.clients = new Clients(deployment, deployment.callers);
     this.load = new Load(kernel, deployment.callers, deployment.limits, deployment::isAtOldLevel);
     this.operator = new Operator(deployment, load.splitKeys(), load.maySplitAnywhere);
@@ -72,7 +75,14 @@ final class Scenario {
 
   private void run() {
     kernel.note(
-        deployment.shape + ", " + deployment.limits + ", holdsLevel=" + deployment.holdsLevel);
+        deployment.shape
+            + ", "
+            + deployment.limits
+            + ", level="
+            + (deployment.holdsLevel ? deployment.heldLevel : "newest")
+            + ", localReads="
+            + deployment.localReadsPercent
+            + "%");
     Limits.drawSizes(kernel);
     kernel.stalls().pick(List.of(0, 2, 3, 6).get(random.nextInt(4)));
     meetSteps();

@@ -40,6 +40,7 @@ public final class SimProcess {
   private final String name;
   private final long nanoOrigin;
   private long wallShiftMillis;
+  private int slowPerMille;
   private long pauseBegan;
   private long pausedNanos;
 
@@ -136,6 +137,11 @@ public final class SimProcess {
     wallShiftMillis += millis;
   }
 
+  /** Has the monotonic clock run slower. To be called before it is read. Timers keep true time. */
+  public void slowClockBy(int perMille) {
+    slowPerMille = perMille;
+  }
+
   /** A scheduler on this process's tasks, clocks and randomness. Its tasks can be preempted. */
   public Scheduler scheduler(String node) {
     return new Scheduler(
@@ -146,7 +152,8 @@ public final class SimProcess {
   }
 
   long nanoTime() {
-    return nanoOrigin + dispatcher.readClock();
+    long elapsed = dispatcher.readClock();
+    return nanoOrigin + elapsed - elapsed * slowPerMille / 1_000;
   }
 
   long epochMillis() {

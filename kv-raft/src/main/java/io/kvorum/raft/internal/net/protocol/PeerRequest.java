@@ -92,7 +92,7 @@ public sealed interface PeerRequest {
    * @param number rises with each request of that start for a lease
    * @param term as in {@link ReadIndex}
    */
-  record ReadLease(Step step, String holder, String start, long number, OptionalLong term)
+  record ReadLease(ReadLease.Step step, String holder, String start, long number, OptionalLong term)
       implements Expects<PeerAnswer.ReadLease> {
     /** The kind of message. The order is that of the codes on the wire. */
     public enum Step {
@@ -237,11 +237,11 @@ public sealed interface PeerRequest {
    * @param ageNanos for {@link Step#TAKE}: how long ago the oldest call began that waits for the
    *     turn
    */
-  record Turn(Step step, long number, ByteString key, long ageNanos)
+  record Turn(Turn.Step step, long number, ByteString key, long ageNanos)
       implements Expects<PeerAnswer.Done> {
 
     /** Without an age. */
-    public Turn(Step step, long number, ByteString key) {
+    public Turn(Turn.Step step, long number, ByteString key) {
       this(step, number, key, 0);
     }
 
