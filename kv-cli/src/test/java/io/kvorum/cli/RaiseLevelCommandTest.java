@@ -33,13 +33,13 @@ final class RaiseLevelCommandTest {
               "feature_level_hold: 2",
               "feature_level_waits_for: n1 holds level 2");
 
-      Run unknown = Run.of("raise-level", "5", "--at", at);
+      Run unknown = Run.of("raise-level", "6", "--at", at);
       assertThat(unknown.code()).isOne();
-      assertThat(unknown.err()).contains("this release knows 1 to 4");
+      assertThat(unknown.err()).contains("this release knows 1 to 5");
 
-      assertThat(Run.of("raise-level", "4", "--at", at).code()).isZero();
+      assertThat(Run.of("raise-level", "5", "--at", at).code()).isZero();
       assertThat(Run.of("status", "--at", at).out())
-          .contains("feature_level: 4", "feature_level_waits_for: nothing")
+          .contains("feature_level: 5", "feature_level_waits_for: nothing")
           .doesNotContain("history: none");
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.metrics;
 
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
@@ -31,6 +32,8 @@ interface Measured {
   int lockWaiters();
 
   Map<String, Long> lostLeases();
+
+  ReplicatedKv kv();
 
   void add(TimeObserver observer);
 
@@ -94,6 +97,11 @@ interface Measured {
       }
 
       @Override
+      public ReplicatedKv kv() {
+        return node.kv();
+      }
+
+      @Override
       public void add(TimeObserver observer) {
         node.addTimeObserver(observer);
       }
@@ -140,6 +148,11 @@ interface Measured {
       @Override
       public Map<String, Long> lostLeases() {
         return group.lostLeases();
+      }
+
+      @Override
+      public ReplicatedKv kv() {
+        return group.kv();
       }
 
       @Override

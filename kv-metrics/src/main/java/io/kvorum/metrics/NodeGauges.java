@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.metrics;
 
+import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -147,6 +149,19 @@ final class NodeGauges {
         s -> s.inFlight().maxWrites());
     counts(meters, readings, r -> r.newest().transactions(), Readings::lostLeases);
     lockWaiters(meters, readings.lockWaiters());
+    for (ReadCounts.Way way : ReadCounts.Way.values()) {
+      meters.counter(
+          "kvorum.reads",
+          "Reads of the newest state, by how they were confirmed",
+          Tags.of("way", way.name().toLowerCase(Locale.ROOT)),
+          readings,
+          r -> r.reads(way));
+    }
+    meters.counter(
+        "kvorum.writes.delayed.seconds",
+        "Time for which holders of read leases have held back commits",
+        readings,
+        Readings::delayedSeconds);
     number(meters, "kvorum.watches", "Open watches", s -> s.watches().open());
     meters.seconds(
         "kvorum.watches.delay",

@@ -2,6 +2,7 @@
 package io.kvorum.metrics;
 
 import io.kvorum.api.KvException;
+import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -12,6 +13,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +30,8 @@ final class Readings {
   // Guarded by this.
   private NodeStatistics newest;
   private Map<String, Long> lostLeases;
+  private Map<ReadCounts.Way, Long> reads = Map.of();
+  private long delayedNanos;
   private long readAt;
   private boolean closed;
 
@@ -34,6 +39,7 @@ final class Readings {
     this.replica = replica;
     this.newest = replica.statistics();
     this.lostLeases = replica.lostLeases();
+    countReads();
     this.readAt = System.nanoTime();
   }
 
@@ -47,6 +53,7 @@ final class Readings {
       try {
         newest = replica.statistics();
         lostLeases = replica.lostLeases();
+        countReads();
         readAt = System.nanoTime();
       } catch (KvException e) {
         closed = true;
@@ -59,6 +66,26 @@ final class Readings {
   synchronized Map<String, Long> lostLeases() {
     NodeStatistics unused = newest();
     return lostLeases;
+  }
+
+  private synchronized void countReads() {
+    if (replica.kv() instanceof ReadCounts counts) {
+      reads =
+          Stream.of(ReadCounts.Way.values()).collect(Collectors.toMap(way -> way, counts::reads));
+      delayedNanos = counts.delayedByHoldersNanos();
+    }
+  }
+
+  /** The reads that were confirmed in one way, as recent as {@link #newest}. */
+  synchronized long reads(ReadCounts.Way way) {
+    NodeStatistics unused = newest();
+    return reads.getOrDefault(way, 0L);
+  }
+
+  /** For how long holders of read leases have delayed writes, as recent as {@link #newest}. */
+  synchronized double delayedSeconds() {
+    NodeStatistics unused = newest();
+    return delayedNanos / 1e9;
   }
 
   /** One number; NaN once the replica is closed. */

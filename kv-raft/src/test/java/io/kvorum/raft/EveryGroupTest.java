@@ -16,6 +16,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.UpgradeIncompleteException;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.observe.NodeListener;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -69,7 +70,11 @@ class EveryGroupTest {
       assertThat(group.awaitLeader(PATIENCE)).isEqualTo("n1");
       await()
           .atMost(PATIENCE)
-          .until(() -> group.isLeader() && group.ready().isYes() && group.featureLevel() == 4);
+          .until(
+              () ->
+                  group.isLeader()
+                      && group.ready().isYes()
+                      && group.featureLevel() == FeatureLevel.NEWEST);
       ReplicaHash before = group.hash();
       long index = group.kv().put(KEY, KEY).position().index();
 

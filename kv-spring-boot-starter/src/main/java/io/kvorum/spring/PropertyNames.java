@@ -53,6 +53,7 @@ final class PropertyNames {
   private static final List<String> CLAIMABLE =
       List.of(
           "zone",
+          "local-reads",
           "election-timeout.min",
           "election-timeout.max",
           "checkpoint.entries",

@@ -148,7 +148,7 @@ public final class Chaos {
         SlowDiskHosts disks = delaysFsync ? SlowDiskHosts.create(folder, hosts) : null;
         ProcessCluster cluster =
             ProcessCluster.start(
-                options.folder(), disks == null ? hosts : disks, 0, program, SETTINGS)) {
+                options.folder(), disks == null ? hosts : disks, 0, program, setup.settings())) {
       Operator operator = new Operator(cluster, hosts, setup);
       problem = harm(cluster, operator, new FaultMaker(cluster, hosts, disks, operator));
     }

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +43,8 @@ public final class ChaosSetup {
   record Placed(int mostNodes, int groups, List<String> settings) {}
 
   /** One listed group in plain text, without backups. */
-  static final ChaosSetup PLAIN = new ChaosSetup(Origin.LISTED, false, false, false, false, null);
+  static final ChaosSetup PLAIN =
+      new ChaosSetup(Origin.LISTED, false, false, false, false, null, false);
 
   private final Origin origin;
   private final boolean seedList;
@@ -50,6 +52,7 @@ public final class ChaosSetup {
   private final boolean sharded;
   private final boolean backups;
   private final @Nullable Placed placed;
+  private final boolean localReads;
 
   private ChaosSetup(
       Origin origin,
@@ -57,7 +60,9 @@ public final class ChaosSetup {
       boolean tls,
       boolean sharded,
       boolean backups,
-      @Nullable Placed placed) {
+      @Nullable Placed placed,
+      boolean localReads) {
+    this.localReads = localReads;
     this.origin = origin;
     this.seedList = seedList;
     this.tls = tls;
@@ -78,12 +83,13 @@ public final class ChaosSetup {
         random.nextBoolean() && Certificates.canBeMade(),
         random.nextBoolean(),
         true,
-        null);
+        null,
+        seed % 2 == 0);
   }
 
   /** Returns a copy of this setup with another origin. */
   public ChaosSetup withOrigin(Origin other) {
-    return new ChaosSetup(other, seedList, tls, sharded, backups, placed);
+    return new ChaosSetup(other, seedList, tls, sharded, backups, placed, localReads);
   }
 
   /**
@@ -91,7 +97,7 @@ public final class ChaosSetup {
    * seeds}. If not, its first replica is started alone, and the others with {@code join}.
    */
   public ChaosSetup withSeedList(boolean used) {
-    return new ChaosSetup(origin, used, tls, sharded, backups, placed);
+    return new ChaosSetup(origin, used, tls, sharded, backups, placed, localReads);
   }
 
   /**
@@ -103,12 +109,12 @@ public final class ChaosSetup {
     if (used && !Certificates.canBeMade()) {
       throw new InvalidArgumentException("TLS needs openssl on the PATH, to make certificates");
     }
-    return new ChaosSetup(origin, seedList, used, sharded, backups, placed);
+    return new ChaosSetup(origin, seedList, used, sharded, backups, placed, localReads);
   }
 
   /** Returns a copy that sets whether the clients work on a sharded store. */
   public ChaosSetup withSharded(boolean used) {
-    return new ChaosSetup(origin, seedList, tls, used, backups, placed);
+    return new ChaosSetup(origin, seedList, tls, used, backups, placed, localReads);
   }
 
   /**
@@ -118,17 +124,34 @@ public final class ChaosSetup {
    */
   public ChaosSetup withPlacement(boolean used) {
     return new ChaosSetup(
-        origin, seedList, tls, sharded, backups, used ? new Placed(6, 2, List.of()) : null);
+        origin,
+        seedList,
+        tls,
+        sharded,
+        backups,
+        used ? new Placed(6, 2, List.of()) : null,
+        localReads);
   }
 
   /** With placement, in another size. */
   ChaosSetup withPlacement(Placed size) {
-    return new ChaosSetup(origin, seedList, tls, sharded, backups, size);
+    return new ChaosSetup(origin, seedList, tls, sharded, backups, size, localReads);
   }
 
   /** Whether one node keeps backups, which are restored at the end. */
   ChaosSetup withBackups(boolean kept) {
-    return new ChaosSetup(origin, seedList, tls, sharded, kept, placed);
+    return new ChaosSetup(origin, seedList, tls, sharded, kept, placed, localReads);
+  }
+
+  ChaosSetup withLocalReads() {
+    return new ChaosSetup(origin, seedList, tls, sharded, backups, placed, true);
+  }
+
+  /** The settings that all replicas have. */
+  List<String> settings() {
+    return Stream.concat(
+            Chaos.SETTINGS.stream(), localReads ? Stream.of("local-reads=true") : Stream.empty())
+        .toList();
   }
 
   boolean isPlaced() {
@@ -192,6 +215,7 @@ public final class ChaosSetup {
         + (seedList ? ", seed list" : ", no seed list")
         + (tls ? ", TLS" : ", plain text")
         + (sharded ? ", several groups" : ", one group")
-        + (isPlaced() ? ", placement" : "");
+        + (isPlaced() ? ", placement" : "")
+        + (localReads ? ", local reads" : "");
   }
 }

@@ -479,7 +479,7 @@ final class Operator {
   }
 
   private void configure(List<String> start) {
-    List<String> settings = new ArrayList<>(Chaos.SETTINGS);
+    List<String> settings = new ArrayList<>(setup.settings());
     settings.add("cluster=" + name());
     settings.addAll(transport);
     if (setup.isSharded()) {

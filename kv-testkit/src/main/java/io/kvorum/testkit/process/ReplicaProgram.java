@@ -136,6 +136,7 @@ public final class ReplicaProgram {
           case "retention" -> builder.retention(millis(parts[1]));
           case "seeds" -> builder.seeds(parts[1]);
           case "replicas" -> builder.replicas(Integer.parseInt(parts[1]));
+          case "local-reads" -> builder.localReads(Boolean.parseBoolean(parts[1]));
           case "cluster" -> builder.cluster(parts[1]);
           default -> throw new InvalidArgumentException("unknown setting: " + setting);
         };

@@ -82,7 +82,7 @@ final class HeldRestoreTest {
     }
     // It has run since the note of the recovery, so none of its commits is left out.
     try (KvNode node = builder(dir).cluster("second").start()) {
-      await().atMost(PATIENCE).until(() -> node.featureLevel() == 4);
+      await().atMost(PATIENCE).until(() -> node.featureLevel() >= 4);
       assertThat(node.kv().get(KEY, ReadOptions.at(later))).asString(UTF_8).isEqualTo("later");
     }
   }

@@ -30,6 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 class PartitionedGroupTest {
 
   private static final int FAULTS = 5 * Integer.getInteger("kvorum.effort", 1);
+  private static final long SEED = Seeds.of(PartitionedGroupTest.class);
+  private static final int SEEDS_OF_THE_CONTROL = 5;
   private static final int CALLS_PER_SECOND = 300;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -45,11 +47,33 @@ class PartitionedGroupTest {
 
   @Test
   void historiesUnderPartitionsAreThoseOfOneStore() throws Exception {
-    long seed = Seeds.of(PartitionedGroupTest.class);
+    assertThat(judge(ChaosReplica.class, ChaosSetup.PLAIN, SEED))
+        .as("seed %s", SEED)
+        .isInstanceOf(Verdict.Valid.class);
+  }
+
+  @Test
+  void soAreThoseWithLocalReads() throws Exception {
+    assertThat(judge(ChaosReplica.class, ChaosSetup.PLAIN.withLocalReads(), SEED))
+        .as("seed %s", SEED)
+        .isInstanceOf(Verdict.Valid.class);
+  }
+
+  @Test
+  void aHolderThatIgnoresTheEndOfItsLeaseIsFound() throws Exception {
+    Verdict verdict = null;
+    for (int i = 0; i < SEEDS_OF_THE_CONTROL && !(verdict instanceof Verdict.Violation); i++) {
+      verdict = judge(ReplicaThatKeepsItsLease.class, ChaosSetup.PLAIN.withLocalReads(), SEED + i);
+    }
+    assertThat(verdict).isInstanceOf(Verdict.Violation.class);
+  }
+
+  private Verdict judge(Class<?> program, ChaosSetup setup, long seed) throws Exception {
     Random random = new Random(seed);
-    String program = ChaosReplica.class.getName();
     NamespaceHosts hosts = NamespaceHosts.create(3);
-    try (ProcessCluster cluster = ProcessCluster.start(folder, hosts, 3, program, Chaos.SETTINGS)) {
+    try (ProcessCluster cluster =
+        ProcessCluster.start(
+            folder.resolve("seed-" + seed), hosts, 3, program.getName(), setup.settings())) {
       cluster.awaitEveryLog();
       Transfers.open(cluster.kv(cluster.awaitLeader(), TIMEOUT));
       try (Round round = new Round(cluster, 1, seed, CALLS_PER_SECOND, new Pauses(), false)) {
@@ -59,8 +83,7 @@ class PartitionedGroupTest {
           cut(hosts, cluster, i, cluster.awaitLeader(), cluster.ids().get(random.nextInt(3)));
           hosts.heal();
         }
-        Verdict verdict = HistoryChecker.check(round.end());
-        assertThat(verdict).as("seed %s", seed).isInstanceOf(Verdict.Valid.class);
+        return HistoryChecker.check(round.end());
       }
     }
   }

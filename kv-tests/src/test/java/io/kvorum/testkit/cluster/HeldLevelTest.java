@@ -105,7 +105,7 @@ final class HeldLevelTest {
       for (int level : new int[] {0, 5}) {
         assertThatThrownBy(() -> KvNode.builder().holdFeatureLevel(level))
             .isInstanceOf(InvalidArgumentException.class)
-            .hasMessage("the feature level is " + level + ", this release knows 1 to 4");
+            .hasMessage("the feature level is " + level + ", this release knows 1 to 5");
         assertThatThrownBy(() -> node.cluster().raiseFeatureLevel(level, PATIENCE))
             .isInstanceOf(InvalidArgumentException.class);
       }

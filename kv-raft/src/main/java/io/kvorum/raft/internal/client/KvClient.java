@@ -80,7 +80,13 @@ import org.jspecify.annotations.Nullable;
  * that hold its keys. A call for one group of many costs what it costs in a store of one group.
  */
 public final class KvClient
-    implements ReplicatedKv, StoreLifeCycle, LeaseLog.Source, CallSteps, IndexReads, RangeSnapshots, ReadCounts {
+    implements ReplicatedKv,
+        StoreLifeCycle,
+        LeaseLog.Source,
+        CallSteps,
+        IndexReads,
+        RangeSnapshots,
+        ReadCounts {
 
   private static final byte[] NO_BYTES = {};
   private static final byte[] FIRST_KEY = {0};

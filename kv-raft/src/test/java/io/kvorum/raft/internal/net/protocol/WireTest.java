@@ -48,6 +48,8 @@ class WireTest {
           new PeerRequest.HandshakeRequest(
               "n2", "5/1/a", true, new TreeSet<>(List.of("n1", "n2")), "h:1"),
           new PeerRequest.Clock(),
+          new PeerRequest.ReadLease(
+              PeerRequest.ReadLease.Step.RETURN, "n2", "1", 7, OptionalLong.of(3)),
           new PeerRequest.AskMembers(),
           new PeerRequest.AskMembers(2_000),
           new PeerRequest.PrepareHandOver("n2"),
