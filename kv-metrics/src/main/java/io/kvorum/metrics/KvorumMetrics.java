@@ -50,7 +50,7 @@ import java.util.function.Function;
  *     conflict</td></tr>
  * <tr><td>kvorum.leases.lost</td><td>counter</td><td>by {@code reason}, as
  *     {@link KvNode#lostLeases}</td></tr>
- * <tr><td>kvorum.reads</td><td>counter</td><td>reads of the newest state by {@code way}: {@code
+ * <tr><td>kvorum.reads.confirmed</td><td>counter</td><td>reads of the newest state by {@code way}: {@code
  *     local} without a message, {@code asked} with one, and {@code linearizable} for those that
  *     may never be local</td></tr>
  * <tr><td>kvorum.writes.delayed.seconds</td><td>counter</td><td>for how long this leader has held

@@ -151,7 +151,7 @@ final class NodeGauges {
     lockWaiters(meters, readings.lockWaiters());
     for (ReadCounts.Way way : ReadCounts.Way.values()) {
       meters.counter(
-          "kvorum.reads",
+          "kvorum.reads.confirmed",
           "Reads of the newest state, by how they were confirmed",
           Tags.of("way", way.name().toLowerCase(Locale.ROOT)),
           readings,

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Routes;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvGroup;
@@ -117,6 +118,25 @@ class KvorumMetricsTest {
     assertThat(registry.get("kvorum.write.stages").tag("stage", "log").timer().count())
         .isPositive();
     assertThat(registry.get("kvorum.log.fsync").timer().count()).isPositive();
+  }
+
+  @Test
+  void readsAreCountedByHowTheyWereConfirmed() {
+    node.close();
+    node = KvNode.builder().dataDir(dir.resolve("n1")).localReads(true).start();
+    node.kv().put(KEY, KEY);
+    new KvorumMetrics(node).bindTo(registry);
+
+    node.kv().get(KEY, ReadOptions.linearizable());
+    await().untilAsserted(() -> assertThat(reads("linearizable")).isOne());
+    await().until(() -> node.kv().get(KEY) != null && reads("local") > 0);
+
+    assertThat(reads("linearizable")).isOne();
+    assertThat(registry.get("kvorum.writes.delayed.seconds").functionCounter().count()).isZero();
+  }
+
+  private double reads(String way) {
+    return registry.get("kvorum.reads.confirmed").tag("way", way).functionCounter().count();
   }
 
   @Test

@@ -130,6 +130,9 @@ public final class Chaos {
           "none of the faults can be injected: " + String.join("; ", leftOut));
     }
     progress.accept("setup: " + setup);
+    if (setup.hasLocalReads()) {
+      progress.accept("the replicas use local reads");
+    }
     leftOut.forEach(progress);
     FaultPlan plan = new FaultPlan(options.seed(), REPLICAS, possible);
     return new Chaos(options, setup, REPLICAS, ChaosReplica.class.getName(), plan, progress).run();

@@ -73,7 +73,7 @@ public final class ChaosSetup {
 
   /**
    * Returns the setup that is derived from a seed. It has no TLS on a machine without {@code
-   * openssl}.
+   * openssl}. With an even seed the replicas use local reads.
    */
   public static ChaosSetup drawn(long seed) {
     SplittableRandom random = new SplittableRandom(seed); // Random begins alike for close seeds
@@ -154,6 +154,10 @@ public final class ChaosSetup {
         .toList();
   }
 
+  boolean hasLocalReads() {
+    return localReads;
+  }
+
   boolean isPlaced() {
     return placed != null;
   }
@@ -215,7 +219,6 @@ public final class ChaosSetup {
         + (seedList ? ", seed list" : ", no seed list")
         + (tls ? ", TLS" : ", plain text")
         + (sharded ? ", several groups" : ", one group")
-        + (isPlaced() ? ", placement" : "")
-        + (localReads ? ", local reads" : "");
+        + (isPlaced() ? ", placement" : "");
   }
 }

@@ -102,7 +102,7 @@ final class HeldLevelTest {
   @Test
   void aLevelThatThisReleaseDoesNotKnowIsRefused() {
     try (KvNode node = KvNode.builder().dataDir(folder).holdFeatureLevel(1).start()) {
-      for (int level : new int[] {0, 5}) {
+      for (int level : new int[] {0, 6}) {
         assertThatThrownBy(() -> KvNode.builder().holdFeatureLevel(level))
             .isInstanceOf(InvalidArgumentException.class)
             .hasMessage("the feature level is " + level + ", this release knows 1 to 5");

@@ -55,7 +55,7 @@ final class RollingUpgradeTest {
   Path folder;
 
   private Release release = new Release(Path.of(""));
-  private List<String> hold = List.of(); // the level that replicas of this version hold, if any
+  private List<String> settings = List.of(); // of replicas of this version
   private String group = "";
   private final Map<String, ReplicaProcess> replicas = new ConcurrentSkipListMap<>();
   private final List<byte[]> written = new ArrayList<>();
@@ -76,7 +76,7 @@ final class RollingUpgradeTest {
 
   private void begin(String id, boolean older) {
     List<String> own = new ArrayList<>(List.of(id, group, folder.resolve(id).toString()));
-    own.addAll(older ? List.of() : hold);
+    own.addAll(older ? List.of() : settings);
     String program = UpgradedReplica.class.getName();
     String main = older ? OlderRelease.class.getName() : program;
     List<String> arguments = older ? release.arguments(program, own) : own;
@@ -260,6 +260,23 @@ final class RollingUpgradeTest {
   }
 
   @Test
+  void anUpgradedClusterGetsLocalReadsNodeByNode() {
+    startGroups("0.6.0", 4);
+    try (Load load = new Load()) {
+      IDS.forEach(id -> load.replace(id, false));
+      settings = List.of("local-reads");
+      for (String id : IDS) {
+        load.replace(id, false);
+        await().atMost(PATIENCE).until(() -> load.readsWhatWasWritten(id));
+        for (int i = 0; i < 50; i++) {
+          IDS.forEach(load::readsWhatWasWritten);
+        }
+      }
+      load.check();
+    }
+  }
+
+  @Test
   @Tag("gate")
   void aHeldClusterGoesBackToThePreviousRelease() {
     upgradeUnderHoldAndGoBack("0.6.0", 4);
@@ -275,11 +292,12 @@ final class RollingUpgradeTest {
   /* The steps of docs/reference/upgrading.md. */
   private void upgradeUnderHoldAndGoBack(String version, int level) {
     startGroups(version, level);
-    hold = List.of("" + level);
+    settings = List.of("" + level, "local-reads");
     try (Load load = new Load()) {
       IDS.forEach(id -> load.replace(id, false));
       load.check();
       IDS.forEach(id -> assertLevels(id, level));
+      IDS.forEach(load::readsWhatWasWritten);
       IDS.forEach(id -> load.replace(id, true));
       load.check();
     }
@@ -367,6 +385,14 @@ final class RollingUpgradeTest {
       System.out.println(absence);
       inTurn(() -> at = id);
       awaitWrites(absence);
+    }
+
+    /** Reads the last acknowledged write at a node, and returns whether that needed no message. */
+    boolean readsWhatWasWritten(String id) {
+      int last = acknowledged.get() - 1;
+      String answer = replica(id).ask("READ first" + last, PATIENCE);
+      assertThat(answer).as(id).startsWith(last + " ");
+      return answer.endsWith("local");
     }
 
     /** Each node reads all acknowledged writes, and the first group has equal replicas. */

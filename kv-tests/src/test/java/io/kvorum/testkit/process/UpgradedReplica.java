@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.process;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.api.Codec;
 import io.kvorum.api.Counter;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.raft.KvNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 
 /**
- * A replica with short checkpoints: {@code id group dir [held level]}. It runs on the released
- * versions too; 0.1 does not know LEVEL, LOCK and GROUPS.
+ * A replica with short checkpoints: {@code id group dir [held level] [local-reads]}. It runs on the
+ * released versions too; 0.1 does not know LEVEL, LOCK and GROUPS.
  */
 public final class UpgradedReplica {
 
@@ -27,8 +31,12 @@ public final class UpgradedReplica {
             .group(arguments[1])
             .dataDir(Path.of(arguments[2]))
             .checkpointBytes(1 << 20);
-    if (arguments.length > 3) {
-      builder.holdFeatureLevel(Integer.parseInt(arguments[3]));
+    for (String setting : List.of(arguments).subList(3, arguments.length)) {
+      if (setting.equals("local-reads")) {
+        builder.localReads(true);
+      } else {
+        builder.holdFeatureLevel(Integer.parseInt(setting));
+      }
     }
     Map<String, ReplicaConversation.Question> more =
         Map.of(
@@ -37,8 +45,21 @@ public final class UpgradedReplica {
             "LEVEL", (node, nothing) -> "" + node.featureLevel(),
             "LOCK", (node, call) -> LockCalls.answer(node, call),
             "GROUPS", (node, call) -> GroupsCalls.answer(node, call),
+            "READ", (node, key) -> Reading.read(node.kv().withTimeout(PATIENCE), key),
             "COUNT", (node, nothing) -> Counting.count(node.kv().withTimeout(PATIENCE)));
     System.exit(ReplicaConversation.run(builder::start, more));
+  }
+
+  /** In a class of its own, which the released versions never load. */
+  private static final class Reading {
+
+    /** The value of a key, and whether it was read without a message. */
+    static String read(ReplicatedKv kv, String key) {
+      long before = ((ReadCounts) kv).reads(ReadCounts.Way.LOCAL);
+      byte[] value = kv.get(key.getBytes(UTF_8));
+      boolean isLocal = ((ReadCounts) kv).reads(ReadCounts.Way.LOCAL) > before;
+      return (value == null ? "none" : new String(value, UTF_8)) + (isLocal ? " local" : " asked");
+    }
   }
 
   /** In a class of its own, which the released versions never load. */
