@@ -14,7 +14,7 @@ import java.time.Duration;
  *     call</td>
  *     <td>a round trip to a majority, shared by the reads that wait</td></tr>
  * <tr><td>{@link #lease()}</td><td>the same, if clocks run at about the same rate</td>
- *     <td>nothing on the leader while its leader lease lasts</td></tr>
+ *     <td>nothing on the leader, or on a node with local reads</td></tr>
  * <tr><td>{@link #atLeast}</td><td>the commit with that timestamp</td>
  *     <td>nothing once this replica has applied it</td></tr>
  * <tr><td>{@link #at}</td><td>exactly the state at that timestamp</td><td>as atLeast</td></tr>
@@ -32,22 +32,26 @@ import java.time.Duration;
  */
 public sealed interface ReadOptions {
 
-  /** Returns the options of a linearizable read, which is the default. */
+  /**
+   * Returns the options of a linearizable read that relies on no clock. It is the default, except
+   * on a node with local reads, where {@link #lease()} is.
+   */
   static ReadOptions linearizable() {
     return Linearizable.INSTANCE;
   }
 
   /**
-   * Returns the options of a leader-lease read. It is linearizable as long as the assumptions below
-   * hold, and sends no message while the leader lease lasts. The leader lease is unrelated to the
-   * {@code Lease} of locks. It comes from a majority of the replicas: each promises to support no
-   * other leader for a fraction of its election timeout.
+   * Returns the options of a lease read. It is linearizable as long as the assumptions below hold,
+   * and sends no message while a lease lasts. These leases are unrelated to the {@code Lease} of
+   * locks. The leader's comes from a majority of the replicas: each promises to support no other
+   * leader for a fraction of its election timeout. A node with local reads ({@code
+   * KvNode.Builder.localReads}) gets one from the leader, which then commits nothing without it.
    *
    * <p>This read makes assumptions that {@link #linearizable()} does not need. The monotonic clocks
    * of two hosts differ in rate by less than a quarter, and keep running while a process is paused.
    * No replica is restarted with a shorter election timeout before the longer timeout has passed.
-   * All replicas run 0.4 or later. If one of these assumptions fails, a read may miss writes that a
-   * new leader has just acknowledged.
+   * All replicas run 0.4 or later. If one of these assumptions fails, a read may miss writes that
+   * another node has just acknowledged.
    */
   static ReadOptions lease() {
     return Lease.INSTANCE;

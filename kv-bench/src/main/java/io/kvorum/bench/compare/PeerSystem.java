@@ -4,6 +4,7 @@ package io.kvorum.bench.compare;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.peer.kvorum.KvorumEarlier;
 import io.kvorum.bench.peer.kvorum.KvorumGroups;
+import io.kvorum.bench.peer.kvorum.KvorumLocal;
 import io.kvorum.bench.peer.kvorum.KvorumNosync;
 import io.kvorum.bench.peer.kvorum.KvorumNowal;
 import io.kvorum.bench.peer.kvorum.KvorumSharded;
@@ -33,7 +34,8 @@ enum PeerSystem {
   KVORUM_EARLIER("kvorum-earlier", null, KvorumEarlier.class.getName(), null),
   EARLIER_SYNC("earlier-sync", null, KvorumEarlier.Sync.class.getName(), null),
   KVORUM_SHARDED("kvorum-sharded", null, KvorumSharded.class.getName(), null),
-  KVORUM_FULL("kvorum-full", null, KvorumSync.class.getName(), null);
+  KVORUM_FULL("kvorum-full", null, KvorumSync.class.getName(), null),
+  KVORUM_LOCAL("kvorum-local", null, KvorumLocal.class.getName(), null);
 
   /** Of every system that replicates. */
   static final int REPLICAS = 3;
