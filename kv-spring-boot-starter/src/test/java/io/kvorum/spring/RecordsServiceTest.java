@@ -9,10 +9,16 @@ import brave.Tracing;
 import brave.baggage.BaggageField;
 import brave.baggage.BaggagePropagation;
 import brave.baggage.BaggagePropagationConfig.SingleBaggageField;
+import brave.context.slf4j.MDCScopeDecorator;
 import brave.handler.MutableSpan;
 import brave.handler.SpanHandler;
 import brave.propagation.B3Propagation;
+import brave.propagation.ThreadLocalCurrentTraceContext;
 import brave.propagation.TraceContext;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.records.Job;
@@ -38,7 +44,9 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
@@ -46,6 +54,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ApplicationContext;
@@ -191,6 +202,44 @@ class RecordsServiceTest {
     }
   }
 
+  /* A shutdown that waited for one request to time out would take ten minutes. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aShutdownWaitsForNoClusterThatIsDown(boolean isClient, @TempDir Path otherDir)
+      throws Exception {
+    List<String> addresses = FreePorts.choose(2).stream().map(port -> "127.0.0.1:" + port).toList();
+    int replicas = isClient ? 1 : 2;
+    String seeds = String.join(",", addresses.subList(0, replicas));
+    KvNode.Builder settings = KvNode.builder().dataDir(otherDir).seeds(seeds).replicas(replicas);
+    var starting =
+        CompletableFuture.supplyAsync(settings.peer("n1").address(addresses.get(0))::start);
+    try (var service =
+            start(
+                "kvorum.client=" + isClient,
+                "kvorum.id=n2",
+                "kvorum.address=" + addresses.get(1),
+                "kvorum.seeds=" + seeds,
+                "kvorum.replicas=" + replicas,
+                "kvorum.request-timeout=10m",
+                "kvorum.jobs.grace-period=1s");
+        KvNode other = starting.join()) {
+      CompletableFuture<Thread> handler = new CompletableFuture<>();
+      service.getBean(Service.class).mailer =
+          job -> {
+            handler.complete(Thread.currentThread());
+            while (!Thread.currentThread().isInterrupted()) {
+              LockSupport.park();
+            }
+          };
+      assertThat(get(service, "/register")).startsWith("200");
+      assertThat(handler).succeedsWithin(PATIENCE);
+      other.close();
+
+      assertThat(CompletableFuture.runAsync(service::close)).succeedsWithin(Duration.ofSeconds(50));
+      await().atMost(PATIENCE).until(() -> !handler.join().isAlive());
+    }
+  }
+
   @Test
   void aWrongSchemaKeepsTheServiceUnreadyAndItsJobsWaiting() throws Exception {
     record OldUser(String id) {}
@@ -272,6 +321,10 @@ class RecordsServiceTest {
         Tracing tracing =
             Tracing.newBuilder()
                 .addSpanHandler(reporter)
+                .currentTraceContext(
+                    ThreadLocalCurrentTraceContext.newBuilder()
+                        .addScopeDecorator(MDCScopeDecorator.get())
+                        .build())
                 .propagationFactory(
                     BaggagePropagation.newFactoryBuilder(B3Propagation.FACTORY)
                         .add(SingleBaggageField.remote(BaggageField.create("note")))
@@ -290,6 +343,18 @@ class RecordsServiceTest {
                   new PropagatingReceiverTracingObservationHandler<>(tracer, propagator),
                   new DefaultTracingObservationHandler(tracer)));
       List<String> seen = new CopyOnWriteArrayList<>();
+      ListAppender<ILoggingEvent> log =
+          new ListAppender<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+              event.prepareForDeferredProcessing(); // reads this thread's MDC
+              super.append(event);
+            }
+          };
+      log.start();
+      Logger records = (Logger) LoggerFactory.getLogger("io.kvorum.records");
+      records.setLevel(Level.WARN);
+      records.addAppender(log);
       service.getBean(Service.class).mailer =
           job -> {
             seen.add(tracing.currentTraceContext().get().traceIdString());
@@ -315,6 +380,12 @@ class RecordsServiceTest {
                   .extracting(span -> span.error() != null)
                   .containsExactly(true, false));
       assertThat(seen).containsExactly(trace, trace);
+      records.detachAppender(log);
+      records.setLevel(null);
+      assertThat(log.list)
+          .as("the line of the failed attempt")
+          .extracting(line -> line.getMDCPropertyMap().get("traceId"))
+          .containsExactly(trace);
       assertThat(spans)
           .as("the request's and the completion, but no claim")
           .filteredOn(span -> "kvorum.transaction".equals(span.name()))
