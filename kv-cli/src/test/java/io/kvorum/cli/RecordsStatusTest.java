@@ -128,6 +128,7 @@ class RecordsStatusTest {
             .map(Findings.Finding::kind)
             .containsExactly(Findings.Kind.FAILING_JOBS);
         assertThat(status().out()).contains(findings.find().get(0).text().split("\\(kv", -1)[0]);
+        assertThat(Run.pasted(status().out(), "queues jobs").code()).isZero();
 
         successes.put(true);
         await().atMost(PATIENCE).until(() -> mails.find(id).isEmpty());

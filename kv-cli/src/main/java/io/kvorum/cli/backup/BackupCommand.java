@@ -73,8 +73,8 @@ public final class BackupCommand implements Callable<Integer> {
         terminal.print(
             json
                 ? new JsonObject()
-                    .put("path", folder.toString())
-                    .put("time", moment.toString())
+                    .with("path", folder.toString())
+                    .with("time", moment.toString())
                     .toString()
                 : folder + " holds all groups as of " + moment);
         return 0;
@@ -93,9 +93,9 @@ public final class BackupCommand implements Callable<Integer> {
     long timestamp = backup.last().timestamp();
     return json
         ? new JsonObject()
-            .put("path", backup.path().toString())
-            .put("timestamp", timestamp)
-            .put("time", backup.time().toString())
+            .with("path", backup.path().toString())
+            .with("timestamp", timestamp)
+            .with("time", backup.time().toString())
             .toString()
         : backup.path() + " holds everything up to commit " + timestamp + ", of " + backup.time();
   }

@@ -95,8 +95,8 @@ public final class RestoreCommand implements Callable<Integer> {
     if (json) {
       terminal.print(
           new JsonObject()
-              .put("timestamp", last.timestamp())
-              .put("time", moment.toString())
+              .with("timestamp", last.timestamp())
+              .with("time", moment.toString())
               .toString());
     } else {
       terminal.print(

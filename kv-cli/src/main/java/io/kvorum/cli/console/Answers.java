@@ -2,12 +2,11 @@
 package io.kvorum.cli.console;
 
 import io.kvorum.api.KvPage;
+import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.records.internal.Json;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -32,26 +31,18 @@ final class Answers {
 
   private Answers() {}
 
-  /** A JSON object whose fields can be added in a chain. */
-  static final class Fields extends LinkedHashMap<String, Object> {
-    Fields with(String name, @Nullable Object value) {
-      put(name, value instanceof Instant ? value.toString() : value);
-      return this;
-    }
-  }
-
-  static Fields object() {
-    return new Fields();
+  static JsonObject object() {
+    return new JsonObject();
   }
 
   /** The first items of a list, and whether any are missing. */
-  static <T> Fields list(List<T> items, boolean isComplete, Function<T, ?> describe) {
+  static <T> JsonObject list(List<T> items, boolean isComplete, Function<T, ?> describe) {
     return object()
         .with("items", items.stream().limit(LIST_ITEMS).map(describe).toList())
         .with("isCut", !isComplete || items.size() > LIST_ITEMS);
   }
 
-  static <T> Fields page(KvPage<T> page, Function<T, ?> describe) {
+  static <T> JsonObject page(KvPage<T> page, Function<T, ?> describe) {
     return object()
         .with("items", page.items().stream().map(describe).toList())
         .with("next", page.next());

@@ -10,6 +10,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.JsonObject;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.FieldException;
 import java.io.IOException;
@@ -130,7 +131,7 @@ final class ConsoleServer implements AutoCloseable {
       return new Reply(
           200,
           "application/json",
-          Json.text(call.answer(Query.parse(exchange.getRequestURI().getRawQuery()))));
+          JsonObject.text(call.answer(Query.parse(exchange.getRequestURI().getRawQuery()))));
     } catch (IllegalArgumentException | InvalidInputException | FieldException e) {
       return new Reply(400, String.valueOf(e.getMessage()));
     } catch (UnavailableException e) {

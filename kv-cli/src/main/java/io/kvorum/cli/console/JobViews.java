@@ -11,6 +11,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Transaction;
 import io.kvorum.cli.data.AuditedWrites;
 import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.JsonObject;
 import io.kvorum.raft.internal.cluster.diagnosis.Amounts;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
@@ -137,7 +138,7 @@ record JobViews(Connection connection, boolean allowsChanges) {
   private static Object status(Description queue, Jobs jobs) {
     Jobs.Status status = jobs.status();
     JobCounts counts = jobs.counts();
-    Answers.Fields tabs = object().with(FAILING, describe(counts.failing()));
+    JsonObject tabs = object().with(FAILING, describe(counts.failing()));
     counts.byState().forEach((state, count) -> tabs.with(name(state), describe(count)));
     return object()
         .with("name", queue.name())

@@ -4,6 +4,7 @@ package io.kvorum.cli.console;
 import static io.kvorum.cli.console.Answers.object;
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.cli.text.JsonObject;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.internal.cluster.admin.AdminClient;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -162,7 +163,7 @@ final class NodeSurvey {
   private static Object describe(String name, Map<String, Report> group) {
     Report newest = newest(group);
     long committed = newest.number("committed");
-    Answers.Fields lags = object();
+    JsonObject lags = object();
     newest.members().keySet().forEach(id -> lags.with(id, null));
     group.forEach(
         (id, report) ->

@@ -62,7 +62,7 @@ public final class AuditedWrites {
   /** A commit for the terminal. */
   public static String line(Commit commit, boolean json) {
     return json
-        ? new JsonObject().put("timestamp", commit.timestamp()).toString()
+        ? new JsonObject().with("timestamp", commit.timestamp()).toString()
         : "committed at " + commit.timestamp();
   }
 

@@ -117,10 +117,10 @@ public final class SizesCommand implements Callable<Integer> {
 
   private static String json(PrefixSize size) {
     return new JsonObject()
-        .put(size.isKey() ? "key" : "prefix", Shown.bytes(size.prefix()))
-        .put("keys", size.keys())
-        .put("bytes", size.bytes())
-        .put("estimate", size.isEstimate())
+        .with(size.isKey() ? "key" : "prefix", Shown.bytes(size.prefix()))
+        .with("keys", size.keys())
+        .with("bytes", size.bytes())
+        .with("estimate", size.isEstimate())
         .toString();
   }
 }

@@ -74,8 +74,8 @@ public final class StatusCommand implements Callable<Integer> {
     }
     if (json) {
       JsonObject object = new JsonObject();
-      problems.forEach(object::put);
-      status.forEach(object::put);
+      problems.forEach(object::with);
+      status.forEach(object::with);
       terminal.print(object.toString());
     } else {
       problems.forEach((name, text) -> terminal.print(name + ": " + Shown.sentence(text)));

@@ -64,9 +64,11 @@ public record LockClaim(String lock, int seat, long since, String holder) {
     String time = time();
     if (json) {
       JsonObject line =
-          new JsonObject().put("lock", lock).put("state", holds() ? "holds" : "waits");
-      return (holds() ? line.put("permit", seat).put("held_since", time) : line.put("since", time))
-          .put("holder", holder)
+          new JsonObject().with("lock", lock).with("state", holds() ? "holds" : "waits");
+      return (holds()
+              ? line.with("permit", seat).with("held_since", time)
+              : line.with("since", time))
+          .with("holder", holder)
           .toString();
     }
     String state = holds() ? "holds permit " + seat : "waits since " + time;

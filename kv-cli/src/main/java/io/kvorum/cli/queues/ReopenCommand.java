@@ -49,8 +49,8 @@ final class ReopenCommand implements Callable<Integer> {
     }
     Description opened = Schemas.of(cluster.kv()).describe(queue.name()).orElse(queue);
     Report report = Report.ofQueue(opened, jobs.status());
-    report.fields().put("lost_jobs", repair.lostJobs());
-    report.fields().put("lost_recurring", repair.lostRecurring());
+    report.fields().with("lost_jobs", repair.lostJobs());
+    report.fields().with("lost_recurring", repair.lostRecurring());
     report
         .lines()
         .add("reopened; jobs removed because their payload is missing: " + repair.lostJobs());

@@ -3,6 +3,7 @@ package io.kvorum.cli.queues;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.records.internal.Description;
@@ -12,29 +13,28 @@ import io.kvorum.records.internal.RecurringJob;
 import io.kvorum.records.internal.tools.Jobs;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 
 /** A queue or a job, as lines for people and as JSON. */
-record Report(List<String> lines, Map<String, Object> fields) {
+record Report(List<String> lines, JsonObject fields) {
 
   void print(Terminal terminal, boolean json) {
-    (json ? List.of(Json.text(fields)) : lines)
+    (json ? List.of(fields.toString()) : lines)
         .forEach(line -> terminal.print(Shown.sentence(line)));
   }
 
   static Report ofQueue(Description queue, Jobs.Status status) {
-    Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("queue", queue.name());
-    fields.put("depth", status.depth());
-    fields.put("running", status.running());
-    fields.put("dead_letters", status.deadLetters());
-    fields.put("age_millis", status.age().toMillis());
-    fields.put("unattended", status.isUnattended());
-    fields.put("closed", queue.isClosed());
+    JsonObject fields =
+        new JsonObject()
+            .with("queue", queue.name())
+            .with("depth", status.depth())
+            .with("running", status.running())
+            .with("dead_letters", status.deadLetters())
+            .with("age_millis", status.age().toMillis())
+            .with("unattended", status.isUnattended())
+            .with("closed", queue.isClosed());
     String age = Duration.ofSeconds(status.age().toSeconds()).toString().substring("PT".length());
     String line =
         queue.name()
@@ -53,11 +53,12 @@ record Report(List<String> lines, Map<String, Object> fields) {
 
   static Report ofWorker(Jobs.Worker worker) {
     String heartbeat = Objects.toString(worker.lastHeartbeat(), null);
-    Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("id", worker.id());
-    fields.put("jobs", worker.jobs());
-    fields.put("last_heartbeat", heartbeat);
-    fields.put("alive", worker.isAlive());
+    JsonObject fields =
+        new JsonObject()
+            .with("id", worker.id())
+            .with("jobs", worker.jobs())
+            .with("last_heartbeat", heartbeat)
+            .with("alive", worker.isAlive());
     return new Report(
         List.of(
             "worker "
@@ -69,11 +70,12 @@ record Report(List<String> lines, Map<String, Object> fields) {
   }
 
   static Report ofRecurring(RecurringJob job) {
-    Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("name", job.name());
-    fields.put("schedule", job.schedule());
-    fields.put("next", job.next().toString());
-    fields.put("payload", payload(job.json()));
+    JsonObject fields =
+        new JsonObject()
+            .with("name", job.name())
+            .with("schedule", job.schedule())
+            .with("next", job.next())
+            .with("payload", payload(job.json()));
     return new Report(
         List.of("recurring " + job.name() + ": " + job.schedule() + ", next at " + job.next()),
         fields);
@@ -81,17 +83,18 @@ record Report(List<String> lines, Map<String, Object> fields) {
 
   static Report ofJob(JobEntry job) {
     String state = job.state().name().toLowerCase(Locale.ROOT);
-    Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("id", job.id());
-    fields.put("state", state);
-    fields.put("due_at", job.dueAt().toString());
-    fields.put("attempts", job.attempts());
-    fields.put("ordering_key", job.orderingKey());
-    fields.put("worker", job.worker());
-    fields.put("failed_at", Objects.toString(job.failedAt(), null));
-    fields.put("error", job.error());
-    fields.put("headers", job.headers());
-    fields.put("payload", payload(job.json()));
+    JsonObject fields =
+        new JsonObject()
+            .with("id", job.id())
+            .with("state", state)
+            .with("due_at", job.dueAt())
+            .with("attempts", job.attempts())
+            .with("ordering_key", job.orderingKey())
+            .with("worker", job.worker())
+            .with("failed_at", job.failedAt())
+            .with("error", job.error())
+            .with("headers", job.headers())
+            .with("payload", payload(job.json()));
     List<String> lines = new ArrayList<>();
     lines.add(
         Shown.text(job.id())
@@ -109,7 +112,7 @@ record Report(List<String> lines, Map<String, Object> fields) {
 
   /** Adds reports as an array of the JSON, and as indented lines. */
   void nest(String field, List<Report> parts) {
-    fields.put(field, parts.stream().map(Report::fields).toList());
+    fields.with(field, parts.stream().map(Report::fields).toList());
     parts.forEach(part -> part.lines().forEach(line -> lines.add("  " + line)));
   }
 

@@ -101,7 +101,7 @@ abstract class ResolveCommand implements Callable<Integer> {
         .terminal()
         .print(
             options.json
-                ? new JsonObject().put("queue", queue.name()).put(result, resolved).toString()
+                ? new JsonObject().with("queue", queue.name()).with(result, resolved).toString()
                 : result + " " + resolved + (resolved == 1 ? " dead letter" : " dead letters"));
     return resolved < named.size() ? 1 : 0;
   }

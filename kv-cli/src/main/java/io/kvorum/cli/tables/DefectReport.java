@@ -46,10 +46,10 @@ final class DefectReport implements Defect.Listener, AutoCloseable {
           .print(
               options.json
                   ? new JsonObject()
-                      .put("defect", name(defect.kind()))
-                      .put("index", defect.index())
-                      .put("row", defect.row())
-                      .put("detail", defect.detail())
+                      .with("defect", name(defect.kind()))
+                      .with("index", defect.index())
+                      .with("row", defect.row())
+                      .with("detail", defect.detail())
                       .toString()
                   : (repairs && defect.kind().isRepairable() ? "repaired: " : "")
                       + Shown.sentence(defect.toString()));
@@ -69,8 +69,8 @@ final class DefectReport implements Defect.Listener, AutoCloseable {
     boolean isSound = !needsRepair && duplicates + damaged == 0;
     if (options.json) {
       JsonObject json =
-          new JsonObject().put("table", options.name).put("rows", rows).put("sound", isSound);
-      Stream.of(Defect.Kind.values()).forEach(kind -> json.put(name(kind), count(kind)));
+          new JsonObject().with("table", options.name).with("rows", rows).with("sound", isSound);
+      Stream.of(Defect.Kind.values()).forEach(kind -> json.with(name(kind), count(kind)));
       terminal.print(json.toString());
     } else {
       terminal.print(

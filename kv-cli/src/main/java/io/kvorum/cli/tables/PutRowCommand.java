@@ -73,15 +73,15 @@ final class PutRowCommand implements Callable<Integer> {
     if (commit.isEmpty()) {
       terminal.print(
           options.json
-              ? new JsonObject().put("unchanged", true).toString()
+              ? new JsonObject().with("unchanged", true).toString()
               : "the row already has these values");
       return 0;
     }
     terminal.print(
         options.json
             ? new JsonObject()
-                .put("timestamp", commit.get().timestamp())
-                .put("added", isNew[0])
+                .with("timestamp", commit.get().timestamp())
+                .with("added", isNew[0])
                 .toString()
             : AuditedWrites.line(commit.get(), false));
     terminal.say(

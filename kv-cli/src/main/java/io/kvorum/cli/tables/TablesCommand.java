@@ -4,6 +4,7 @@ package io.kvorum.cli.tables;
 import io.kvorum.cli.data.KeySpaceOptions;
 import io.kvorum.cli.data.ListingCommand;
 import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.cli.transfer.rows.ExportRowsCommand;
@@ -14,10 +15,7 @@ import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.Schemas;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import picocli.CommandLine.Command;
 
 /** {@code kv tables}: lists the tables, and is the parent of the commands for one table. */
@@ -53,7 +51,7 @@ public final class TablesCommand extends ListingCommand {
     List<PrefixSize> sizes = keySpace.sizes(prefixes);
     for (int i = 0; i < tables.size(); i++) {
       Listed table = new Listed(tables.get(i), sizes.get(2 * i), sizes.get(2 * i + 1));
-      (json ? List.of(Json.text(table.json())) : table.lines())
+      (json ? List.of(table.json().toString()) : table.lines())
           .forEach(line -> terminal.print(Shown.sentence(line)));
     }
     if (tables.isEmpty()) {
@@ -111,44 +109,43 @@ public final class TablesCommand extends ListingCommand {
       }
     }
 
-    Map<String, Object> json() {
-      Map<String, Object> json = new LinkedHashMap<>();
-      json.put("table", table.name());
-      json.put("rows", rows.keys());
-      json.put("bytes", all.bytes());
-      json.put("estimate", rows.isEstimate() || all.isEstimate());
-      json.put("closed", table.isClosed());
-      json.put("key", table.keyField());
-      json.put("fields", table.fields().stream().map(Listed::fieldJson).toList());
-      json.put("indexes", table.indexes().stream().map(Listed::indexJson).toList());
+    JsonObject json() {
+      JsonObject json =
+          new JsonObject()
+              .with("table", table.name())
+              .with("rows", rows.keys())
+              .with("bytes", all.bytes())
+              .with("estimate", rows.isEstimate() || all.isEstimate())
+              .with("closed", table.isClosed())
+              .with("key", table.keyField())
+              .with("fields", table.fields().stream().map(Listed::fieldJson).toList())
+              .with("indexes", table.indexes().stream().map(Listed::indexJson).toList());
       return json;
     }
 
-    private static Map<String, Object> fieldJson(Description.Field field) {
-      Map<String, Object> json = new LinkedHashMap<>();
-      json.put("name", field.name());
-      json.put("type", field.type());
-      json.put("former_names", field.formerNames());
-      json.put("constants", field.constants());
-      json.put("fields", field.fields().stream().map(Listed::fieldJson).toList());
-      json.values().removeIf(List.of()::equals);
+    private static JsonObject fieldJson(Description.Field field) {
+      JsonObject json = new JsonObject().with("name", field.name()).with("type", field.type());
+      withAny(json, "former_names", field.formerNames());
+      withAny(json, "constants", field.constants());
+      withAny(json, "fields", field.fields().stream().map(Listed::fieldJson).toList());
       if (field.defaultJson() != null) {
-        json.put("default", Json.parse(field.defaultJson()));
+        json.with("default", Json.parse(field.defaultJson()));
       }
       return json;
     }
 
-    private static Map<String, Object> indexJson(Description.Index index) {
-      return new TreeMap<>(
-          Map.of(
-              "name",
-              index.name(),
-              "fields",
-              index.fields(),
-              "unique",
-              index.isUnique(),
-              "ready",
-              index.isReady()));
+    private static JsonObject indexJson(Description.Index index) {
+      return new JsonObject()
+          .with("fields", index.fields())
+          .with("name", index.name())
+          .with("ready", index.isReady())
+          .with("unique", index.isUnique());
+    }
+
+    private static void withAny(JsonObject json, String name, List<?> values) {
+      if (!values.isEmpty()) {
+        json.with(name, values);
+      }
     }
   }
 }

@@ -1,58 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.text;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
+import io.kvorum.records.internal.Json;
+import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** The result of a command for another program: a JSON object on one line. */
+/** A JSON object for another program, whose fields keep their order. */
 public final class JsonObject {
-
-  private static final JsonFactory JSON = new JsonFactory();
 
   private final Map<String, Object> fields = new LinkedHashMap<>();
 
-  /** Adds a text. */
-  public JsonObject put(String name, String text) {
-    fields.put(name, text);
+  /** Adds a {@link Json} tree, which may also hold instants and objects of this class. */
+  public JsonObject with(String name, @Nullable Object value) {
+    fields.put(name, value);
     return this;
   }
 
-  /** Adds a number. */
-  public JsonObject put(String name, long number) {
-    fields.put(name, number);
-    return this;
+  /** Any value that {@link #with} takes, on one line. It is not escaped for a terminal. */
+  public static String text(@Nullable Object value) {
+    return Json.text(tree(value));
   }
 
-  /** Adds true or false. */
-  public JsonObject put(String name, boolean truth) {
-    fields.put(name, truth);
-    return this;
+  private static @Nullable Object tree(@Nullable Object value) {
+    if (value instanceof JsonObject object) {
+      return tree(object.fields);
+    } else if (value instanceof Map<?, ?> map) {
+      Map<Object, Object> copy = new LinkedHashMap<>();
+      map.forEach((name, field) -> copy.put(name, tree(field)));
+      return copy;
+    } else if (value instanceof List<?> list) {
+      return list.stream().map(JsonObject::tree).toList();
+    }
+    return value instanceof Instant ? value.toString() : value;
   }
 
+  /** One line for a terminal. */
   @Override
   public String toString() {
-    StringWriter line = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(line)) {
-      json.writeStartObject();
-      for (Map.Entry<String, Object> field : fields.entrySet()) {
-        json.writeFieldName(field.getKey());
-        if (field.getValue() instanceof Long number) {
-          json.writeNumber(number);
-        } else if (field.getValue() instanceof Boolean truth) {
-          json.writeBoolean(truth);
-        } else {
-          json.writeString(field.getValue().toString());
-        }
-      }
-      json.writeEndObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException("internal error: cannot write JSON to a string", e);
-    }
-    return Shown.json(line.toString());
+    return Shown.json(text(this));
   }
 }

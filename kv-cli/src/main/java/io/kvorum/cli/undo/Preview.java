@@ -118,7 +118,7 @@ final class Preview {
   JsonObject json() {
     JsonObject json = new JsonObject();
     for (Verdict verdict : Verdict.values()) {
-      json.put(verdict.name().toLowerCase(Locale.ROOT), count(verdict));
+      json.with(verdict.name().toLowerCase(Locale.ROOT), count(verdict));
     }
     return json;
   }

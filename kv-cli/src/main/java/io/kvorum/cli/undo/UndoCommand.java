@@ -231,7 +231,7 @@ public final class UndoCommand implements Callable<Integer> {
     }
     remarks(undo, preview, cluster).forEach(terminal::say);
     if (dryRun || (preview.changes() == 0 && undo.tables().isEmpty())) {
-      terminal.print(json ? preview.json().put("written", 0).toString() : "Nothing was changed.");
+      terminal.print(json ? preview.json().with("written", 0).toString() : "Nothing was changed.");
       return 0;
     }
     if (preview.largeValues() > 0
@@ -257,8 +257,8 @@ public final class UndoCommand implements Callable<Integer> {
         json
             ? preview
                 .json()
-                .put("written", writer.written())
-                .put("changed_meanwhile", writer.raced())
+                .with("written", writer.written())
+                .with("changed_meanwhile", writer.raced())
                 .toString()
             : (undo.unreverted() == 0 ? "Done: " : "Partly done: ")
                 + writer.summary()

@@ -82,7 +82,10 @@ public final class ExportCommand implements Callable<Integer> {
     done.warnings().forEach(terminal::say);
     if (json) {
       terminal.print(
-          new JsonObject().put("entries", done.written()).put("left_out", done.left()).toString());
+          new JsonObject()
+              .with("entries", done.written())
+              .with("left_out", done.left())
+              .toString());
     } else {
       String rest = done.left() == 0 ? "" : "; " + done.left() + " with large values were left out";
       terminal.say("exported " + done.written() + " entries" + rest);

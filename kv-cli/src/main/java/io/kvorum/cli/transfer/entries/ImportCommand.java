@@ -158,7 +158,7 @@ public final class ImportCommand implements Callable<Integer> {
           loading.lastCommitTs());
     }
     if (json) {
-      terminal.print(new JsonObject().put("entries", loading.written()).toString());
+      terminal.print(new JsonObject().with("entries", loading.written()).toString());
     } else {
       terminal.say("imported " + loading.written() + " entries");
     }

@@ -82,7 +82,7 @@ public final class ExportRowsCommand implements Callable<Integer> {
               + " will expire; the file does not include expiry times");
     }
     if (common.json) {
-      terminal.print(new JsonObject().put("rows", result.rows()).toString());
+      terminal.print(new JsonObject().with("rows", result.rows()).toString());
     } else {
       terminal.say("exported " + Shown.count(result.rows(), "row"));
     }

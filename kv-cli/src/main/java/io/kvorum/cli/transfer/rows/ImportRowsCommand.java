@@ -165,11 +165,11 @@ public final class ImportRowsCommand implements Callable<Integer> {
           .terminal()
           .print(
               new JsonObject()
-                  .put("added", plan.added())
-                  .put("changed", plan.changed())
-                  .put("unchanged", plan.unchanged())
-                  .put("errors", errors)
-                  .put("written", errors == 0 && !isDryRun)
+                  .with("added", plan.added())
+                  .with("changed", plan.changed())
+                  .with("unchanged", plan.unchanged())
+                  .with("errors", errors)
+                  .with("written", errors == 0 && !isDryRun)
                   .toString());
     }
     if (errors > 0) {
