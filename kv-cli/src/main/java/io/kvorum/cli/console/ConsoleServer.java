@@ -11,7 +11,6 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
-import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.FieldException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * all other ports of this host.
  */
 final class ConsoleServer implements AutoCloseable {
-  /** Returns a {@link Json} tree. */
+  /** Returns a value for {@link JsonObject#text}. */
   interface Call {
     @Nullable Object answer(Query query);
   }

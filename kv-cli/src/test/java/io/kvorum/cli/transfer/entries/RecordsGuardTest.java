@@ -5,18 +5,22 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.Mutation;
 import io.kvorum.cli.OneNodeFixture;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.transfer.format.EntryVisitor;
 import io.kvorum.cli.transfer.format.Notices;
 import io.kvorum.cli.transfer.format.Source;
+import io.kvorum.records.SchemaException;
 import io.kvorum.records.WorkQueue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,8 +62,25 @@ final class RecordsGuardTest extends OneNodeFixture {
   }
 
   @Test
-  void aProducerOfTheDeletedQueueKeepsItClosed() {
-    assertThatThrownBy(() -> load(() -> {}, () -> deleted.enqueue(new Mail(2))))
+  void aProducerOfTheDeletedQueueIsRefused() {
+    load(
+        () -> {},
+        () ->
+            assertThatThrownBy(() -> deleted.enqueue(new Mail(2)))
+                .isInstanceOf(SchemaException.class));
+    assertThat(open().statistics().depth()).isOne();
+  }
+
+  @Test
+  void aProducerThatIgnoresTheSchemaKeepsTheQueueClosed() {
+    deleted.enqueue(new Mail(2));
+    List<Mutation> enqueue =
+        kv.scan(KeyRange.prefix("q/".getBytes(UTF_8)), 10).stream()
+            .map(entry -> Mutation.put(entry.key(), entry.value()))
+            .collect(Collectors.toList());
+    kv.deletePrefix("q/".getBytes(UTF_8));
+
+    assertThatThrownBy(() -> load(() -> {}, () -> kv.write(enqueue)))
         .hasMessageContaining("kv queues reopen q");
     output(0, "queues reopen q");
     assertThat(open().statistics().depth()).isEqualTo(2);
