@@ -105,6 +105,7 @@ final class Locks implements Workload {
   /** Nothing may be left behind, by a holder or by one who has given up. */
   @Override
   public void judge(Session session) {
+    writeDuringForcedRelease(session);
     if (!runAsLeader(session, Duration.ofSeconds(30))) {
       throw new UnavailableException("the task of a leader has not run", null);
     }
