@@ -174,12 +174,15 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
     WorkQueue<Note> queue =
         WorkQueue.builder("mails", Note.class)
             .maxAttempts(1_000)
-            .backoff(Duration.ofMillis(20), Duration.ofHours(1))
+            .backoff(Duration.ofMillis(20), Duration.ofMillis(20))
             .open(kv);
     enqueue(queue, 3);
     try (Workers workers = queue.work(3, job -> deliver())) {
-      open("queues").sees("#queues", "keeps failing").screenshot("failing-jobs-queues");
+      for (String id : List.of("j100", "j101", "j102")) {
+        await().atMost(PATIENCE).until(() -> queue.find(id).orElseThrow().attempts() >= 6);
+      }
     }
+    open("queues").sees("#queues", "keeps failing").screenshot("failing-jobs-queues");
     page.press("mails")
         .sees("#states [aria-current]", "Failing 3")
         .sees(
@@ -200,7 +203,7 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
     try (Workers workers = queue.work(1, job -> seen.await())) {
       try {
         open("queue?queue=busy&state=running")
-            .sees("#jobs", "started", OWN_PROCESS)
+            .sees("#jobs tbody", "UTC", OWN_PROCESS)
             .sees("#queue", OWN_PROCESS)
             .screenshot("running-jobs");
       } finally {
