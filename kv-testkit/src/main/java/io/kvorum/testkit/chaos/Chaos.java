@@ -237,6 +237,9 @@ public final class Chaos {
       History history;
       try {
         round.begin();
+        if (setup.hasLocalReads()) {
+          round.addLeaseReader();
+        }
         if (setup.keepsBackups()) {
           round.add(operator.backups());
         }

@@ -107,6 +107,17 @@ final class Round implements AutoCloseable {
     clients.begin(() -> holder.ask("HOLD", "").isEmpty(), REST_MILLIS);
   }
 
+  /** Adds a client that only reads by lease, so that no write keeps it from a cut-off replica. */
+  void addLeaseReader() {
+    RecordingKv kv = new RecordingKv(recorder, "lease", replicas()::kv);
+    clients.begin(
+        () -> {
+          var unused =
+              kv.scan(RandomClient.range(history()), RandomClient.KEYS, ReadOptions.lease());
+          return false;
+        });
+  }
+
   /** Lets a further client work until the round ends. */
   void add(Client client) {
     clients.begin(client, REST_MILLIS);

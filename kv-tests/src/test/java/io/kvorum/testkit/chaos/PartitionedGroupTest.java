@@ -78,6 +78,10 @@ class PartitionedGroupTest {
       Transfers.open(cluster.kv(cluster.awaitLeader(), TIMEOUT));
       try (Round round = new Round(cluster, 1, seed, CALLS_PER_SECOND, new Pauses(), false)) {
         round.begin();
+        if (setup.hasLocalReads()) {
+          round.addLeaseReader();
+          outlastLeases(hosts, cluster);
+        }
         for (int i = 0; i < FAULTS; i++) {
           calm();
           cut(hosts, cluster, i, cluster.awaitLeader(), cluster.ids().get(random.nextInt(3)));
@@ -117,6 +121,17 @@ class PartitionedGroupTest {
       }
     }
     calm();
+  }
+
+  /* Each follower is cut off until the others have written again. */
+  private static void outlastLeases(NamespaceHosts hosts, ProcessCluster cluster)
+      throws InterruptedException {
+    for (String follower : cluster.others(cluster.awaitLeader())) {
+      TimeUnit.SECONDS.sleep(4);
+      hosts.isolate(follower);
+      TimeUnit.SECONDS.sleep(4);
+      hosts.heal();
+    }
   }
 
   private static void calm() throws InterruptedException {
