@@ -128,12 +128,12 @@ public final class KvClient
 
   @Override
   public long reads(Way way) {
-    return router.observation().counts().reads(way);
+    return router.observation().counts().reads().reads(way);
   }
 
   @Override
   public long delayedByHoldersNanos() {
-    return router.observation().counts().delayedByHoldersNanos();
+    return router.observation().counts().reads().delayedByHoldersNanos();
   }
 
   @Override

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.group.rules.CommitLimit;
+import io.kvorum.raft.internal.group.raft.CommitLimit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -5,7 +5,6 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.wire.Reply;
-import io.kvorum.raft.internal.group.rules.CommitLimit;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.HashSet;

@@ -5,10 +5,9 @@ import io.kvorum.fsm.apply.NamedHolders;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.group.health.Counts;
+import io.kvorum.raft.internal.group.raft.CommitLimit;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.Voters;
-import io.kvorum.raft.internal.group.rules.CommitLimit;
 import io.kvorum.raft.internal.group.rules.CommitRule;
 import io.kvorum.raft.internal.group.rules.Replication;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
@@ -85,7 +84,7 @@ public final class LeaseGrants implements CommitLimit {
   private final Function<Request, CompletableFuture<Reply>> log;
   private final Peers peers;
   private final Scheduler scheduler;
-  private final Counts counts;
+  private final ReadCounters counts;
   private volatile @Nullable Office current;
 
   // Guarded by this.
@@ -104,7 +103,7 @@ public final class LeaseGrants implements CommitLimit {
       Function<Request, CompletableFuture<Reply>> log,
       Peers peers,
       Scheduler scheduler,
-      Counts counts) {
+      ReadCounters counts) {
     this.server = server;
     this.earlier = earlier;
     this.indexes = indexes;

@@ -11,7 +11,6 @@ import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.fsm.apply.UnappliedEntries;
 import io.kvorum.fsm.interpret.Footprint;
-import io.kvorum.raft.internal.group.health.Counts;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -35,7 +34,7 @@ public final class ReadTimestamps implements TimestampSource {
   private final RaftGroup server;
   private final ReadIndexes indexes;
   private final ReadLease lease;
-  private final Counts counts;
+  private final ReadCounters counts;
   private final AppliedWaiters applied;
   private final UnappliedEntries unapplied;
   private final ForkCheck forks;
@@ -50,7 +49,7 @@ public final class ReadTimestamps implements TimestampSource {
       RaftGroup server,
       ReadIndexes indexes,
       ReadLease lease,
-      Counts counts,
+      ReadCounters counts,
       AppliedWaiters applied,
       UnappliedEntries unapplied,
       ForkCheck forks,

@@ -14,6 +14,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.node.service.Dispatcher;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.concurrent.CompletableFuture;
@@ -93,7 +94,8 @@ record PeerHandlers(
 
   /* Before the answer is sent, because the replica follows this one only afterwards. */
   private void greeted(PeerRequest.HandshakeRequest greeting, @Nullable PeerAnswer answer) {
-    if (answer instanceof PeerAnswer.HandshakeResponse) {
+    if (answer != null
+        && Response.of(PeerAnswer.HandshakeResponse.class, answer).answer().isPresent()) {
       replica.readSide().grants.greeted(greeting.asker(), greeting.start());
     }
     replica.server().greetedBy(greeting.asker());

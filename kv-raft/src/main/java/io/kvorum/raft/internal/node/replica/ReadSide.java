@@ -5,11 +5,11 @@ import io.kvorum.api.KvException;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.LargeReads;
 import io.kvorum.raft.internal.group.blob.BlobSource;
-import io.kvorum.raft.internal.group.health.Counts;
 import io.kvorum.raft.internal.group.maintenance.OutageGate;
 import io.kvorum.raft.internal.group.member.Handshake;
 import io.kvorum.raft.internal.group.read.ForkCheck;
 import io.kvorum.raft.internal.group.read.LeaseGrants;
+import io.kvorum.raft.internal.group.read.ReadCounters;
 import io.kvorum.raft.internal.group.read.ReadIndexes;
 import io.kvorum.raft.internal.group.read.ReadLease;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
@@ -64,7 +64,7 @@ final class ReadSide {
     Lifecycle lifecycle = state.lifecycle();
     this.indexes =
         new ReadIndexes(handle.server(), handle.links(), scheduler, handshake::knownTerm);
-    Counts counts = state.observation().counts();
+    ReadCounters counts = state.observation().counts().reads();
     this.lease =
         new ReadLease(
             handle.server(),

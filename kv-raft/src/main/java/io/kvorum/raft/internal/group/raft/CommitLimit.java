@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.group.rules;
+package io.kvorum.raft.internal.group.raft;
 
 /**
  * Holds a leader's commits back for the holders of read leases. The leader counts no match index
