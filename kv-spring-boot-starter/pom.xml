@@ -58,6 +58,8 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-security</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-session</artifactId><scope>test</scope></dependency>
     <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-test-support</artifactId><scope>test</scope></dependency>
+    <!-- Users mock their queue beans and spy on them. Spring Boot sets the version. -->
+    <dependency><groupId>org.mockito</groupId><artifactId>mockito-core</artifactId><scope>test</scope></dependency>
     <!-- A real tracer, for the test that a trace follows a job. -->
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-tracing-bridge-brave</artifactId><scope>test</scope></dependency>
     <!-- One suite runs on the adapters and on the JDBC back ends that they replace. -->
