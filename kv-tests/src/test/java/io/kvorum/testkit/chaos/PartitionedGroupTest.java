@@ -87,7 +87,7 @@ class PartitionedGroupTest {
           cut(hosts, cluster, i, cluster.awaitLeader(), cluster.ids().get(random.nextInt(3)));
           hosts.heal();
         }
-        return HistoryChecker.check(round.end());
+        return verdictOf(round);
       }
     }
   }
@@ -121,6 +121,18 @@ class PartitionedGroupTest {
       }
     }
     calm();
+  }
+
+  /* A client may notice a stale read by itself. The checker's verdict is preferred then. */
+  private static Verdict verdictOf(Round round) throws InterruptedException {
+    try {
+      return HistoryChecker.check(round.end());
+    } catch (AssertionError noticed) {
+      if (HistoryChecker.check(round.soFar()) instanceof Verdict.Violation violation) {
+        return violation;
+      }
+      throw noticed;
+    }
   }
 
   /* Each follower is cut off until the others have written again. */
