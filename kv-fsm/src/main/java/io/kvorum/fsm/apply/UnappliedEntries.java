@@ -167,7 +167,7 @@ public final class UnappliedEntries {
       Request request = command.requests().get(i);
       Request inner = request instanceof Request.Once once ? once.request() : request;
       nextExpiry = Footprint.maySetExpiry(inner) ? 0 : nextExpiry;
-      nextLeaseEnd = Footprint.mayAnnounce(inner) ? 0 : nextLeaseEnd;
+      nextLeaseEnd = Math.min(nextLeaseEnd, Footprint.firstLeaseEnd(inner, outcomes.get(i)));
       if (inner instanceof Request.Prepare prepare
           && outcomes.get(i) instanceof Outcome.Prepared done
           && done.preparedTs() > preparedUpTo) {

@@ -7,6 +7,7 @@ import io.kvorum.api.Update;
 import io.kvorum.api.internal.LeaseStep;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
@@ -146,11 +147,19 @@ public final class Footprint {
     return false;
   }
 
-  /** Whether a request may give a lease a key that belongs to no lock. */
-  public static boolean mayAnnounce(Request request) {
-    return request instanceof Request.Once once
-        ? mayAnnounce(once.request())
-        : request instanceof Request.Lease lease && !isOfLocks(lease);
+  /**
+   * The earliest time at which a lease may lose a key that belongs to no lock, as far as this
+   * request has caused that. The end of a lease leaves a key for later if a transaction locks it.
+   */
+  public static long firstLeaseEnd(Request request, Outcome outcome) {
+    if (!(request instanceof Request.Lease lease)) {
+      return Long.MAX_VALUE;
+    } else if (!isOfLocks(lease)) {
+      return 0;
+    }
+    return lease.batch().ends() && outcome instanceof Outcome.Leased ended
+        ? LogTime.after(ended.reply().commitTs(), LockGrants.POLL_MILLIS)
+        : Long.MAX_VALUE;
   }
 
   public boolean touches(byte[] key) {

@@ -160,6 +160,30 @@ final class UnappliedEntriesProperties {
     }
   }
 
+  /** The key stays while a transaction locks it, and goes with any entry some time afterwards. */
+  @Example
+  void aKeyThatOutlivesItsLeaseHoldsUpTheRead() {
+    try (Follower follower = new Follower()) {
+      TransactionId id = new TransactionId(1, 1);
+      follower.apply(at(0), command(START, announce(1, A, 60_000)));
+      TransactionRequest readsA =
+          new TransactionRequest(START + 1, List.of(Mutation.put(B, B)), List.of(A), List.of());
+      follower.apply(at(1), command(START + 10, new Request.Prepare(id, readsA, 10_000)));
+      LeaseBatch end = new LeaseBatch(new UUID(1, 1), 2, 1, 60_000, "", List.of(), true);
+      follower.apply(at(2), command(START + 20, new Request.Lease(end)));
+      follower.apply(at(3), command(START + 30, new Request.Abort(id)));
+      assertThat(follower.state()).hasSize(1);
+      Command later = command(LogTime.after(START, 1_000), new Request.Clock(0));
+      follower.note(at(4), later);
+
+      boolean readsAtOnce = follower.readsAtOnce(at(4), KeyRange.only(A));
+      follower.apply(at(4), later);
+
+      assertThat(follower.state()).isEmpty();
+      assertThat(readsAtOnce).isFalse();
+    }
+  }
+
   private static LogPosition at(long index) {
     return new LogPosition(1, index);
   }
