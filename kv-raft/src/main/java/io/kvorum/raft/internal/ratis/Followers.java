@@ -75,7 +75,7 @@ public final class Followers {
   /* Learners that must not vote yet, regardless of their logs, each with the reason. */
   private final Map<UUID, ConcurrentMap<String, String>> heldBack = new ConcurrentHashMap<>();
 
-  /** Leaves all commits to Ratis. */
+  /** Knows no group. */
   public Followers() {
     this(group -> null);
   }
@@ -90,9 +90,10 @@ public final class Followers {
     return found != null && found.commitWhatIsHeld();
   }
 
+  /** A group that is being removed still gets answers, and its leases still last. */
   CommitLimit limit(UUID group) {
     RatisGroup found = groups.apply(group);
-    return found == null ? CommitLimit.NONE : found.commitLimit();
+    return found == null ? CommitLimit.ALL : found.commitLimit();
   }
 
   void countMatches(UUID group) {

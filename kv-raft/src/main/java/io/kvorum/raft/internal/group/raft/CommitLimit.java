@@ -7,18 +7,23 @@ package io.kvorum.raft.internal.group.raft;
  */
 public interface CommitLimit {
   /** Holds nothing back. */
-  CommitLimit NONE =
-      new CommitLimit() {
-        @Override
-        public boolean confirmed(long term, String follower, long index) {
-          return false;
-        }
+  CommitLimit NONE = new Fixed(Long.MAX_VALUE);
 
-        @Override
-        public long highest(long term) {
-          return Long.MAX_VALUE;
-        }
-      };
+  /** Holds everything back. */
+  CommitLimit ALL = new Fixed(-1);
+
+  /** A limit that no answer moves. */
+  record Fixed(long index) implements CommitLimit {
+    @Override
+    public boolean confirmed(long term, String follower, long match) {
+      return false;
+    }
+
+    @Override
+    public long highest(long term) {
+      return index;
+    }
+  }
 
   /**
    * A follower has answered the leader of this term. To be called before the answer counts.
