@@ -65,7 +65,8 @@ public final class LeaseGrants implements CommitLimit {
 
     Office(long term, String self, Optional<Set<String>> earlier, long now) {
       this.term = term;
-      namesMore = earlier.map(all -> !all.isEmpty()).orElse(true);
+      // Only a name proves that the group has the feature level of an entry that names holders.
+      namesMore = earlier.map(all -> !all.isEmpty()).orElse(false);
       holders = new LeaseHolders(self, earlier, now);
       limit = holders.limit();
     }

@@ -145,6 +145,7 @@ public final class ReadTimestamps implements TimestampSource {
     boolean asksForLease = options instanceof ReadOptions.Lease;
     boolean mayBeLocal = asksForLease || (DefaultRead.is(options) && !isOfLocks);
     boolean byLease = (mayBeLocal && lease.want()) || asksForLease;
+    long began = scheduler.nanos(); // before any index is taken
     ReadIndex known = byLease ? knownHere() : null;
     if (known != null && known.index() <= applied.applied().index()) {
       counts.read(ReadCounts.Way.LOCAL);
@@ -154,7 +155,6 @@ public final class ReadTimestamps implements TimestampSource {
       return CompletableFuture.completedFuture(
           new ConfirmedKeys(applied.lastCommitTs(), () -> find(options, deadline)));
     }
-    long began = scheduler.nanos();
     if (known != null && known.index() <= server.commitIndex()) { // else it may never commit
       counts.read(ReadCounts.Way.LOCAL);
       return reach(known, began, deadline).thenApply(ConfirmedKeys::ofAllKeys);

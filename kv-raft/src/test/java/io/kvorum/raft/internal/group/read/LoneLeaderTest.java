@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.read;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KvException;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.fsm.apply.NamedHolders;
+import io.kvorum.fsm.apply.UnappliedEntries;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.net.rpc.PeerLinks;
+import io.kvorum.raft.internal.net.rpc.ScriptedNetwork;
+import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.store.memory.InMemoryMvccStore;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The leader of term 1, at moments that a simulation does not reach. */
+class LoneLeaderTest {
+
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  private final ManualClock clock = new ManualClock();
+  private final Scheduler scheduler = clock.scheduler();
+  private final CheckpointableStore store = InMemoryMvccStore.create(StoreOptions.defaults());
+  private final RaftGroup server = leader();
+  private final PeerLinks links =
+      new ScriptedNetwork(clock, (peer, question) -> new CompletableFuture<>())
+          .links("a", List.of());
+  private final ReadIndexes indexes =
+      new ReadIndexes(server, links, scheduler, asker -> OptionalLong.empty());
+  private long commitIndex = 1;
+  private Duration pause = Duration.ZERO; // once, after the commit index was taken
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  /** Its group may be of a level whose releases cannot apply such an entry. */
+  @Test
+  void electedWhileItInstallsACheckpointItNamesNoHolders() {
+    NamedHolders holders = new NamedHolders(store);
+    holders.pause();
+
+    assertThat(proposalsAfter(holders)).isEmpty();
+  }
+
+  @Test
+  void itTakesTheHoldersOfAnEarlierLeaderOutOfTheLog() {
+    NamedHolders holders = new NamedHolders(store);
+    holders.restart(0);
+    Request named = new Request.LeaseHolders(0, List.of("b"));
+    holders.note(1, Commands.stamp(Commands.of(named), 1, named.level()));
+
+    assertThat(proposalsAfter(holders)).containsExactly(new Request.LeaseHolders(1, List.of()));
+  }
+
+  private List<Request> proposalsAfter(NamedHolders earlier) {
+    List<Request> proposed = new ArrayList<>();
+    LeaseGrants grants =
+        new LeaseGrants(
+            server,
+            earlier,
+            indexes,
+            request -> {
+              proposed.add(request);
+              return new CompletableFuture<>();
+            },
+            links,
+            scheduler,
+            new ReadCounters());
+    assertThat(grants.highest(1)).isNegative();
+    clock.advance(SECOND);
+    assertThat(grants.highest(1)).isEqualTo(Long.MAX_VALUE);
+    return proposed;
+  }
+
+  @Test
+  void aPauseInALeaseReadCountsTowardsTheAgeOfStaleReads() {
+    AppliedWaiters applied = new AppliedWaiters(new LogPosition(1, 0), 10);
+    UnappliedEntries unapplied = new UnappliedEntries(store);
+    ReadTimestamps reads =
+        new ReadTimestamps(
+            server,
+            indexes,
+            new ReadLease(
+                server, indexes, applied, unapplied, links, scheduler, "", false, () -> false),
+            new ReadCounters(),
+            applied,
+            unapplied,
+            new ForkCheck(store),
+            scheduler,
+            () -> new KvException("closed"));
+    pause = SECOND.multipliedBy(2);
+    CompletableFuture<Long> paused = find(reads, ReadOptions.lease());
+    commitIndex = 2; // during the pause
+    applied.advance(new LogPosition(1, 1), 11);
+    assertThat(paused).isCompletedWithValue(11L);
+
+    assertThat(find(reads, ReadOptions.stale(SECOND.multipliedBy(3)))).isCompletedWithValue(11L);
+    CompletableFuture<Long> recent = find(reads, ReadOptions.stale(SECOND));
+    applied.advance(new LogPosition(1, 2), 12);
+    clock.advance(SECOND);
+
+    assertThat(recent).isCompletedWithValue(12L);
+  }
+
+  private CompletableFuture<Long> find(ReadTimestamps reads, ReadOptions options) {
+    return reads.find(options, scheduler.deadline(Duration.ofMinutes(1)));
+  }
+
+  private Voters voters() {
+    Duration due = pause;
+    pause = Duration.ZERO;
+    clock.advance(due);
+    return new Voters(Set.of("a"), Set.of());
+  }
+
+  private RaftGroup leader() {
+    return (RaftGroup)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {RaftGroup.class},
+            (proxy, method, arguments) ->
+                switch (method.getName()) {
+                  case "self" -> "a";
+                  case "term" -> 1L;
+                  case "isElected", "isReadyLeader" -> true;
+                  case "commitIndex" -> commitIndex;
+                  case "voters" -> voters();
+                  case "commitLimitRose" -> null;
+                  case "electionMinMillis", "electionMaxMillis" -> 1_000;
+                  default -> throw new UnsupportedOperationException(method.getName());
+                });
+  }
+}
