@@ -6,20 +6,26 @@ import static io.kvorum.testkit.records.Instances.await;
 import static io.kvorum.testkit.records.Instances.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.StoreOptions;
 import io.kvorum.records.JobState;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.records.internal.JobEntry;
 import io.kvorum.records.internal.JobFailure;
+import io.kvorum.records.internal.tools.Findings;
 import io.kvorum.records.internal.tools.JobCounts;
 import io.kvorum.records.internal.tools.JobCounts.Count;
 import io.kvorum.records.internal.tools.Jobs;
 import io.kvorum.records.internal.tools.Schemas;
 import io.kvorum.testkit.KvorumTest;
+import io.kvorum.testkit.ThrowawayGroup;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -137,6 +143,49 @@ class JobOriginsTest {
     enqueue(1200, Duration.ZERO);
     assertThat(jobs.counts().of(JobState.WAITING))
         .isEqualTo(new Count(JobCounts.MAX_TICKETS, false));
+  }
+
+  @Test
+  void aDamagedTicketHidesNoProblem() {
+    queue.enqueue(new Task("1"));
+    kv.put(kv.scan(KeyRange.prefix(bytes("q/live/ready/")), 1).get(0).key(), bytes("damaged"));
+    kv.put(bytes("q/count/dead/0"), Codec.int64().encode(1L));
+
+    assertThat(jobs.counts().of(JobState.WAITING)).isEqualTo(new Count(1, true));
+    assertThat(new Findings(Schemas.of(kv)).find())
+        .map(Findings.Finding::kind)
+        .containsExactly(Findings.Kind.DEAD_LETTERS);
+  }
+
+  @Test
+  void aJobAtTheLimitOfValuesKeepsItsErrorAndDiesWithoutItsOrigin() throws Exception {
+    try (ThrowawayGroup group =
+        ThrowawayGroup.start(
+            1, node -> node.storeOptions(StoreOptions.defaults().withMaxValueBytes(4096)))) {
+      WorkQueue<Task> small =
+          WorkQueue.builder("q", Task.class)
+              .clock(now::get)
+              .maxAttempts(2)
+              .backoff(HOUR, HOUR)
+              .open(group.kv());
+      String id =
+          small
+              .withHeaders(() -> Map.of("h", "x".repeat(3860)))
+              .enqueue(new Task("x".repeat(2880)));
+      try (Workers unused =
+          small.work(
+              1,
+              job -> {
+                throw new IllegalStateException("no");
+              })) {
+        await(() -> small.find(id).orElseThrow().attempts() == 1);
+        assertThat(small.find(id).orElseThrow().error()).isPresent();
+
+        now.set(start.plus(HOUR.multipliedBy(2)));
+        await(() -> small.find(id).orElseThrow().attempts() == 2);
+        assertThat(small.find(id).orElseThrow().state()).isEqualTo(JobState.DEAD);
+      }
+    }
   }
 
   private void enqueue(int count, Duration delay) {

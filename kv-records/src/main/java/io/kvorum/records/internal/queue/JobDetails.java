@@ -133,6 +133,10 @@ public record JobDetails(
     return new JobDetails(dueMillis, path, headers, "", null, 0, 0, interruptions);
   }
 
+  JobDetails withoutFailure() {
+    return new JobDetails(dueMillis, path, headers, error, null, losses, deferrals, interruptions);
+  }
+
   /** About the memory that the texts take, in bytes. */
   int size() {
     return error.length()

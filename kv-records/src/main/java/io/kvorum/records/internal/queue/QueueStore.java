@@ -563,7 +563,10 @@ public final class QueueStore {
     }
   }
 
-  /** Makes a job a dead letter. Returns false if the store does not take so long a value. */
+  /**
+   * Makes a job a dead letter, without its failure if only that does not fit. Returns false if the
+   * store does not take so long a value.
+   */
   public boolean bury(
       Transaction tx, JobTicket ticket, String error, @Nullable JobFailure failure) {
     StoredDeadLetter letter =
@@ -576,7 +579,8 @@ public final class QueueStore {
     try {
       deadLetters.in(tx).put(ticket.id(), letter);
     } catch (InvalidArgumentException tooLong) {
-      return false; // a failed round would be repeated for ever, and hold up all jobs
+      // A failed round would be repeated for ever, and hold up all jobs.
+      return failure != null && bury(tx, ticket, error, null);
     }
     tx.delete(payloadKey(ticket));
     count(tx, JOB, -1);
@@ -728,7 +732,14 @@ public final class QueueStore {
   }
 
   private void putDetails(Transaction tx, byte[] ticketKey, JobTicket ticket, JobDetails details) {
-    tx.put(detailsKey(ticket), details.at(path(ticketKey), ticket).bytes());
+    try {
+      tx.put(detailsKey(ticket), details.at(path(ticketKey), ticket).bytes());
+    } catch (InvalidArgumentException tooLong) {
+      if (details.failure() == null) {
+        throw tooLong;
+      }
+      putDetails(tx, ticketKey, ticket, details.withoutFailure()); // only tools read the failure
+    }
   }
 
   /** Lets a client fetch keys in one request, before the transaction reads them one by one. */

@@ -2,6 +2,7 @@
 package io.kvorum.records.internal.tools;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.records.JobState;
 import io.kvorum.records.internal.JobEntry;
 import io.kvorum.records.internal.queue.JobReader;
@@ -13,6 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * The jobs of a queue by state, and those that fail. Only the first {@link #MAX_TICKETS} tickets of
@@ -39,14 +41,12 @@ public record JobCounts(Map<JobState, Count> byState, Count failing, List<JobEnt
     List<Located> failing = new ArrayList<>();
     for (JobState state :
         List.of(JobState.WAITING, JobState.DELAYED, JobState.BLOCKED, JobState.RUNNING)) {
-      List<Located> jobs = new ArrayList<>();
+      List<KeyValue> jobs = new ArrayList<>();
       for (KeyRange range : snapshot.ranges(state, now - totals.age().toMillis(), now)) {
-        snapshot
-            .scan(range, totals.depth() == 0 ? 0 : MAX_TICKETS - jobs.size())
-            .forEach(entry -> jobs.add(snapshot.located(entry)));
+        jobs.addAll(snapshot.scan(range, totals.depth() == 0 ? 0 : MAX_TICKETS - jobs.size()));
       }
       counts.put(state, new Count(jobs.size(), jobs.size() < MAX_TICKETS));
-      jobs.stream().filter(job -> job.ticket().failures() > 0).forEach(failing::add);
+      jobs.forEach(job -> ifFailing(snapshot, job).ifPresent(failing::add));
     }
     // A blocked job has never run.
     boolean seesAllFailing =
@@ -64,5 +64,13 @@ public record JobCounts(Map<JobState, Count> byState, Count failing, List<JobEnt
         Map.copyOf(counts),
         new Count(failing.size(), seesAllFailing),
         snapshot.describe(failing.subList(0, Math.min(failing.size(), MAX_WORST)), now));
+  }
+
+  private static Optional<Located> ifFailing(JobReader snapshot, KeyValue ticket) {
+    try {
+      return Optional.of(snapshot.located(ticket)).filter(job -> job.ticket().failures() > 0);
+    } catch (NumberFormatException | IndexOutOfBoundsException damaged) {
+      return Optional.empty(); // workers skip it, and it shows in the age
+    }
   }
 }
