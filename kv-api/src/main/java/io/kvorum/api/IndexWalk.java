@@ -2,6 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.RangeSnapshots;
 import io.kvorum.api.internal.Ranges;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -17,14 +18,21 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The entries of a map in the order of an index, fetched in batches from one state. */
+/**
+ * The entries of a map in the order of an index, fetched in batches from one state. A walk that is
+ * no stream must end after one batch of hits.
+ */
 final class IndexWalk extends Spliterators.AbstractSpliterator<IndexWalk.Hit> {
 
   /** An entry of the map, and the key of the index entry that has led to it. */
   record Hit(byte[] position, KeyValue entry) {}
 
   private final ListingIndex index;
-  private final RangeReader reader;
+  private RangeReader reader;
+
+  /** While set, the reader's state is confirmed only for the index entries and the first batch. */
+  private RangeSnapshots.@Nullable Narrow narrow;
+
   private final boolean reverse;
   private final int batch;
 
@@ -47,7 +55,14 @@ final class IndexWalk extends Spliterators.AbstractSpliterator<IndexWalk.Hit> {
       boolean isStream) {
     super(Long.MAX_VALUE, EntryPages.KIND);
     this.index = index;
-    this.reader = reader.pinned(index.scope());
+    if (reader instanceof RangeReader.OfStore store && store.kv() instanceof RangeSnapshots own) {
+      narrow =
+          own.narrowSnapshotOf(List.of(range, KeyRange.only(index.stateKey())), store.options());
+    }
+    this.reader = narrow == null ? reader.pinned(index.scope()) : at(reader, narrow.timestamp());
+    if (narrow != null && narrow.covers(List.of(index.scope()))) {
+      narrow = null;
+    }
     this.reverse = reverse;
     this.batch = batch;
     this.isStream = isStream;
@@ -68,6 +83,10 @@ final class IndexWalk extends Spliterators.AbstractSpliterator<IndexWalk.Hit> {
 
   private void fetch(KeyRange range) {
     List<KeyValue> found = reader.scan(range, reverse, batch);
+    if (narrow != null && !narrow.covers(targetsOf(found))) {
+      beginAgain(narrow, range);
+      return;
+    }
     List<byte[]> keys = new ArrayList<>();
     if (counts == null) {
       keys.add(index.stateKey());
@@ -95,6 +114,26 @@ final class IndexWalk extends Spliterators.AbstractSpliterator<IndexWalk.Hit> {
     } else if (resolved > 0) {
       rest = Ranges.after(range, found.get(resolved - 1).key(), reverse);
     }
+    if (narrow != null && rest != null && (isStream || fetched.size() < batch)) {
+      beginAgain(narrow, range);
+    }
+    narrow = null;
+  }
+
+  private void beginAgain(RangeSnapshots.Narrow tooNarrow, KeyRange range) {
+    reader = at(reader, tooNarrow.widened());
+    narrow = null;
+    counts = null;
+    fetched.clear();
+    rest = range;
+  }
+
+  private static RangeReader at(RangeReader ofStore, long timestamp) {
+    return new RangeReader.OfStore(((RangeReader.OfStore) ofStore).kv(), ReadOptions.at(timestamp));
+  }
+
+  private List<KeyRange> targetsOf(List<KeyValue> entries) {
+    return entries.stream().map(entry -> KeyRange.only(targetOf(entry))).toList();
   }
 
   private byte[] targetOf(KeyValue entry) {

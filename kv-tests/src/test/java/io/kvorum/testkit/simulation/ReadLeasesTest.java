@@ -6,11 +6,14 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.Counter;
+import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvException;
+import io.kvorum.api.KvListing;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.internal.ReadCounts;
+import io.kvorum.records.Table;
 import io.kvorum.testkit.history.Latin;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
@@ -26,6 +29,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -70,6 +74,73 @@ final class ReadLeasesTest {
     SimulationJvm.Run run =
         SimulationJvm.of(UnderFaults.class).plant("targeted/" + plant).run(1, SEEDS_OF_A_CONTROL);
     assertThat(run.output()).contains(STALE);
+  }
+
+  @Test
+  @Tag("gate")
+  void aListingByAnIndexWaitsOnlyForItsOwnRows() {
+    SimulationJvm.Run run = SimulationJvm.of(Listings.class).run(1, 2);
+    assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ListingIgnoresRows", "ListingIgnoresLaterBatches"})
+  void aStaleListingIsFound(String plant) {
+    SimulationJvm.Run run = SimulationJvm.of(Listings.class).plant("targeted/" + plant).run(1, 2);
+    assertThat(run.output()).contains(STALE);
+  }
+
+  /** The leader rewrites a row, and a follower lists rows by an index right afterwards. */
+  static final class Listings {
+    private static final int ROWS = 70; // more than a batch of a stream
+
+    record Row(int id, String owner, int value) {}
+
+    static void run(Kernel kernel) {
+      Nodes nodes = new Nodes(3, 0);
+      Machine leader = nodes.leader();
+      Machine follower = nodes.followers().get(0);
+      Table<Integer, Row> atLeader = leader.call(node -> open(node.kv())).join();
+      Table<Integer, Row> atFollower = follower.call(node -> open(node.kv())).join();
+      Consumer<Row> write =
+          row ->
+              leader
+                  .call(
+                      node -> {
+                        atLeader.put(row);
+                        return true;
+                      })
+                  .join();
+      write.accept(new Row(-1, "quiet", 0));
+      IntStream.range(0, ROWS).forEach(id -> write.accept(new Row(id, "busy", 0)));
+      nodes.isOver = true;
+      nodes.sleep(100);
+
+      KvListing<Row> all = atFollower.entriesBy("owner").map(KvEntry::getValue);
+      for (int value = 1; value <= 10; value++) {
+        Row first = new Row(0, "busy", value);
+        write.accept(first);
+        long asked = nodes.reads(follower, ReadCounts.Way.ASKED);
+        assertThat(follower.call(node -> all.under("quiet").page(null, 5).items()).join())
+            .hasSize(1);
+        assertThat(nodes.reads(follower, ReadCounts.Way.ASKED)).isEqualTo(asked);
+        assertThat(follower.call(node -> all.under("busy").page(null, 5).items()).join())
+            .as(STALE)
+            .startsWith(first);
+
+        Row last = new Row(ROWS - 1, "busy", value);
+        write.accept(last);
+        assertThat(follower.call(node -> all.under("busy").stream().toList()).join())
+            .as(STALE)
+            .hasSize(ROWS)
+            .endsWith(last);
+      }
+      nodes.close();
+    }
+
+    private static Table<Integer, Row> open(ReplicatedKv kv) {
+      return Table.builder("rows", Row.class, "id", Integer.class).index("owner", "owner").open(kv);
+    }
   }
 
   /** The nodes, their readers, and one writer. */

@@ -46,6 +46,8 @@ import io.kvorum.raft.internal.client.txn.KeyOrder;
 import io.kvorum.raft.internal.client.txn.StoreReads;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.health.TimeObservers;
+import io.kvorum.raft.internal.group.read.ConfirmedKeys;
+import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -671,6 +673,40 @@ public final class KvClient
     return checked == null
         ? await(router.findOnly(range, options, deadline), deadline)
         : checked.continuesAt(await(router.findOnly(range, checked.options(), deadline), deadline));
+  }
+
+  @Override
+  public @Nullable Narrow narrowSnapshotOf(List<KeyRange> keys, ReadOptions options) {
+    Deadline deadline = check(keys.get(0), options);
+    if (!router.group().isLocal()
+        || !ReadTimestamps.isNewest(options)
+        || StoreReads.isInBody(router.storeId())) {
+      return null;
+    }
+    return router.read(
+        deadline,
+        routing ->
+            routing instanceof OneRange own
+                ? new NarrowSnapshot(
+                    await(own.confirm(keys, options, deadline), deadline), deadline)
+                : null);
+  }
+
+  private record NarrowSnapshot(ConfirmedKeys confirmed, Deadline deadline) implements Narrow {
+    @Override
+    public long timestamp() {
+      return confirmed.timestamp();
+    }
+
+    @Override
+    public boolean covers(List<KeyRange> keys) {
+      return confirmed.covers().test(keys);
+    }
+
+    @Override
+    public long widened() {
+      return await(confirmed.widened().get(), deadline);
+    }
   }
 
   @Override

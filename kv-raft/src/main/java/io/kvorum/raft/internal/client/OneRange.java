@@ -15,6 +15,7 @@ import io.kvorum.raft.internal.client.group.LockRetries;
 import io.kvorum.raft.internal.client.txn.GroupBackend;
 import io.kvorum.raft.internal.client.txn.TransactionBackend;
 import io.kvorum.raft.internal.group.health.Counts;
+import io.kvorum.raft.internal.group.read.ConfirmedKeys;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -94,6 +95,12 @@ public final class OneRange implements Routing, Routing.Target, RouteSource {
       List<KeyRange> keys, ReadOptions options, Deadline deadline) {
     group.lifecycle().check();
     return group.timestamps().find(options, deadline);
+  }
+
+  CompletableFuture<ConfirmedKeys> confirm(
+      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    group.lifecycle().check();
+    return group.confirm(keys, options, deadline);
   }
 
   @Override

@@ -6,7 +6,6 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
-import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.AuditEvent;
@@ -57,9 +56,10 @@ public interface GroupClient {
   /** Finds timestamps of this group alone. */
   TimestampSource timestamps();
 
-  /** Confirms the keys that a transaction has read, as a read without options would. */
-  default CompletableFuture<ConfirmedKeys> confirm(List<KeyRange> keys, Deadline deadline) {
-    return timestamps().find(DefaultRead.OPTIONS, deadline).thenApply(ConfirmedKeys::ofAllKeys);
+  /** Confirms some keys for a linearizable or a lease read. */
+  default CompletableFuture<ConfirmedKeys> confirm(
+      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    return timestamps().find(options, deadline).thenApply(ConfirmedKeys::ofAllKeys);
   }
 
   GroupWrites writes();

@@ -88,7 +88,7 @@ public final class GroupBackend
     // A timestamp that the body has seen may serve as a clock, so it must cover all keys.
     CompletableFuture<ConfirmedKeys> found =
         run.canAdvanceTo(run.snapshotTs())
-            ? group.confirm(run.readSet(), deadline)
+            ? group.confirm(run.readSet(), DefaultRead.OPTIONS, deadline)
             : newest(deadline).thenApply(newest -> ConfirmedKeys.ofAllKeys(newest.readTs()));
     return found.thenCompose(
         confirmed ->

@@ -71,6 +71,11 @@ public final class StoreReads {
                     run.storeReads()::read, LinkedHashMap::new, Collectors.toList()));
   }
 
+  /** Whether this thread runs a body on this store. */
+  public static boolean isInBody(StoreId store) {
+    return CurrentTransaction.transactionOf(store) != null;
+  }
+
   /** Begins the read of a range; null if no body must check it. */
   public static @Nullable Scan ofRange(
       StoreId store, KeyRange range, boolean reverse, ReadOptions options) {

@@ -120,7 +120,8 @@ public final class ReadTimestamps implements TimestampSource {
         : find(options, deadline);
   }
 
-  private static boolean isNewest(ReadOptions options) {
+  /** Whether the options ask for the newest state. */
+  public static boolean isNewest(ReadOptions options) {
     return options instanceof ReadOptions.Linearizable || options instanceof ReadOptions.Lease;
   }
 
@@ -152,8 +153,7 @@ public final class ReadTimestamps implements TimestampSource {
       return CompletableFuture.completedFuture(ConfirmedKeys.ofAllKeys(applied.lastCommitTs()));
     } else if (known != null && leaveAlone(known, isRead)) {
       counts.read(ReadCounts.Way.LOCAL);
-      return CompletableFuture.completedFuture(
-          new ConfirmedKeys(applied.lastCommitTs(), () -> find(options, deadline)));
+      return CompletableFuture.completedFuture(passing(known, () -> find(options, deadline)));
     }
     if (known != null && known.index() <= server.commitIndex()) { // else it may never commit
       counts.read(ReadCounts.Way.LOCAL);
@@ -166,9 +166,19 @@ public final class ReadTimestamps implements TimestampSource {
             found ->
                 found.index() > applied.applied().index() && leaveAlone(found, isRead)
                     ? CompletableFuture.completedFuture(
-                        new ConfirmedKeys(
-                            applied.lastCommitTs(), () -> reach(found, began, deadline)))
+                        passing(found, () -> reach(found, began, deadline)))
                     : reach(found, began, deadline).thenApply(ConfirmedKeys::ofAllKeys));
+  }
+
+  /* An entry that is applied later no longer shows among the unapplied ones, so it voids the check. */
+  private ConfirmedKeys passing(ReadIndex upTo, Supplier<CompletableFuture<Long>> widened) {
+    long timestamp = applied.lastCommitTs();
+    return new ConfirmedKeys(
+        timestamp,
+        more ->
+            leaveAlone(upTo, footprint -> more.stream().anyMatch(footprint::touches))
+                && applied.lastCommitTs() == timestamp,
+        widened);
   }
 
   /* An index for a read that begins now, found without a message; null if there is none. */

@@ -4,8 +4,8 @@ package io.kvorum.raft.internal.node.replica;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
-import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
@@ -75,8 +75,9 @@ public record LocalGroup(Replica replica) implements GroupClient {
   }
 
   @Override
-  public CompletableFuture<ConfirmedKeys> confirm(List<KeyRange> keys, Deadline deadline) {
-    return replica.readTimestamps().confirm(keys, DefaultRead.OPTIONS, deadline);
+  public CompletableFuture<ConfirmedKeys> confirm(
+      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    return replica.readTimestamps().confirm(keys, options, deadline);
   }
 
   @Override
