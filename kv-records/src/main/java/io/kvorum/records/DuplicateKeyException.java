@@ -3,7 +3,7 @@ package io.kvorum.records;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.internal.CommandText;
-import io.kvorum.records.internal.Description;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -49,16 +49,15 @@ public final class DuplicateKeyException extends KvException {
   }
 
   /**
-   * For the first pair of rows that stops the build of an index.
+   * For the first pair of rows that stops the build of an index with these fields.
    *
    * @hidden
    */
-  public DuplicateKeyException(DuplicateKeyException first, Description.Index index) {
+  public DuplicateKeyException(DuplicateKeyException first, List<String> fields) {
     super(
         first.getMessage()
             + ", so it was not built; list all such rows "
-            + CommandText.about(
-                "tables check", first.table, "--unique", String.join(",", index.fields())),
+            + CommandText.about("tables check", first.table, "--unique", String.join(",", fields)),
         first);
     this.table = first.table;
     this.index = first.index;

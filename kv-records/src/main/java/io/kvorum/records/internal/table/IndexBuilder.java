@@ -83,7 +83,7 @@ public final class IndexBuilder {
       } catch (DuplicateKeyException | InvalidArgumentException | CodecException e) {
         drop(index.name(), index::equals);
         throw e instanceof DuplicateKeyException first
-            ? new DuplicateKeyException(first, schema.describe(index))
+            ? new DuplicateKeyException(first, schema.describe(index).fields())
             : e;
       }
     }
