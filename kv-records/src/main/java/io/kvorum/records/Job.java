@@ -100,8 +100,9 @@ public final class Job<J> {
   /**
    * Returns the number of this attempt, starting at 1. It counts each earlier run that failed, was
    * interrupted or was lost with its process, so it may exceed {@link
-   * WorkQueue.Builder#maxAttempts}. A {@linkplain #postpone postponement} leaves the number as it
-   * is. It begins at 1 again when a dead letter is retried.
+   * WorkQueue.Builder#maxAttempts}. A {@linkplain #postpone postponement}, and the end of the grace
+   * period of {@link Workers#close}, leave the number as it is. It begins at 1 again when a dead
+   * letter is retried.
    */
   public int attempt() {
     return claimed.attempt();

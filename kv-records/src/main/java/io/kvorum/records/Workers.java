@@ -160,10 +160,9 @@ public final class Workers implements AutoCloseable {
 
   /**
    * Starts no further job, and waits for the running jobs. Jobs that have not finished in time are
-   * interrupted, fenced and given back, which does not count against {@link
-   * WorkQueue.Builder#maxAttempts}. After the grace period, the call waits only while the store has
-   * answered in the last three seconds. The workers then try a few more times in the background; if
-   * they fail, the jobs return when the lease ends.
+   * interrupted, fenced and given back, which does not count as an attempt. After the grace period,
+   * the call waits only while the store has answered in the last three seconds. The workers then
+   * try a few more times in the background; if they fail, the jobs return when the lease ends.
    *
    * <p>In a handler or an interrupted thread, the call begins the stop and returns at once.
    *

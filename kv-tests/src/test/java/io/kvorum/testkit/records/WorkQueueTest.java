@@ -503,10 +503,7 @@ class WorkQueueTest {
         });
     awaitEmpty();
     assertThat(ran).hasSize(100).doesNotHaveDuplicates();
-    assertThat(attempts)
-        .as("the two interrupted runs count")
-        .filteredOn(attempt -> attempt > 1)
-        .containsExactly(2, 2);
+    assertThat(attempts).as("a stop uses no attempt").containsOnly(1);
   }
 
   @Test

@@ -117,7 +117,7 @@ public final class QueueStore {
   public enum Outcome {
     DONE,
     FAILED,
-    /** The job goes back, and has not run. */
+    /** The job goes back as it was: it has not run, or its workers have stopped. */
     RELEASED,
     /** The job goes back after a run that is not its failure. */
     INTERRUPTED,

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
@@ -177,18 +178,22 @@ public final class WorkPlan {
 
   /** Interrupts and fences the attempts whose timeout or grace period has ended. */
   public void abandonOverdue(long now) {
-    abandon(now, isStopping && now - stopDeadline >= 0);
+    boolean isOver = isStopping && now - stopDeadline >= 0;
+    abandon(now, isOver ? Settlement::release : null);
   }
 
-  private void abandon(long now, boolean all) {
+  /**
+   * @param ofOthers ends the attempts that have not timed out; null lets them go on
+   */
+  private void abandon(long now, @Nullable Function<Claim, Settlement> ofOthers) {
     for (Iterator<Attempt> oldestFirst = running.iterator(); oldestFirst.hasNext(); ) {
       Attempt attempt = oldestFirst.next();
       Claim claim = attempt.job.claim();
       if (now - attempt.startedAt >= timeout.toNanos()) {
         ended.add(new Settlement(claim, Outcome.FAILED, "it ran longer than " + timeout));
-      } else if (all) {
+      } else if (ofOthers != null) {
         attempt.excuse();
-        ended.add(Settlement.interrupt(claim));
+        ended.add(ofOthers.apply(claim));
       } else {
         return;
       }
@@ -283,7 +288,7 @@ public final class WorkPlan {
     round.settlements().forEach(first -> free(ended.remove().claim()));
     round.claims().values().forEach(this::free);
     if (!isContinuous) {
-      abandon(now, true);
+      abandon(now, Settlement::interrupt);
       unstarted.forEach(each -> ended.add(Settlement.release(each.job().claim())));
       unstarted.clear();
       nextAudit = now;

@@ -174,7 +174,7 @@ class WorkPlanTest {
     assertThat(plan()).isNull();
 
     now += 2 * SECOND;
-    assertThat(outcomes(commitRound())).containsExactly(Outcome.INTERRUPTED);
+    assertThat(outcomes(commitRound())).containsExactly(Outcome.RELEASED);
     assertThat(interrupted).containsExactly(attempt).allMatch(Attempt::isExcused);
     assertThat(plan.hasStopped()).isFalse();
     assertThat(plan.isWorthAwaiting(now)).isTrue();
