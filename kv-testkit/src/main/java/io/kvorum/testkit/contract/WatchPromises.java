@@ -10,6 +10,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,8 +33,11 @@ final class WatchPromises {
         new KvPromise("bad arguments of a watch are refused", WatchPromises::invalid));
   }
 
+  /* Another group could still commit at the same timestamp, until it has been read there. */
   private static long begin(ReplicatedKv kv, String prefix) {
-    return kv.put(bytes(prefix), bytes("begin")).timestamp();
+    long start = kv.put(bytes(prefix), bytes("begin")).timestamp();
+    var unused = kv.scan(KeyRange.prefix(bytes(prefix)), 1_000, ReadOptions.at(start));
+    return start;
   }
 
   private static void order(List<ReplicatedKv> replicas, String prefix) {
