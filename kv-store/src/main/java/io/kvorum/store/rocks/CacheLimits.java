@@ -7,6 +7,9 @@ package io.kvorum.store.rocks;
  * @param newestBytes of newest versions, as far as the memory budget allows
  * @param recordBytes of single state records, such as totals and sessions
  * @param tailBytes of the {@link RecordTail}, which has the recent commits
+ * @param batchBytes a {@link PendingBatch} of this size keeps no further versions that it only
+ *     reads
+ * @param collectedBytes of the keys that the {@link Collector} has just handled
  * @param deadRanges the most {@link DeadRanges}
  * @param summaries the most {@link RangeSummaries}
  * @param missesPerSummary one summary is built after so many checks that found none
@@ -15,6 +18,8 @@ record CacheLimits(
     long newestBytes,
     long recordBytes,
     long tailBytes,
+    long batchBytes,
+    long collectedBytes,
     int deadRanges,
     int summaries,
     int missesPerSummary) {
@@ -24,6 +29,8 @@ record CacheLimits(
           Long.MAX_VALUE,
           64 * 1024,
           256 * 1024,
+          32 << 20,
+          LastKeys.MAX_BYTES,
           DeadRanges.MAX_RANGES,
           RangeSummaries.MAX_SUMMARIES,
           RangeSummaries.MISSES_PER_SUMMARY);

@@ -43,7 +43,7 @@ final class Collector {
   private byte[] undoTo = StoreKeys.undoLast();
 
   /** Keys that were collected at {@link #rememberedAt}. */
-  private final LastKeys remembered = new LastKeys();
+  private final LastKeys remembered;
 
   private long rememberedAt = -1;
 
@@ -51,8 +51,9 @@ final class Collector {
   private final AtomicLong deletedBytes = new AtomicLong();
   private final AtomicLong memtableBytes = new AtomicLong();
 
-  Collector(Database db) {
+  Collector(Database db, long rememberedBytes) {
     this.db = db;
+    this.remembered = new LastKeys(rememberedBytes);
   }
 
   /**

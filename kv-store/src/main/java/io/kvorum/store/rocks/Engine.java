@@ -50,6 +50,7 @@ final class Engine implements AutoCloseable {
   private final StateRecords stateRecords;
   private final DeadRanges dead;
   private final RangeSummaries summaries;
+  private final long batchBytes;
 
   /** Only in nowal mode. */
   private final @Nullable Flusher flusher;
@@ -74,13 +75,14 @@ final class Engine implements AutoCloseable {
     this.db = db;
     this.dead = new DeadRanges(limits.deadRanges());
     this.summaries = new RangeSummaries(limits.summaries(), limits.missesPerSummary());
+    this.batchBytes = limits.batchBytes();
     this.failStop = failStop;
     this.mode = mode;
     this.applied = position(db.get(StoreKeys.applied()));
     byte[] times = db.get(StoreKeys.timestamps());
     this.timestamps = times == null ? Timestamps.ZERO : StoreRecords.decodeTimestamps(times);
     this.prefixDeletes = new PrefixDeletes(db, dead, this);
-    this.collector = new Collector(db);
+    this.collector = new Collector(db, limits.collectedBytes());
     this.newest = new NewestCache(Math.min(db.memory().newest(), limits.newestBytes()));
     this.stateRecords = new StateRecords(db, limits.recordBytes(), limits.tailBytes());
     // Opening has moved what the write-ahead log held into table files.
@@ -365,7 +367,8 @@ final class Engine implements AutoCloseable {
   PendingBatch begin() {
     newest.allocate();
     PendingRecords records = new PendingRecords(stateRecords);
-    return new PendingBatch(db, newest, records, dead, summaries, prefixDeletes, timestamps);
+    return new PendingBatch(
+        db, newest, records, dead, summaries, prefixDeletes, timestamps, batchBytes);
   }
 
   /** Writes the batch, fsynced on return, and all tombstones of its prefix deletes. */

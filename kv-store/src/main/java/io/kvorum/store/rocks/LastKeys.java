@@ -14,7 +14,12 @@ final class LastKeys {
   private static final int OVERHEAD = 100;
 
   private final Set<ByteBuffer> keys = new LinkedHashSet<>();
+  private final long maxBytes;
   private long bytes;
+
+  LastKeys(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
 
   /**
    * Adds a key, whose array must not change any more. The oldest keys may be evicted.
@@ -26,7 +31,7 @@ final class LastKeys {
       return false;
     }
     bytes += OVERHEAD + key.length;
-    for (Iterator<ByteBuffer> oldest = keys.iterator(); bytes > MAX_BYTES; oldest.remove()) {
+    for (Iterator<ByteBuffer> oldest = keys.iterator(); bytes > maxBytes; oldest.remove()) {
       bytes -= OVERHEAD + oldest.next().capacity();
     }
     return true;

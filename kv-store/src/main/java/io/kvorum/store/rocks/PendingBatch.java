@@ -36,9 +36,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingBatch {
 
-  /** A batch of this size no longer keeps the versions that it only reads. */
-  static final long MAX_READ_BYTES = 32L << 20;
-
   private final Database db;
   private final NewestCache cache;
   private final DeadRanges dead;
@@ -49,6 +46,7 @@ final class PendingBatch {
   private final PrefixDeletes earlierDeletes;
   private final PendingRecords records;
   private final long storedCommitTs;
+  private final long maxReadBytes;
   private long lastCommitTs;
   private long minRetainedTs;
   private long approximateBytes;
@@ -79,7 +77,9 @@ final class PendingBatch {
       DeadRanges dead,
       RangeSummaries summaries,
       PrefixDeletes earlierDeletes,
-      Timestamps timestamps) {
+      Timestamps timestamps,
+      long maxReadBytes) {
+    this.maxReadBytes = maxReadBytes;
     this.earlierDeletes = earlierDeletes;
     this.standing = earlierDeletes.standing().deletes();
     this.standingInOrder = earlierDeletes.standing().areInOrder();
@@ -152,7 +152,7 @@ final class PendingBatch {
     long before = approximateBytes;
     int held = touched.size();
     PendingVersions versions = load(key);
-    if (before >= MAX_READ_BYTES && touched.size() > held && !versions.isWritten()) {
+    if (before >= maxReadBytes && touched.size() > held && !versions.isWritten()) {
       touched.remove(new HashedKey(key));
       if (sorted != null) {
         sorted.remove(key);

@@ -12,6 +12,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.WriteConflictException;
 import io.kvorum.store.Streams;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.nio.ByteBuffer;
@@ -34,10 +35,11 @@ final class CacheLimitsTest {
   private static final int KEYS = 600;
   private static final StoreOptions OPTIONS =
       StoreOptions.defaults().withFsmSyncMode(SyncMode.NOSYNC);
-  private static final CacheLimits OFF = new CacheLimits(0, 0, 0, 0, 0, Integer.MAX_VALUE);
-  private static final CacheLimits TINY = new CacheLimits(5_000, 5_000, 1_000, 2, 1, 1);
+  private static final CacheLimits OFF = new CacheLimits(0, 0, 0, 0, 0, 0, 0, Integer.MAX_VALUE);
+  private static final CacheLimits TINY = new CacheLimits(5_000, 5_000, 1_000, 100, 300, 2, 1, 1);
 
   @TempDir Path dir;
+  private int cachedAnswers;
 
   static LongStream seeds() {
     return LongStream.rangeClosed(1, Integer.getInteger("kvorum.effort", 1));
@@ -59,11 +61,13 @@ final class CacheLimitsTest {
         for (int i = 0; i < expected.size(); i++) {
           assertThat(answers.get(i)).as("answer %d with %s", i, limits).isEqualTo(expected.get(i));
         }
+        assertThat(cachedAnswers > 0).as("answers from memory").isEqualTo(!limits.equals(OFF));
       }
     }
   }
 
-  private static List<Object> play(CheckpointableStore store, long seed, Path copy) {
+  private List<Object> play(CheckpointableStore store, long seed, Path copy) {
+    cachedAnswers = 0;
     Random random = new Random(seed);
     List<Object> answers = new ArrayList<>();
     for (int step = 1; step <= 300; step++) {
@@ -96,7 +100,7 @@ final class CacheLimitsTest {
     long last = batch.lastCommitTs();
     long past = Math.max(batch.minRetainedTs(), last - random.nextInt(4));
     byte[] key = key(random.nextInt(KEYS));
-    switch (random.nextInt(40)) {
+    switch (random.nextInt(50)) {
       case 0 -> batch.deletePrefixAtRaft(Arrays.copyOf(key, 1), null, last + 1);
       case 1 -> batch.setMinRetainedTs(Math.max(0, last - 10));
       case 2 -> batch.deleteRecords(range(random));
@@ -106,6 +110,22 @@ final class CacheLimitsTest {
       case 14, 15, 16 -> answers.add(Arrays.toString(batch.getAt(key, past)));
       case 17, 18, 19, 20, 21, 22 ->
           batch.applyMutationsRaft(mutations(random, last + 1), List.of(), last + 1, last + 1);
+      case 23 -> {
+        long late = Math.max(batch.minRetainedTs() + 1, past);
+        try {
+          batch.applyMutationsRaft(mutations(random, late), List.of(), late, late);
+        } catch (WriteConflictException written) {
+          answers.add(Arrays.toString(written.key()));
+        }
+      }
+      case 24, 25 -> answers.add(batch.latestCommitTs(key));
+      case 26, 27 -> answers.add(batch.expiryAt(key, past));
+      case 28 -> answers.add(batch.scanRecords(range(random), 5));
+      case 29 -> batch.prefetch(keys(random));
+      case 30, 31, 32 -> {
+        RaftBatch.Conflict conflict = batch.firstConflict(List.of(), keys(random), past, last + 2);
+        answers.add(conflict == null ? "no conflict" : Arrays.toString(conflict.key()));
+      }
       default -> {
         try {
           int most = random.nextInt(KEYS);
@@ -128,17 +148,26 @@ final class CacheLimitsTest {
         .toList();
   }
 
-  private static void read(CheckpointableStore store, Random random, List<Object> answers) {
+  private void read(CheckpointableStore store, Random random, List<Object> answers) {
     long last = store.lastCommitTs();
     long ts = Math.max(store.minRetainedTs(), last - random.nextLong(3) * random.nextLong(5));
-    List<byte[]> keys = random.ints(8, 0, KEYS).mapToObj(CacheLimitsTest::key).toList();
+    List<byte[]> keys = keys(random);
     answers.add(store.entriesAt(keys, ts));
     answers.add(store.entriesAt(range(random), random.nextBoolean(), 20, ts));
-    answers.add(Arrays.toString(store.getAt(keys.get(0), ts)));
+    for (byte[] key : List.of(keys.get(0), key(random.nextInt(KEYS)))) {
+      byte[] cached = store instanceof RocksMvccStore rocks ? rocks.cachedAt(key, ts) : null;
+      cachedAnswers += cached == null ? 0 : 1;
+      answers.add(Arrays.toString(cached == null ? store.getAt(key, ts) : cached));
+    }
+    answers.add(store.scanRecords(range(random), 5));
     answers.add(Arrays.toString(store.getRecord(record(random))));
     answers.add(
         store.recentRecords(
             KeyRange.from(record(random)), 1 + random.nextInt(40), random.nextInt(5_000)));
+  }
+
+  private static List<byte[]> keys(Random random) {
+    return random.ints(8, 0, KEYS).mapToObj(CacheLimitsTest::key).toList();
   }
 
   private static KeyRange range(Random random) {
@@ -165,7 +194,7 @@ final class CacheLimitsTest {
       }
       try (RaftBatch batch = store.openRaftBatch()) {
         assertThat(batch.firstConflict(List.of(), keys, 24, 25)).isNull();
-        assertThat(batch.approximateBytes()).isLessThan(PendingBatch.MAX_READ_BYTES + (3 << 20));
+        assertThat(batch.approximateBytes()).isLessThan(CacheLimits.USUAL.batchBytes() + (3 << 20));
         assertThat(batch.firstConflict(List.of(), keys, 23, 25)).isNotNull();
 
         batch.applyMutationsRaft(List.of(Mutation.delete(key(23))), List.of(), 25, 25);

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class LastKeysTest {
 
-  private final LastKeys keys = new LastKeys();
+  private final LastKeys keys = new LastKeys(LastKeys.MAX_BYTES);
 
   @Test
   void aKeyIsAddedOnce() {

@@ -5,6 +5,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 
 /**
@@ -56,6 +57,8 @@ record Limits(
           "RangeMigration.EVENTS",
           "ProposalBatcher.MAX_COMMANDS",
           "RecordedCommit.PAGE_RECORDS",
+          "RecordedCommit.MAX_PAGES",
+          "SnapshotCache.MAX_SCANNED",
           "LogReplay.BATCH_ENTRIES",
           "CommitRecords.FULL_BYTES",
           "IndexBuilder.STEP_ROWS",
@@ -68,6 +71,13 @@ record Limits(
           "Snapshots.MAX_RANGES",
           "BlobWrite.REFERRED_AT_ONCE",
           "DueRecords.AT_ONCE");
+
+  /** The bounds of a transaction's shortcuts, each with a tiny value. A bound of 0 means off. */
+  private static final List<Map.Entry<String, Integer>> SHORTCUTS =
+      List.of(
+          Map.entry("SnapshotCache.MAX_BYTES", 1_000),
+          Map.entry("SnapshotCache.MAX_EXPECTED_BYTES", 1_000),
+          Map.entry("EarlyConflicts.MAX_MILLIS", 3));
 
   static Limits draw(Random random) {
     int electionMin = oneOf(random, 400, 600, 600);
@@ -83,12 +93,16 @@ record Limits(
         oneOf(random, 0, 0, 10, 50));
   }
 
-  /** In two seeds of three, half of the sizes are 2 to 7. */
+  /** In two seeds of three, half of the sizes are 2 to 7. A shortcut is off, tiny or usual. */
   static void drawSizes(Kernel kernel) {
     Random random = kernel.random();
     boolean areSmall = random.nextInt(3) > 0;
     for (String size : SIZES) {
       kernel.setConstant(size, areSmall && random.nextBoolean() ? random.nextInt(2, 8) : null);
+    }
+    for (Map.Entry<String, Integer> bound : SHORTCUTS) {
+      kernel.setConstant(
+          bound.getKey(), random.nextInt(3) > 0 ? oneOf(random, 0, bound.getValue()) : null);
     }
   }
 

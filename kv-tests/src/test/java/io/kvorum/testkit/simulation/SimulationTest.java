@@ -72,6 +72,15 @@ final class SimulationTest {
   }
 
   @Test
+  void seedsPassIfNoRunCountsAtALaterTimestamp() {
+    Run run =
+        SimulationJvm.of(Scenario.class)
+            .plant("return OpenTransaction.canAdvanceTo false")
+            .run(first, REPEATED);
+    assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  @Test
   void aPlantedFaultIsFound() {
     everyPlantedFaultIsFound("groups_wrong_reads_apart");
   }

@@ -24,6 +24,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -118,27 +119,33 @@ final class RunShortcutsTest {
       List<byte[]> keys = keys(random);
       KeyRange range = KeyRange.of(key, key(random));
       int limit = 1 + random.nextInt(6);
-      switch (random.nextInt(writes ? 9 : 6)) {
+      switch (random.nextInt(writes ? 11 : 8)) {
         case 0 -> answers.add(Arrays.toString(run.get(key)));
         case 1 -> answers.add(run.expireAt(key));
         case 2 -> answers.add(run.getAll(keys));
         case 3 -> answers.add(run.scan(range, limit));
         case 4 -> answers.add(run.reverseScan(range, limit));
         case 5 -> run.prefetch(() -> keys, List.of(key));
-        case 6 -> run.put(key, value(random));
-        case 7 -> keys.forEach(run::delete);
+        case 6 -> run.prefetchWithTarget(key, Arrays.copyOf(key, 1), keys);
+        case 7 -> answers.add(limit == 1 ? run.readTimestamp() : 0);
+        case 8 -> run.put(key, value(random));
+        case 9 -> keys.forEach(run::delete);
         default -> answers.add(run.update(Update.putIfAbsent(key, value(random))));
       }
     }
     return answers;
   }
 
-  /* The store as a client sees it, whose first page has three keys. */
+  /* The store as a client sees it, whose first page has three keys, and a target if one is asked for. */
   private StoreReader remote() {
     Function<Object[], ReadAhead.Page> firstPage =
         arguments -> {
           List<byte[]> keys =
-              ((List<?>) arguments[0]).stream().limit(3).map(byte[].class::cast).toList();
+              Stream.concat(
+                      ((List<?>) arguments[0]).stream().limit(3).map(byte[].class::cast),
+                      Stream.ofNullable((byte[]) arguments[1])
+                          .map(targetPrefix -> new byte[] {targetPrefix[0], 0}))
+                  .toList();
           return new ReadAhead.Page(keys, store.entriesAt(keys, (long) arguments[2]));
         };
     return (StoreReader)
