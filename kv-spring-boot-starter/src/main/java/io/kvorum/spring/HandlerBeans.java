@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import java.util.Set;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -125,6 +126,13 @@ final class HandlerBeans implements BeanPostProcessor {
     return annotatedMethods(type).entrySet().stream()
         .flatMap(each -> HandlerMethod.of(beans, name, each.getKey(), each.getValue()).stream())
         .toList();
+  }
+
+  /** The handlers of a class, unless a bean has this class already. */
+  Set<Method> handlersWithoutBean(Class<?> type) {
+    return targets.values().stream().anyMatch(type::isInstance)
+        ? Set.of()
+        : annotatedMethods(type).keySet();
   }
 
   private @Nullable Class<?> typeOf(String name) {

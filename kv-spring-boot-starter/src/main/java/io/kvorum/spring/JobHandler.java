@@ -17,7 +17,7 @@ import java.lang.annotation.Target;
  * Running jobs then share the time in {@code kvorum.jobs.grace-period}.
  *
  * <p>A lazy bean is created at startup if its declared type shows the annotation. Otherwise its
- * workers start when the bean is first used.
+ * workers start when the bean is first used, and startup logs a warning.
  *
  * <p>The method is called through the bean's proxy, so its advice applies unless it is final.
  * Startup fails if the method fits no queue, if a queue has two handlers, or if the method is

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import io.kvorum.records.WorkQueue;
+import java.util.HashSet;
+import java.util.Set;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.records.Workers;
 import java.time.Duration;
@@ -52,6 +55,9 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   private final boolean isEnabled;
   private final Duration grace;
 
+  /** See {@link HiddenHandlers#find}. */
+  private volatile Map<String, String> hidden = Map.of();
+
   // Guarded by this.
   private final IdentityHashMap<HandlerMethod, Workers> started = new IdentityHashMap<>();
   private final List<HandlerMethod> handlers = new ArrayList<>();
@@ -83,6 +89,20 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     handlerBeans.forEach(
         name -> add(handlerBeans.handlersOf(name)),
         name -> inBackground(() -> addWhenCreated(name)));
+  }
+
+  /* Once the application is ready, because its runners may have used a lazy bean. */
+  private void reportHiddenHandlers() {
+    Set<String> queues =
+        new HashSet<>(List.of(context.getBeanNamesForType(WorkQueue.class, true, false)));
+    synchronized (this) {
+      handlers.forEach(handler -> queues.remove(handler.queueBean()));
+    }
+    if (isEnabled && !queues.isEmpty()) {
+      Map<String, String> found = HiddenHandlers.find(context, handlerBeans);
+      found.values().forEach(sentence -> LOG.warn("{}", sentence));
+      hidden = found;
+    }
   }
 
   private synchronized void add(List<HandlerMethod> found) {
@@ -170,6 +190,12 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     Map<String, Workers> all = new TreeMap<>(beans.workers());
     started.forEach((handler, workers) -> all.put(handler.queue().name(), workers));
     List<String> problems = new ArrayList<>(refusals);
+    hidden.forEach(
+        (bean, sentence) -> {
+          if (!context.getBeanFactory().containsSingleton(bean)) {
+            problems.add(sentence);
+          }
+        });
     all.forEach(
         (name, workers) ->
             workers
@@ -185,9 +211,16 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     return problems;
   }
 
-  private synchronized void becomeReady() {
-    isReady = true;
-    startInBackground();
+  private void becomeReady() {
+    boolean wasReady;
+    synchronized (this) {
+      wasReady = isReady;
+      isReady = true;
+      startInBackground();
+    }
+    if (!wasReady) {
+      reportHiddenHandlers();
+    }
   }
 
   private synchronized void startInBackground() {

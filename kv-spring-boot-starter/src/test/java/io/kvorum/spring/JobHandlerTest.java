@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import org.springframework.samples.lazy.LazyBeans;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -353,6 +354,35 @@ class JobHandlerTest {
       awaitCompleted(mails);
       assertThat(Hidden.CALLS).containsExactly("send", "send");
     }
+  }
+
+  @Test
+  void aHandlerThatALazyBeanHidesIsAProblemUntilTheBeanIsUsed() {
+    mails.enqueue(new Mail(0));
+    try (var service = start(LazyBeans.Hiding.class, "--queue=" + mails.name())) {
+      WorkerLifecycle workers = service.getBean(WorkerLifecycle.class);
+      assertThat(workers.problems()).singleElement().asString().contains("Smtp.send", "mailer");
+      assertThat(service.getBeanFactory().containsSingleton("mailer")).isFalse();
+
+      Object unused = service.getBean("mailer");
+      awaitCompleted(mails);
+      assertThat(workers.problems()).isEmpty();
+    }
+  }
+
+  @Test
+  void otherLazyBeansAreNoProblem() {
+    Map.of(
+            LazyBeans.Printing.class, true,
+            LazyBeans.TwoMailers.class, true,
+            LazyBeans.Hiding.class, false)
+        .forEach(
+            (type, runsJobs) -> {
+              try (var service =
+                  start(type, "--queue=" + mails.name(), "--kvorum.jobs.enabled=" + runsJobs)) {
+                assertThat(service.getBean(WorkerLifecycle.class).problems()).isEmpty();
+              }
+            });
   }
 
   static class Wrapped {
