@@ -415,7 +415,7 @@ final class Engine implements AutoCloseable {
     }
     Timestamps next = new Timestamps(pending.lastCommitTs(), pending.minRetainedTs());
     BatchRecords records = new BatchRecords();
-    pending.writeTo(records);
+    pending.writeTo(records, position == null ? this::writeDirect : this::writeRepeatable);
     PrefixDeletes.Standing standing = prefixDeletes.writeTo(records, pending);
     if (!next.equals(timestamps)) {
       records.put(StoreKeys.timestamps(), StoreRecords.encode(next));
@@ -453,7 +453,7 @@ final class Engine implements AutoCloseable {
   /** Writes what is done again after a crash, without waiting for the disk. */
   void writeRepeatable(PendingBatch pending, List<byte[]> deletedRecords) {
     BatchRecords records = new BatchRecords();
-    pending.writeTo(records);
+    pending.writeTo(records, this::writeRepeatable);
     for (byte[] record : deletedRecords) {
       records.delete(record);
     }
@@ -473,11 +473,20 @@ final class Engine implements AutoCloseable {
     writeRepeatable(records);
   }
 
-  private void writeRepeatable(BatchRecords records) {
+  /** Writes records that a crash may lose, without waiting for the disk. */
+  void writeRepeatable(BatchRecords records) {
     awaitRoom();
     try (WriteBatch batch = records.toWriteBatch()) {
       db.writeRepeatable(batch);
       hasWrittenUnlogged(records, 0);
+    } catch (RocksDBException e) {
+      throw failStop.fail("building a batch", e);
+    }
+  }
+
+  private void writeDirect(BatchRecords records) {
+    try (WriteBatch batch = records.toWriteBatch()) {
+      db.writeDirect(batch);
     } catch (RocksDBException e) {
       throw failStop.fail("building a batch", e);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import java.util.function.Consumer;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.Ranges;
 import io.kvorum.store.codec.PrefixDelete;
@@ -66,6 +67,9 @@ final class PendingBatch {
 
   /** Whether it has a version at or below the store's last commit. */
   private boolean changesThePast;
+
+  /** Whether a replaced value must be read again for its undo record. */
+  private boolean hasDroppedValues;
 
   /** No version that replaces one is above it. */
   private long undoDueTs;
@@ -258,6 +262,7 @@ final class PendingBatch {
       collectAt(versions.nextTs(ts), versions.key()); // which has an older one now
     }
     versions.add(version);
+    hasDroppedValues |= approximateBytes >= maxReadBytes && versions.dropReplacedValue();
     byte[] newest = versions.newest();
     if (newest != null && versions.hasReplaced()) {
       undoDueTs = Math.max(undoDueTs, VersionBytes.commitTs(newest));
@@ -380,8 +385,13 @@ final class PendingBatch {
     boolean visit(byte[] key, byte[] newest);
   }
 
-  /** Adds the records of the batch to a write, but no position, timestamps and prefix deletes. */
-  void writeTo(BatchRecords batch) {
+  /**
+   * Adds the records of the batch to a write, but no position, timestamps and prefix deletes.
+   *
+   * @param ahead writes undo records at once, if they are too many for the memory. They must be
+   *     durable no later than the batch
+   */
+  void writeTo(BatchRecords batch, Consumer<BatchRecords> ahead) {
     if (changesThePast) {
       // Readers would find some of its keys as they were in the cache, others new in the database.
       cache.refuseLoads(true);
@@ -392,7 +402,10 @@ final class PendingBatch {
       batch.put(StoreKeys.format(), new byte[] {StoreRecords.FORMAT_VERSION_WITH_LEVELS});
     }
     long sequence = db.latestSequence();
-    UndoWriter undo = new UndoWriter(batch, undoDueTs, sequence);
+    UndoWriter undo = 
+        hasDroppedValues
+            ? UndoWriter.ahead(ahead, undoDueTs, sequence)
+            : UndoWriter.into(batch, undoDueTs, sequence);
     List<PendingVersions> inOrder = new ArrayList<>((sorted == null ? touched : sorted).values());
     inOrder.sort((a, b) -> Arrays.compareUnsigned(a.key(), b.key())); // memtables like it
     for (PendingVersions versions : inOrder) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import java.util.Objects;
+import java.util.Arrays;
 import io.kvorum.store.codec.Link;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
@@ -26,7 +28,8 @@ final class PendingVersions {
 
   private final RecordReader stored;
   private final byte[] key;
-  private final byte @Nullable [] storedNewest;
+  private byte @Nullable [] storedNewest;
+  private boolean lacksStoredValue;
   private byte @Nullable [] newest;
   private boolean newestIsNew;
 
@@ -96,7 +99,7 @@ final class PendingVersions {
     }
     Map.Entry<Long, byte[]> above = replaced == null ? null : replaced.floorEntry(ts);
     if (above != null) {
-      return above.getValue();
+      return whole(above.getValue());
     }
     if (storedNewest == null) {
       return null;
@@ -134,6 +137,32 @@ final class PendingVersions {
       newest = version;
       newestIsNew = true;
     }
+  }
+
+  /**
+   * Keeps only the header of a stored version that the batch has replaced. Its value is read again
+   * when it is needed.
+   *
+   * @return whether a value was dropped
+   */
+  boolean dropReplacedValue() {
+    byte[] old = storedNewest;
+    if (old == null || !newestIsNew || VersionBytes.valueLength(old) == 0) {
+      return false;
+    }
+    storedNewest = Arrays.copyOf(old, old.length - VersionBytes.valueLength(old));
+    lacksStoredValue = true;
+    if (replaced != null) {
+      replaced.replace(VersionBytes.commitTs(old), old, storedNewest);
+    }
+    return true;
+  }
+
+  @SuppressWarnings("ReferenceEquality")
+  private byte[] whole(byte[] version) {
+    return lacksStoredValue && version == storedNewest
+        ? Objects.requireNonNull(stored.get(StoreKeys.newest(key)))
+        : version;
   }
 
   private static NavigableMap<Long, byte[]> put(
@@ -174,7 +203,7 @@ final class PendingVersions {
   @SuppressWarnings("ReferenceEquality")
   private byte[] withLink(byte[] version, Link link, boolean hasHistory) {
     if (version == storedNewest) {
-      return hasHistory ? VersionBytes.withHistory(version) : version;
+      return hasHistory ? VersionBytes.withHistory(version) : whole(version);
     }
     return VersionBytes.stored(version, link, hasHistory);
   }

@@ -36,7 +36,7 @@
  *
  * <ol>
  *   <li>R1 (D1). The data of one call, the timestamps and the applied position are one RocksDB
- *       write.
+ *       write. Only undo records may precede it.
  *   <li>R2 (D2). A direct write returns after RocksDB has fsynced its log. RocksDB syncs all live
  *       logs then, so every earlier raft write that has a log record is durable too. In {@code
  *       nowal} mode raft writes have none: they are flushed before the direct write is made.
