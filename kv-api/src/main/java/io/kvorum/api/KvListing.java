@@ -3,6 +3,10 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.PageLimit;
+import io.kvorum.api.internal.Ranges;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -28,6 +32,8 @@ public final class KvListing<T> {
 
   /** Small, because a stream scans the entries again whose large values it has not yet read. */
   private static final int INDEX_BATCH = 64;
+
+  private static final int MIN_FILTERED_BATCH = 8;
 
   private final ReplicatedKv kv;
   private final KeySelection keys;
@@ -178,6 +184,28 @@ public final class KvListing<T> {
   }
 
   /**
+   * For Kvorum's tools: as {@link #page}, but the page also ends at a number of bytes. Not for a
+   * listing in a transaction.
+   *
+   * @hidden
+   */
+  public KvPage<T> pageWithin(@Nullable String token, PageLimit limit) {
+    PageTokens tokens = new PageTokens(keys.scope(), reverse);
+    KeyRange rest = tokens.remaining(token).intersection(keys.range());
+    Iterator<IndexWalk.Hit> hits = walk(rest).iterator();
+    List<T> items = new ArrayList<>();
+    for (long bytes = 0; hits.hasNext(); ) {
+      IndexWalk.Hit hit = hits.next();
+      items.add(toItem.apply(hit.entry()));
+      bytes += EntryPages.bytesOf(hit.entry());
+      if (items.size() >= limit.items() || bytes >= limit.bytes()) {
+        return new KvPage<>(items, hits.hasNext() ? tokens.after(hit.position()) : null);
+      }
+    }
+    return new KvPage<>(items, null);
+  }
+
+  /**
    * Returns all items, read from one snapshot as the stream is consumed. The stream need not be
    * closed, and its memory does not grow with the listing, except {@link #in} a transaction. It
    * throws {@link ReadTimestampCompactedException} if it is consumed for longer than the store's
@@ -196,9 +224,21 @@ public final class KvListing<T> {
 
   private List<KeyValue> scan(KeyRange range, int limit) {
     List<KeyValue> found = reader.scan(range, reverse, limit);
-    return found.stream().allMatch(entry -> keys.includes(entry.key()))
-        ? found
-        : stored(range).limit(limit).toList();
+    if (found.stream().allMatch(entry -> keys.includes(entry.key()))) {
+      return found;
+    } else if (reader instanceof RangeReader.OfStore) {
+      return stored(range).limit(limit).toList();
+    }
+    List<KeyValue> included = new ArrayList<>(); // a transaction's stream would fetch all entries
+    for (int asked = limit; ; ) {
+      found.stream().filter(entry -> keys.includes(entry.key())).forEach(included::add);
+      if (found.size() < asked || included.size() >= limit) {
+        return included.subList(0, Math.min(limit, included.size()));
+      }
+      KeyRange rest = Ranges.after(range, found.get(asked - 1).key(), reverse);
+      asked = Math.max(limit, MIN_FILTERED_BATCH);
+      found = reader.scan(rest, reverse, asked);
+    }
   }
 
   private Stream<IndexWalk.Hit> hits(
@@ -210,10 +250,15 @@ public final class KvListing<T> {
   }
 
   private Stream<KeyValue> stored(KeyRange range) {
+    return walk(range).map(IndexWalk.Hit::entry);
+  }
+
+  private Stream<IndexWalk.Hit> walk(KeyRange range) {
     if (keys.index() != null) {
-      return hits(keys.index(), range, INDEX_BATCH, true).map(IndexWalk.Hit::entry);
+      return hits(keys.index(), range, INDEX_BATCH, true);
     }
     return StreamSupport.stream(() -> reader.walk(range, reverse), EntryPages.KIND, false)
-        .filter(entry -> keys.includes(entry.key()));
+        .filter(entry -> keys.includes(entry.key()))
+        .map(entry -> new IndexWalk.Hit(entry.key(), entry));
   }
 }

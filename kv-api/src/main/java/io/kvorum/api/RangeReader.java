@@ -5,7 +5,6 @@ import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.IndexReads;
 import io.kvorum.api.internal.Prefetching;
 import io.kvorum.api.internal.RangeSnapshots;
-import io.kvorum.api.internal.Ranges;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -92,12 +91,6 @@ sealed interface RangeReader {
 
     private static final long LEADING_BYTES = 1 << 20;
 
-    // A count fetches values too. Its batches grow only while these are small.
-    private static final int FIRST_BATCH = 4;
-    private static final int GROWTH = 8;
-    private static final int MAX_BATCH = 256;
-    private static final long BATCH_BYTES = 4 << 20;
-
     @Override
     public List<KeyValue> getAll(List<byte[]> keys) {
       return transaction.getAll(keys);
@@ -140,21 +133,12 @@ sealed interface RangeReader {
 
     @Override
     public long count(KeyRange range, Predicate<byte[]> filter) {
-      long count = 0;
-      KeyRange rest = range;
-      for (int limit = FIRST_BATCH; ; ) {
-        List<KeyValue> batch = scan(rest, false, limit);
-        long longest = 1;
-        for (KeyValue entry : batch) {
-          count += filter.test(entry.key()) ? 1 : 0;
-          longest = Math.max(longest, EntryPages.bytesOf(entry));
-        }
-        if (batch.size() < limit) {
-          return count;
-        }
-        rest = Ranges.after(range, batch.get(limit - 1).key(), false);
-        limit = (int) Math.min(Math.min(GROWTH * limit, MAX_BATCH), 1 + BATCH_BYTES / longest);
-      }
+      return transaction instanceof Prefetching ahead
+          ? ahead.count(range, filter)
+          : scan(range, false, Integer.MAX_VALUE).stream()
+              .map(KeyValue::key)
+              .filter(filter)
+              .count();
     }
   }
 }

@@ -16,6 +16,7 @@ import io.kvorum.api.TransactionMap;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JarVersions;
+import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Binder;
 import io.kvorum.records.internal.schema.Binding;
 import io.kvorum.records.internal.schema.DeclaredIndex;
@@ -77,6 +78,9 @@ public final class Table<K, R extends Record> {
 
   /** Bulk calls ask for at most this many rows ahead. A transaction bounds their bytes. */
   private static final int PREFETCHED_ROWS = 500;
+
+  /** A bulk write keeps this much of its rows encoded, and encodes the others again. */
+  private static final int ENCODED_BYTES = 1 << 20;
 
   /** Everything that depends on the stored schema. */
   private record Opened<K, R>(
@@ -344,8 +348,14 @@ public final class Table<K, R extends Record> {
 
   private void writeAll(Collection<? extends R> all, RowStore.Expiry expiry, boolean mayReplace) {
     List<RowStore.Encoded> encoded = new ArrayList<>();
-    for (R row : Arguments.notNull(all, "rows")) {
-      encoded.add(new RowStore.Encoded(opened().keys.ofRow(row), opened().codec.tree(row)));
+    long bytes = 0;
+    for (R row : Arguments.notNull(all, "rows")) { // refuses a bad row before any is written
+      byte[] primaryKey = opened().keys.ofRow(row);
+      Map<String, Object> tree = opened().codec.tree(row);
+      bytes += all.size() == 1 || bytes > ENCODED_BYTES ? 0 : Json.heapOf(tree);
+      encoded.add(
+          new RowStore.Encoded(
+              primaryKey, bytes > ENCODED_BYTES ? () -> opened().codec.tree(row) : () -> tree));
     }
     transact(
         tx -> {
@@ -363,7 +373,7 @@ public final class Table<K, R extends Record> {
               throw new DuplicateKeyException(
                   opened().store.name, opened().keys.show(row.primaryKey()));
             }
-            stored.write(opened().codec, row.tree(), expiry);
+            stored.write(opened().codec, row.tree().get(), expiry);
           }
           return null;
         });

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
@@ -10,6 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
@@ -75,7 +75,8 @@ final class HiddenHandlers {
     List<Class<?>> found = new ArrayList<>();
     MetadataReaderFactory readers = new CachingMetadataReaderFactory(context.getClassLoader());
     for (String each : types.isEmpty() ? List.<String>of() : packages) {
-      String files = "classpath*:" + ClassUtils.convertClassNameToResourcePath(each) + "/**/*.class";
+      String files =
+          "classpath*:" + ClassUtils.convertClassNameToResourcePath(each) + "/**/*.class";
       try {
         for (Resource file : context.getResources(files)) {
           Class<?> type = classOf(file, types, readers, context.getClassLoader());
@@ -84,7 +85,8 @@ final class HiddenHandlers {
           }
         }
       } catch (IOException e) {
-        LOG.warn("cannot search {} for the @JobHandler methods of lazy beans: {}", each, e.toString());
+        LOG.warn(
+            "cannot search {} for the @JobHandler methods of lazy beans: {}", each, e.toString());
       }
     }
     return found;

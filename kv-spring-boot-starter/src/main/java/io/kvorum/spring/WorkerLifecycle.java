@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
-import io.kvorum.records.WorkQueue;
-import java.util.HashSet;
-import java.util.Set;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

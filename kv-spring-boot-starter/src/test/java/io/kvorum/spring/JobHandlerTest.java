@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
-import org.springframework.samples.lazy.LazyBeans;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -53,6 +52,7 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.samples.Reminders;
+import org.springframework.samples.lazy.LazyBeans;
 import org.springframework.scheduling.annotation.Async;
 
 /** When the handlers of a service run, and which handlers are refused. */

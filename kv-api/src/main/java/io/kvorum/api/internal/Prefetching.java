@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal;
 
+import io.kvorum.api.KeyRange;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** A {@link io.kvorum.api.Transaction} that can save round trips by reading ahead. */
+/** A {@link io.kvorum.api.Transaction} that reads ahead, by a bounded number of bytes. */
 public interface Prefetching {
 
   /**
@@ -20,4 +22,7 @@ public interface Prefetching {
 
   /** Whether a read of this key would ask another node. */
   boolean needsRequest(byte[] key);
+
+  /** Counts the keys that a scan would return and that pass the filter. Holds one page at most. */
+  long count(KeyRange range, Predicate<byte[]> filter);
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.console;
 
+import io.kvorum.api.KvListing;
 import io.kvorum.api.KvPage;
+import io.kvorum.api.internal.PageLimit;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.records.internal.Json;
@@ -48,9 +50,14 @@ final class Answers {
         .with("next", page.next());
   }
 
+  /** Reads one page, which ends early if its entries are large. */
+  static <T> KvPage<T> read(Query query, KvListing<T> listing) {
+    return listing.pageWithin(query.optional("page"), new PageLimit(PAGE_ITEMS, PAGE_BYTES));
+  }
+
   /**
-   * Reads one page. The sizes of the items are not known in advance, so it is read in small steps,
-   * and ends early if they are large.
+   * Reads one page of jobs. The sizes of the items are not known in advance, so it is read in small
+   * steps, and ends early if they are large.
    */
   static <T> KvPage<T> read(Query query, Pages<T> pages, ToLongFunction<T> size) {
     List<T> items = new ArrayList<>();

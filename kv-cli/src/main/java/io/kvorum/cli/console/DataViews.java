@@ -59,10 +59,7 @@ record DataViews(Connection connection) {
     KeyRange range = KeyRange.prefix(query.prefix());
     Snapshot snapshot = Snapshot.newest(connection.kv(), range);
     KvPage<KeyValue> page =
-        Answers.read(
-            query,
-            connection.kv().entries(range).with(snapshot.options())::page,
-            entry -> entry.key().length + (entry.isLarge() ? 0 : entry.valueLength()));
+        Answers.read(query, connection.kv().entries(range).with(snapshot.options()));
     Map<byte[], Instant> expiries =
         snapshot.expiries(page.items().stream().map(KeyValue::key).toList());
     return Answers.page(page, entry -> describe(entry, expiries.get(entry.key()), BRIEF));
@@ -108,8 +105,7 @@ record DataViews(Connection connection) {
       }
       rows = rows.under(value);
     }
-    KvPage<Rows.Row> page =
-        Answers.read(query, rows.with(snapshot.options())::page, Rows.Row::bytes);
+    KvPage<Rows.Row> page = Answers.read(query, rows.with(snapshot.options()));
     Function<byte[], @Nullable Instant> expiry =
         index == null
             ? snapshot.expiries(page.items().stream().map(Rows.Row::storeKey).toList())::get

@@ -115,11 +115,11 @@ final class StoppedStore implements KeySpace {
   @Override
   public void forEach(KeyRange range, boolean reverse, Visitor visitor) {
     checkWhole(range);
-    try (MvccCursor cursor = store.openCursor(range, store.lastCommitTs(), reverse)) {
-      AnnouncedKeys announced = new AnnouncedKeys(store, range);
+    try (MvccCursor cursor = store.openCursor(range, store.lastCommitTs(), reverse);
+        AnnouncedKeys announced = new AnnouncedKeys(store, range)) {
       boolean goesOn = true;
       while (goesOn && cursor.next()) {
-        goesOn = visitor.visitAt(cursor, announced.expireAt(cursor));
+        goesOn = visitor.visitAt(cursor, reverse ? cursor.expireAt() : announced.expireAt(cursor));
       }
     }
   }

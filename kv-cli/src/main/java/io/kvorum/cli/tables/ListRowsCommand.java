@@ -6,6 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.internal.CommandText;
+import io.kvorum.api.internal.PageLimit;
 import io.kvorum.cli.data.MomentOptions;
 import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.entries.InvalidInputException;
@@ -104,7 +105,7 @@ final class ListRowsCommand implements Callable<Integer> {
     int left = limit;
     String token = page;
     do {
-      KvPage<Rows.Row> found = rows.page(token, Math.min(left, PAGE_ROWS));
+      KvPage<Rows.Row> found = rows.pageWithin(token, PageLimit.of(Math.min(left, PAGE_ROWS)));
       for (Rows.Row row : found.items()) {
         try {
           terminal.print(

@@ -68,7 +68,9 @@ record BackupState(RestoredState restored, boolean isSharded) implements State {
 
     @Override
     public void close() {
-      cursor.close();
+      try (announced) {
+        cursor.close();
+      }
     }
   }
 }

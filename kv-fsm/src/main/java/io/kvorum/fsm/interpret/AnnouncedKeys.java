@@ -5,40 +5,55 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
-import java.nio.ByteBuffer;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
-/** The values of a range that end with a lease. They have no expiry that a cursor could tell. */
-public final class AnnouncedKeys {
+/**
+ * The values of a range that end with a lease. They have no expiry that a cursor could tell, so
+ * this object walks over their records beside an ascending cursor. One thread at a time.
+ */
+public final class AnnouncedKeys implements AutoCloseable {
 
   /** The marker in the place of the expiry of such a value. */
   public static final long WITH_LEASE = -2;
 
-  private final Map<ByteBuffer, Long> commitTs = new HashMap<>();
+  private final @Nullable RecordCursor records;
+  private @Nullable Attachment next;
+  private boolean hasEnded;
 
   /**
-   * Reads the announced keys as they are now. Create this object right after the cursor that it
+   * Sees the announced keys as they are now. Create this object right after the cursor that it
    * serves.
    */
   public AnnouncedKeys(StoreReader store, KeyRange range) {
-    if (range.isEmpty()) {
-      return;
-    }
-    try (RecordCursor records = store.openRecords(Attachment.records(range))) {
-      while (records.next()) {
-        Attachment one =
-            Attachment.decode(RecordKeys.userKeyOfLock(records.key()), records.value());
-        if (one.permits() == 0) {
-          commitTs.put(ByteBuffer.wrap(one.key()), one.commitTs());
-        }
-      }
-    }
+    records = range.isEmpty() ? null : store.openRecords(Attachment.records(range));
   }
 
   /** The expiry of the cursor's entry, or {@link #WITH_LEASE}. */
   public long expireAt(MvccCursor cursor) {
-    Long attached = commitTs.isEmpty() ? null : commitTs.get(ByteBuffer.wrap(cursor.key()));
-    return attached != null && attached >= cursor.commitTs() ? WITH_LEASE : cursor.expireAt();
+    Attachment attached = of(cursor.key());
+    return attached != null && attached.permits() == 0 && attached.commitTs() >= cursor.commitTs()
+        ? WITH_LEASE
+        : cursor.expireAt();
+  }
+
+  private @Nullable Attachment of(byte[] key) {
+    while (records != null
+        && !hasEnded
+        && (next == null || Arrays.compareUnsigned(next.key(), key) < 0)) {
+      hasEnded = !records.next();
+      next =
+          hasEnded
+              ? null
+              : Attachment.decode(RecordKeys.userKeyOfLock(records.key()), records.value());
+    }
+    return next != null && Arrays.equals(next.key(), key) ? next : null;
+  }
+
+  @Override
+  public void close() {
+    if (records != null) {
+      records.close();
+    }
   }
 }

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The bytes of a 'w' record, see the package's grammar. */
@@ -119,17 +120,20 @@ final class CommitRecord {
   }
 
   /**
-   * The commits of a record that are above a timestamp.
+   * The commits of a record that are above a timestamp, with their wanted changes, if they have
+   * any.
    *
    * @throws StoreCorruptException if it is no such record
    */
-  static List<RecordedCommit> decode(KeyValue record, long above) {
+  static List<RecordedCommit> decode(KeyValue record, long above, Predicate<Change> isWanted) {
     Map<Long, List<Change>> changes = new LinkedHashMap<>();
     boolean unused =
         allMatch(
             record,
             above,
-            (change, ts) -> changes.computeIfAbsent(ts, first -> new ArrayList<>()).add(change));
+            (change, ts) ->
+                !isWanted.test(change)
+                    || changes.computeIfAbsent(ts, first -> new ArrayList<>()).add(change));
     List<RecordedCommit> commits = new ArrayList<>(changes.size());
     changes.forEach((ts, ofCommit) -> commits.add(new RecordedCommit(ts, ofCommit)));
     return commits;

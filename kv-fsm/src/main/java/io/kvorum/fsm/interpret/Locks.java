@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +23,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class Locks {
 
+  private static final int KEPT_BOUND_BYTES = 128;
+
+  /** Even with the longest bounds, a page of range locks has 4 MiB. */
+  private static final int PAGE_LOCKS = 32;
+
   private final RaftBatch batch;
 
   /**
    * All range locks, by the keys of their records: in the order of the store, so that the lock that
    * is met first does not depend on when they were looked up. Null until they are asked for.
    */
-  private @Nullable NavigableMap<byte[], KeyRange> ranges;
+  private @Nullable NavigableMap<byte[], Cover> ranges;
 
   Locks(RaftBatch batch) {
     this.batch = batch;
@@ -36,6 +42,14 @@ final class Locks {
 
   /** A lock that stands in the way of something. */
   record Met(byte[] key, TransactionId holder) {}
+
+  /** At least the keys of a range lock. Long bounds stay in the store. */
+  private record Cover(KeyRange keys, boolean isExact) {
+    static Cover of(KeyRange locked) {
+      KeyRange keys = Ranges.shortened(locked, KEPT_BOUND_BYTES);
+      return new Cover(keys, keys.equals(locked));
+    }
+  }
 
   // ---- taking and giving back ----------------------------------------------------------------
 
@@ -56,7 +70,7 @@ final class Locks {
     for (int i = 0; i < read.size(); i++) {
       byte[] lock = RecordKeys.rangeLock(prepare.id(), i);
       batch.putRecord(lock, RecordKeys.encode(read.get(i)));
-      rangeLocks().put(lock, read.get(i));
+      rangeLocks().put(lock, Cover.of(read.get(i)));
     }
   }
 
@@ -94,8 +108,8 @@ final class Locks {
     if (readers != null) {
       return new Met(key, RecordKeys.holder(readers, 0));
     }
-    for (Map.Entry<byte[], KeyRange> lock : rangeLocks().entrySet()) {
-      if (lock.getValue().contains(key)) {
+    for (Map.Entry<byte[], Cover> lock : rangeLocks().entrySet()) {
+      if (lock.getValue().keys().contains(key) && lockedBy(lock).contains(key)) {
         return new Met(key, RecordKeys.holderOfRangeLock(lock.getKey()));
       }
     }
@@ -123,8 +137,9 @@ final class Locks {
     if (met != null) {
       return met;
     }
-    for (Map.Entry<byte[], KeyRange> lock : rangeLocks().entrySet()) {
-      KeyRange both = range.intersection(lock.getValue());
+    for (Map.Entry<byte[], Cover> lock : rangeLocks().entrySet()) {
+      KeyRange both = range.intersection(lock.getValue().keys());
+      both = both.isEmpty() ? both : range.intersection(lockedBy(lock));
       if (Ranges.mayHoldKeys(both)) {
         byte[] start = both.start();
         return new Met(
@@ -143,14 +158,25 @@ final class Locks {
     return new Met(RecordKeys.userKeyOfLock(lock.key()), RecordKeys.holder(lock.value(), 0));
   }
 
-  private NavigableMap<byte[], KeyRange> rangeLocks() {
-    NavigableMap<byte[], KeyRange> known = ranges;
+  private KeyRange lockedBy(Map.Entry<byte[], Cover> lock) {
+    return lock.getValue().isExact()
+        ? lock.getValue().keys()
+        : RecordKeys.range(Objects.requireNonNull(batch.getRecord(lock.getKey())));
+  }
+
+  private NavigableMap<byte[], Cover> rangeLocks() {
+    NavigableMap<byte[], Cover> known = ranges;
     if (known == null) {
       known = new TreeMap<>(Arrays::compareUnsigned);
-      KeyRange all = RecordKeys.all(RecordKeys.RANGE_LOCK);
-      for (KeyValue lock : batch.scanRecords(all, Integer.MAX_VALUE)) {
-        known.put(lock.key(), RecordKeys.range(lock.value()));
-      }
+      KeyRange rest = RecordKeys.all(RecordKeys.RANGE_LOCK);
+      List<KeyValue> page;
+      do {
+        page = batch.scanRecords(rest, PAGE_LOCKS);
+        for (KeyValue lock : page) {
+          known.put(lock.key(), Cover.of(RecordKeys.range(lock.value())));
+          rest = KeyRange.of(KeyRange.only(lock.key()).end(), rest.end());
+        }
+      } while (page.size() == PAGE_LOCKS);
       ranges = known;
     }
     return known;

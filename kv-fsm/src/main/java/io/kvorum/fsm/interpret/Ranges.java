@@ -19,6 +19,17 @@ final class Ranges {
     return !range.isEmpty() && (end == null || Arrays.compareUnsigned(end, FIRST_KEY) > 0);
   }
 
+  /** A range that has at least these keys, and whose bounds have about {@code most} bytes. */
+  static KeyRange shortened(KeyRange range, int most) {
+    byte[] start = range.start();
+    byte[] end = range.end();
+    return new KeyRange(
+        start == null || start.length <= most ? start : Arrays.copyOf(start, most),
+        end == null || end.length <= most + 1
+            ? end
+            : KeyRange.prefix(Arrays.copyOf(end, most)).end());
+  }
+
   /** The keys with the prefix and without the excluded prefix, as ranges. */
   static List<KeyRange> ofPrefix(byte[] prefix, byte @Nullable [] excluded) {
     KeyRange all = KeyRange.prefix(prefix);

@@ -51,9 +51,10 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
   /**
    * Some commits.
    *
+   * @param readTo the page covers all commits up to this timestamp
    * @param isLast whether no more commits follow
    */
-  public record Page(List<RecordedCommit> commits, boolean isLast) {
+  public record Page(List<RecordedCommit> commits, long readTo, boolean isLast) {
     public Page {
       commits = List.copyOf(commits);
     }
@@ -80,16 +81,24 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
    * @throws io.kvorum.api.StoreCorruptException if a record cannot be read
    */
   public static Page above(StoreReader store, long timestamp, int maxRecords) {
+    return above(store, timestamp, maxRecords, any -> true);
+  }
+
+  /** The same with only the wanted changes. A commit without any is left out. */
+  public static Page above(
+      StoreReader store, long timestamp, int maxRecords, Predicate<Change> isWanted) {
     RecordPage page = store.recentRecords(recordsAbove(timestamp), maxRecords, PAGE_BYTES);
     List<KeyValue> records =
         page.records().isEmpty() && !page.isLast()
             ? store.scanRecords(recordsAbove(timestamp), 1)
             : page.records();
     List<RecordedCommit> commits = new ArrayList<>();
+    long readTo = timestamp;
     for (KeyValue record : records) {
-      commits.addAll(CommitRecord.decode(record, timestamp));
+      commits.addAll(CommitRecord.decode(record, timestamp, isWanted));
+      readTo = RecordKeys.commitsTs(record.key());
     }
-    return new Page(commits, page.isLast());
+    return new Page(commits, readTo, page.isLast());
   }
 
   /**

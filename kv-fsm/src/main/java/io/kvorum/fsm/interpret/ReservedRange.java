@@ -15,16 +15,8 @@ record ReservedRange(KeyRange keys, boolean isWritten) {
 
   /** A range with short bounds that has at least these keys. */
   static ReservedRange of(KeyRange range, boolean isWritten) {
-    int most = InterpreterLimits.RESERVED_KEY_BYTES;
-    byte[] start = range.start();
-    byte[] end = range.end();
     return new ReservedRange(
-        new KeyRange(
-            start == null || start.length <= most ? start : Arrays.copyOf(start, most),
-            end == null || end.length <= most + 1
-                ? end
-                : KeyRange.prefix(Arrays.copyOf(end, most)).end()),
-        isWritten);
+        Ranges.shortened(range, InterpreterLimits.RESERVED_KEY_BYTES), isWritten);
   }
 
   /**

@@ -73,7 +73,7 @@ final class CommitRecordTest {
   @Property
   void whatIsNoRecordIsRefusedAsSuch(@ForAll byte[] bytes) {
     try {
-      CommitRecord.decode(new KeyValue(RecordKeys.commits(7), bytes), 0);
+      CommitRecord.decode(new KeyValue(RecordKeys.commits(7), bytes), 0, any -> true);
     } catch (StoreCorruptException expected) {
       assertThat(expected).hasMessageContaining("commit record");
     }
@@ -94,7 +94,7 @@ final class CommitRecordTest {
   }
 
   private static List<RecordedCommit> decode(byte[] record) {
-    return CommitRecord.decode(new KeyValue(RecordKeys.commits(1L << 40), record), 0);
+    return CommitRecord.decode(new KeyValue(RecordKeys.commits(1L << 40), record), 0, any -> true);
   }
 
   private static byte[] key(int number, char last) {

@@ -131,6 +131,9 @@ final class RecentCommitsTest {
     assertThat(allocated).isLessThan(200_000);
     assertThat(commitsAbove(0)).containsExactly(1L);
     assertThat(RecordedCommit.above(store, 1, 16).commits().get(0).changes()).hasSize(20_000);
+    RecordedCommit.Page ofOtherKeys = RecordedCommit.above(store, 1, 16, any -> false);
+    assertThat(ofOtherKeys.commits()).isEmpty();
+    assertThat(ofOtherKeys.readTo()).isEqualTo(2);
   }
 
   private boolean isUnwritten(int key, long from, long to) {

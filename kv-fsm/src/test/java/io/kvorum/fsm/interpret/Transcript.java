@@ -70,7 +70,7 @@ final class Transcript {
         store.scanRecords(RecordKeys.all(RecordKeys.COMMITS), Integer.MAX_VALUE)) {
       text.append("    ").append(HexFormat.of().formatHex(record.key())).append(" -> ");
       text.append(HexFormat.of().formatHex(record.value())).append('\n');
-      for (RecordedCommit commit : CommitRecord.decode(record, -1)) {
+      for (RecordedCommit commit : CommitRecord.decode(record, -1, any -> true)) {
         text.append("      ").append(RecordInvariants.text(commit)).append('\n');
       }
     }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,7 @@ public final class Json {
     }
   }
 
+  private static final int NODE_BYTES = 64;
   private static final JsonFactory FACTORY = newFactory();
 
   private Json() {}
@@ -55,6 +57,21 @@ public final class Json {
       factory.setStreamReadConstraints(limits.build());
     }
     return factory;
+  }
+
+  /** About how many bytes of heap a tree takes. */
+  public static long heapOf(@Nullable Object node) {
+    long bytes = NODE_BYTES;
+    if (node instanceof Map<?, ?> map) {
+      bytes += heapOf(map.values());
+    } else if (node instanceof Collection<?> items) {
+      for (Object item : items) {
+        bytes += heapOf(item);
+      }
+    } else if (node != null) {
+      bytes += node.toString().length();
+    }
+    return bytes;
   }
 
   public static Map<String, Object> parse(byte[] bytes) {

@@ -7,8 +7,8 @@ package io.kvorum.store.rocks;
  * @param newestBytes of newest versions, as far as the memory budget allows
  * @param recordBytes of single state records, such as totals and sessions
  * @param tailBytes of the {@link RecordTail}, which has the recent commits
- * @param batchBytes a {@link PendingBatch} of this size keeps no further values that it only
- *     reads or replaces
+ * @param batchBytes a {@link PendingBatch} of this size keeps no further values that it only reads
+ *     or replaces
  * @param collectedBytes of the keys that the {@link Collector} has just handled
  * @param deadRanges the most {@link DeadRanges}
  * @param summaries the most {@link RangeSummaries}

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
-import java.util.function.Consumer;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.Ranges;
 import io.kvorum.store.codec.PrefixDelete;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -402,7 +402,7 @@ final class PendingBatch {
       batch.put(StoreKeys.format(), new byte[] {StoreRecords.FORMAT_VERSION_WITH_LEVELS});
     }
     long sequence = db.latestSequence();
-    UndoWriter undo = 
+    UndoWriter undo =
         hasDroppedValues
             ? UndoWriter.ahead(ahead, undoDueTs, sequence)
             : UndoWriter.into(batch, undoDueTs, sequence);

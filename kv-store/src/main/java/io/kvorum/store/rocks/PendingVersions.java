@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
-import java.util.Objects;
-import java.util.Arrays;
 import io.kvorum.store.codec.Link;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
@@ -10,8 +8,10 @@ import io.kvorum.store.codec.UndoRef;
 import io.kvorum.store.codec.VersionBytes;
 import io.kvorum.store.rocks.db.BatchRecords;
 import io.kvorum.store.rocks.db.RecordReader;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
-import org.jspecify.annotations.Nullable;
-import java.util.function.Consumer;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.UndoRecord;
 import io.kvorum.store.codec.UndoRef;
 import io.kvorum.store.rocks.db.BatchRecords;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Puts the versions that one write replaces into undo records: many into each record, since a

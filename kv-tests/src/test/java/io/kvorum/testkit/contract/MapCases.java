@@ -240,6 +240,19 @@ abstract class MapCases {
   }
 
   @Test
+  void aPageInATransactionSkipsTheKeysThatOnlyLookLikeItsOwn() {
+    KvMap<Usage, String> map = usage(12, "", null);
+    map.putAll(Map.of(new Usage(null, 20), "", new Usage(null, 21), ""));
+    KvListing<Usage> keys = map.keys().under("");
+    for (KvListing<Usage> listing : List.of(keys, keys.reverse())) {
+      for (int limit : new int[] {1, 5, 12, 30}) {
+        List<Usage> inTransaction = kv.transact(tx -> listing.in(tx).page(null, limit).items());
+        assertThat(inTransaction).isEqualTo(listing.stream().limit(limit).toList());
+      }
+    }
+  }
+
+  @Test
   void aWholeKeyIsAnExactBound() {
     KvMap<Usage, String> map = usage(1, "", null, "ann");
     Usage bound = new Usage(null, 0);

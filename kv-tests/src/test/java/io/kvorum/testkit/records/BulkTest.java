@@ -9,8 +9,10 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
+import io.kvorum.api.KvPage;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.PageLimit;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.Table;
 import io.kvorum.testkit.simulation.Simulated;
@@ -249,6 +251,10 @@ class BulkTest {
             assertThat(keys.stream()).containsExactlyElementsOf(ids);
             assertThat(keys.reverse().count()).isEqualTo(ids.size());
           };
+      KvListing<Integer> all = table.entriesBy("group").map(KvEntry::getKey);
+      KvPage<Integer> first = all.pageWithin(null, PageLimit.of(50));
+      assertThat(first.items()).isEqualTo(ids.subList(0, 4));
+      assertThat(all.page(first.next(), 50).items()).isEqualTo(ids.subList(4, 12));
 
       check.accept(table);
       Instances.atomically(instances.kv(2), tx -> check.accept(table.in(tx)));

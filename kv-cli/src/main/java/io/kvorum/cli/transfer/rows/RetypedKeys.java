@@ -4,6 +4,7 @@ package io.kvorum.cli.transfer.rows;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.KvPage;
+import io.kvorum.api.internal.PageLimit;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.Closeable;
@@ -46,7 +47,8 @@ final class RetypedKeys implements Closeable {
       long rows = 0;
       String token = null;
       do {
-        KvPage<String> page = table.list().map(Rows.Row::keyText).page(token, 500);
+        KvPage<String> page =
+            table.list().map(Rows.Row::keyText).pageWithin(token, PageLimit.of(500));
         for (String key : page.items()) {
           remember(key);
         }

@@ -116,7 +116,7 @@ public final class IndexBuilder {
           next = cursor.key();
         } else {
           keys.add(cursor.key());
-          bytes += cursor.value().length;
+          bytes += cursor.key().length + cursor.value().length;
           if (cursor.expireAt() != 0) {
             expiring.add(ByteBuffer.wrap(cursor.key()));
           }

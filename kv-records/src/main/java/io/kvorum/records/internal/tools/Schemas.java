@@ -55,19 +55,42 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
     byte[] from = null;
     int limit = 1;
     for (int scans = 0; scans < maxScans; scans++) {
-      List<KeyValue> page = kv.scan(KeyRange.from(from), limit, options);
+      List<KeyValue> page = scan(KeyRange.from(from), limit);
       found.addAll(owners(page.stream().map(KeyValue::key).toList()));
-      from = page.size() < limit ? null : siblings(page.get(limit - 1).key()).end();
+      boolean isFull = page.stream().mapToLong(Schemas::bytesOf).sum() >= SCAN_BYTES;
+      from =
+          page.size() < limit && !isFull ? null : siblings(page.get(page.size() - 1).key()).end();
       if (from == null) {
         return new Search(found, true);
       }
       // Longer scans pay only while skipping does not, and while the values are short.
       boolean grows =
-          (limit == 1 || !Arrays.equals(siblings(page.get(limit / 2 - 1).key()).end(), from))
-              && page.stream().mapToLong(KeyValue::valueLength).sum() < SCAN_BYTES;
+          !isFull
+              && (limit == 1
+                  || !Arrays.equals(siblings(page.get(limit / 2 - 1).key()).end(), from));
       limit = grows ? Math.min(2 * limit, MAX_SCAN_KEYS) : Math.max(1, limit / 2);
     }
     return new Search(found, false);
+  }
+
+  /* Ends early at SCAN_BYTES. A client's cursor fetches a whole page, too much for one key. */
+  private List<KeyValue> scan(KeyRange range, int limit) {
+    if (limit <= 2) {
+      return kv.scan(range, limit, options);
+    }
+    List<KeyValue> page = new ArrayList<>();
+    try (MvccCursor cursor = CallCursor.of(kv.openCursor(range, options))) {
+      for (long bytes = 0; page.size() < limit && bytes < SCAN_BYTES && cursor.next(); ) {
+        KeyValue entry = cursor.entry();
+        page.add(entry);
+        bytes += bytesOf(entry);
+      }
+    }
+    return page;
+  }
+
+  private static long bytesOf(KeyValue entry) {
+    return entry.key().length + entry.valueLength();
   }
 
   /** A range around a key in which all keys have the same owner, or none. */

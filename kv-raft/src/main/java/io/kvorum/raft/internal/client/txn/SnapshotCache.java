@@ -3,7 +3,9 @@ package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.raft.internal.client.group.ReadAhead;
 import java.nio.ByteBuffer;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -130,6 +133,19 @@ final class SnapshotCache {
     return found;
   }
 
+  /** Shows the filter all keys of a range, in order, and keeps no entry. */
+  long count(KeyRange range, Predicate<byte[]> filter) {
+    long count = 0;
+    try (MvccCursor cursor = CallCursor.of(store.openCursor(range, readTs, false))) {
+      while (cursor.next()) {
+        store.checkDeadline();
+        noteExpiry(cursor.commitTs(), cursor.expireAt());
+        count += filter.test(cursor.key()) ? 1 : 0;
+      }
+    }
+    return count;
+  }
+
   /** Releases the memory, because a run may wait long for its commit. */
   void clear() {
     known.clear();
@@ -232,8 +248,12 @@ final class SnapshotCache {
   }
 
   private void noteExpiry(StoredEntry stored) {
-    if (stored.expireAt() != 0 || stored.commitTs() == 0) {
-      firstExpiry = Math.min(firstExpiry, stored.expireAt());
+    noteExpiry(stored.commitTs(), stored.expireAt());
+  }
+
+  private void noteExpiry(long commitTs, long expireAt) {
+    if (expireAt != 0 || commitTs == 0) {
+      firstExpiry = Math.min(firstExpiry, expireAt);
     }
   }
 

@@ -38,9 +38,10 @@ final class EventReader implements CommitReader {
 
   private final ArrayDeque<RecordedCommit> page = new ArrayDeque<>();
 
-  /** Everything up to here is in the page or was; -1: there is more behind the page. */
-  private long end = -1;
+  /** Each commit of the range up to here is in the page, or was. */
+  private long readTo;
 
+  private boolean isLastPage;
   private int fruitless = 1;
 
   /**
@@ -91,18 +92,17 @@ final class EventReader implements CommitReader {
   @Override
   public @Nullable CommitEvent next(long wanted) {
     if (page.isEmpty()) {
+      position = Math.max(position, readTo);
       read(wanted);
     }
-    while (!page.isEmpty()) {
+    if (!page.isEmpty()) {
       RecordedCommit commit = page.remove();
       List<Change> changes = changes(commit);
       position = commit.commitTs();
-      if (!changes.isEmpty()) {
-        fruitless = 1;
-        return new CommitEvent(position, changes);
-      }
+      fruitless = 1;
+      return new CommitEvent(position, changes);
     }
-    position = Math.max(position, end);
+    position = Math.max(position, readTo);
     fruitless = Math.min(4 * fruitless, MAX_RECORDS);
     return null;
   }
@@ -110,36 +110,36 @@ final class EventReader implements CommitReader {
   /** Whether the last page was consumed, and nothing stood behind it. */
   @Override
   public boolean isAtEnd() {
-    return page.isEmpty() && end >= 0;
+    return page.isEmpty() && isLastPage;
   }
 
   @Override
   public void release() {
     page.clear();
-    end = -1;
+    readTo = 0;
+    isLastPage = false;
   }
 
   private void read(long wanted) {
     long applied = lastApplied.getAsLong(); // before the page: it has all that is visible now
     long records = Math.max(Math.min(wanted, MAX_RECORDS), fruitless);
-    RecordedCommit.Page read = RecordedCommit.above(store, position, (int) records);
+    RecordedCommit.Page read = RecordedCommit.above(store, position, (int) records, range::covers);
     long oldest = store.minRetainedTs(); // after the page: what it lacks was below this
     if (position < oldest) {
       throw new ReadTimestampCompactedException(position, oldest);
     }
     checkStart.run(); // after the page, which may hold the first commits of a fork
     page.addAll(read.commits());
-    end = read.isLast() ? applied : -1;
+    isLastPage = read.isLast();
+    readTo = isLastPage ? Math.max(applied, read.readTo()) : read.readTo();
   }
 
   /* Of several changes of one key the last change counts. */
   private List<Change> changes(RecordedCommit commit) {
     Map<ByteBuffer, RecordedCommit.Change> last = new LinkedHashMap<>();
     for (RecordedCommit.Change change : commit.changes()) {
-      if (range.covers(change)) {
-        last.remove(id(change));
-        last.put(id(change), change);
-      }
+      last.remove(id(change));
+      last.put(id(change), change);
     }
     return changes(last.values(), commit.commitTs());
   }

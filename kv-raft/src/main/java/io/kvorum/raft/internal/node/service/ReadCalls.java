@@ -327,7 +327,8 @@ public final class ReadCalls implements AutoCloseable {
     Pages pages = new Pages(store.openCursor(range, ts, read.getReverse()));
     boolean isKept = false;
     try {
-      pages.leased = read.getMarkLeased() ? new AnnouncedKeys(store, range) : null;
+      boolean marks = read.getMarkLeased() && !read.getReverse(); // no command needs both
+      pages.leased = marks ? new AnnouncedKeys(store, range) : null;
       ResultProto.Builder page =
           pages.next(Math.min(read.getLimit(), PAGE_ENTRIES)).setTimestamp(ts);
       if (read.getPin() && (read.getLimit() == 0 || page.getMore())) {
@@ -385,7 +386,9 @@ public final class ReadCalls implements AutoCloseable {
 
     @Override
     public void close() {
-      cursor.close();
+      try (AnnouncedKeys unused = leased) {
+        cursor.close();
+      }
     }
   }
 

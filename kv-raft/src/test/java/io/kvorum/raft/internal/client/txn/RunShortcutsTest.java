@@ -103,6 +103,27 @@ final class RunShortcutsTest {
     assertThat(skipped).isGreaterThan(RUNS / 2);
   }
 
+  @Test
+  void aCountSeesAndDependsOnTheSameKeysAsAScan() {
+    KeyRange range = KeyRange.of(new byte[] {1}, new byte[] {7});
+    for (int seed = 0; seed < RUNS; seed++) {
+      long ts = 1L + seed % COMMITS;
+      OpenTransaction scanning = open(store, ts, 0);
+      OpenTransaction counting = open(seed % 3 == 0 ? remote() : store, ts, 0);
+      assertThat(play(counting, seed, seed % 8, true))
+          .isEqualTo(play(scanning, seed, seed % 8, true));
+
+      assertThat(counting.count(range, key -> key[1] != 2))
+          .isEqualTo(
+              scanning.scan(range, KEYS + 1).stream().filter(one -> one.key()[1] != 2).count());
+      assertThat(Commands.of(new Request.OnePhase(counting.request())))
+          .isEqualTo(Commands.of(new Request.OnePhase(scanning.request())));
+      if (seed % 8 == 0) {
+        assertThat(counting.canAdvanceTo(ts + 2)).isEqualTo(scanning.canAdvanceTo(ts + 2));
+      }
+    }
+  }
+
   private static OpenTransaction open(StoreReader reader, long ts, long cacheBytes) {
     OpenTransaction run =
         new OpenTransaction(reader, new ArgumentChecks(999), ts, Scheduler.SYSTEM);

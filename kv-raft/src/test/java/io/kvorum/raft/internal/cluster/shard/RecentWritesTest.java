@@ -29,7 +29,7 @@ final class RecentWritesTest {
   /* Pages of one commit. */
   private RecordedCommit.Page above(long ts) {
     List<RecordedCommit> left = commits.stream().filter(one -> one.commitTs() > ts).toList();
-    return new RecordedCommit.Page(left.stream().limit(1).toList(), left.size() <= 1);
+    return new RecordedCommit.Page(left.stream().limit(1).toList(), 0, left.size() <= 1);
   }
 
   private static byte[] bytes(int key) {
@@ -87,7 +87,7 @@ final class RecentWritesTest {
   @Test
   void whatComesMeanwhileDoesNotKeepItBusy() {
     write(0, 1, 1);
-    writes.add(ts -> new RecordedCommit.Page(above(0).commits(), false), 0, NOW);
+    writes.add(ts -> new RecordedCommit.Page(above(0).commits(), 0, false), 0, NOW);
     assertThat(of(1)).isPositive();
   }
 }
