@@ -55,11 +55,8 @@ final class IndexWalk extends Spliterators.AbstractSpliterator<IndexWalk.Hit> {
       boolean isStream) {
     super(Long.MAX_VALUE, EntryPages.KIND);
     this.index = index;
-    if (reader instanceof RangeReader.OfStore store && store.kv() instanceof RangeSnapshots own) {
-      narrow =
-          own.narrowSnapshotOf(List.of(range, KeyRange.only(index.stateKey())), store.options());
-    }
-    this.reader = narrow == null ? reader.pinned(index.scope()) : at(reader, narrow.timestamp());
+    narrow = reader.narrowSnapshotOf(List.of(range, KeyRange.only(index.stateKey())));
+    this.reader = narrow == null ? reader.pinned(index.scope()) : reader.at(narrow.timestamp());
     if (narrow != null && narrow.covers(List.of(index.scope()))) {
       narrow = null;
     }
@@ -121,15 +118,11 @@ final class IndexWalk extends Spliterators.AbstractSpliterator<IndexWalk.Hit> {
   }
 
   private void beginAgain(RangeSnapshots.Narrow tooNarrow, KeyRange range) {
-    reader = at(reader, tooNarrow.widened());
+    reader = reader.at(tooNarrow.widened());
     narrow = null;
     counts = null;
     fetched.clear();
     rest = range;
-  }
-
-  private static RangeReader at(RangeReader ofStore, long timestamp) {
-    return new RangeReader.OfStore(((RangeReader.OfStore) ofStore).kv(), ReadOptions.at(timestamp));
   }
 
   private List<KeyRange> targetsOf(List<KeyValue> entries) {

@@ -46,6 +46,16 @@ sealed interface RangeReader {
   /** A reader whose calls within the range all see the same state. */
   RangeReader pinned(KeyRange range);
 
+  /** A state that is confirmed only for these keys; null if this reader has no such states. */
+  default RangeSnapshots.@Nullable Narrow narrowSnapshotOf(List<KeyRange> keys) {
+    return null;
+  }
+
+  /** The reader at a timestamp of its {@link #narrowSnapshotOf narrow snapshot}. */
+  default RangeReader at(long timestamp) {
+    return this;
+  }
+
   record OfStore(ReplicatedKv kv, ReadOptions options) implements RangeReader {
     @Override
     public List<KeyValue> getAll(List<byte[]> keys) {
@@ -62,7 +72,17 @@ sealed interface RangeReader {
 
     @Override
     public RangeReader pinned(KeyRange range) {
-      return new OfStore(kv, ReadOptions.at(RangeSnapshots.of(kv, range, options)));
+      return at(RangeSnapshots.of(kv, range, options));
+    }
+
+    @Override
+    public RangeSnapshots.@Nullable Narrow narrowSnapshotOf(List<KeyRange> keys) {
+      return kv instanceof RangeSnapshots own ? own.narrowSnapshotOf(keys, options) : null;
+    }
+
+    @Override
+    public RangeReader at(long timestamp) {
+      return new OfStore(kv, ReadOptions.at(timestamp));
     }
 
     @Override
