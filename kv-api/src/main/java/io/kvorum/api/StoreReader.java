@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import java.util.ArrayList;
@@ -18,13 +19,28 @@ public interface StoreReader {
   byte @Nullable [] getAt(byte[] key, long ts);
 
   /**
-   * As {@link #getAt}, for a thread that must not wait for a disk or a lock.
+   * The same store for a thread that must not wait for a disk, a lock or the network. See {@link
+   * CachedReader}.
    *
-   * @return null if there is no value, or only {@link #getAt} can tell
    * @hidden
    */
+  default StoreReader cached() {
+    return new CachedReader();
+  }
+
+  /**
+   * Returns null if there is no value, or only {@link #getAt} can tell.
+   *
+   * @deprecated use {@link #cached}
+   * @hidden
+   */
+  @Deprecated
   default byte @Nullable [] cachedAt(byte[] key, long ts) {
-    return null;
+    try {
+      return cached().getAt(key, ts);
+    } catch (CachedReader.Miss miss) {
+      return null;
+    }
   }
 
   /** Returns the entries of those keys that have a value, in the order of the keys given. */

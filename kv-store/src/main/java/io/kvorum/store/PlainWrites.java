@@ -4,6 +4,7 @@ package io.kvorum.store;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.MvccStore;
+import io.kvorum.api.internal.CachedReader;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReadWriteLock;
@@ -66,6 +67,18 @@ public final class PlainWrites {
    */
   public <T> T showing(Supplier<T> read) {
     lock.readLock().lock();
+    return showAndUnlock(read);
+  }
+
+  /** As {@link #showing}, but throws {@link CachedReader.Miss} instead of waiting. */
+  public <T> T showingAtOnce(Supplier<T> read) {
+    if (!lock.readLock().tryLock()) {
+      throw new CachedReader.Miss();
+    }
+    return showAndUnlock(read);
+  }
+
+  private <T> T showAndUnlock(Supplier<T> read) {
     try {
       endSharing();
       return read.get();

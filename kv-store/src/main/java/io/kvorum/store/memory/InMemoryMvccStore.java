@@ -16,6 +16,7 @@ import io.kvorum.api.RaftBatch;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.StoredEntry;
@@ -93,8 +94,8 @@ public final class InMemoryMvccStore implements CheckpointableStore {
    * @hidden
    */
   @Override
-  public byte @Nullable [] cachedAt(byte[] key, long ts) {
-    return getAt(key, ts);
+  public StoreReader cached() {
+    return this;
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
@@ -236,11 +237,19 @@ final class Engine implements AutoCloseable {
    * @param fillsCache whether the key is likely to be read again, as when a transaction commits
    */
   byte @Nullable [] liveAt(byte[] key, long ts, boolean fillsCache) {
+    return liveAt(db, key, ts, fillsCache);
+  }
+
+  /** The same, from the database or from {@link Database#cached}. */
+  byte @Nullable [] liveAt(RecordReader from, byte[] key, long ts, boolean fillsCache) {
     checkReadable(ts);
     PrefixDeletes.Standing standing = prefixDeletes.standing();
     List<PrefixDelete> deletes = standing.deletes();
-    byte[] version = versionAt(db, key, newestFor(key, ts, fillsCache), ts);
+    byte[] version = versionAt(from, key, newestFor(from, key, ts, fillsCache), ts);
     if (!prefixDeletes.haveStood(standing)) {
+      if (from != db) {
+        throw new CachedReader.Miss();
+      }
       try (View view = view()) {
         version = versionAt(view, key, stored(view, key), ts);
         deletes = view.prefixDeletes();
@@ -253,21 +262,6 @@ final class Engine implements AutoCloseable {
     return version != null && VersionBytes.isLiveAt(version, ts) ? version : null;
   }
 
-  /** As {@link #liveAt}, but also null when only the database can tell. */
-  byte @Nullable [] cachedLiveAt(byte[] key, long ts) {
-    PrefixDeletes.Standing standing = prefixDeletes.standing();
-    byte[] version = cachedFor(new HashedKey(key), ts);
-    checkReadable(ts);
-    return version != null
-            && version.length > 0
-            && VersionBytes.commitTs(version) <= ts
-            && prefixDeletes.haveStood(standing)
-            && !Overlay.hides(standing.deletes(), key, version, ts)
-            && VersionBytes.isLiveAt(version, ts)
-        ? version
-        : null;
-  }
-
   /**
    * The newest version for a read, if the cache has it. A write reaches the database, then the
    * cache, then the timestamps: so the cache is complete up to the last commit, and no further.
@@ -276,15 +270,15 @@ final class Engine implements AutoCloseable {
     return ts <= timestamps.lastCommitTs() ? newest.get(key) : null;
   }
 
-  private byte[] newestFor(byte[] key, long ts, boolean fillsCache) {
+  private byte[] newestFor(RecordReader from, byte[] key, long ts, boolean fillsCache) {
     HashedKey hashed = new HashedKey(key);
     byte[] cached = cachedFor(hashed, ts);
     if (cached != null && (cached.length == 0 || VersionBytes.commitTs(cached) <= ts)) {
       return cached;
     }
     return fillsCache && cached == null
-        ? newest.load(hashed, () -> stored(db, key))
-        : stored(db, key);
+        ? newest.load(hashed, () -> stored(from, key))
+        : stored(from, key);
   }
 
   private static byte[] stored(RecordReader records, byte[] key) {
@@ -318,11 +312,11 @@ final class Engine implements AutoCloseable {
   }
 
   /** The value of a state record; null when there is none. */
-  byte @Nullable [] record(byte[] key) {
+  byte @Nullable [] record(RecordReader from, byte[] key) {
     PendingBatch batch = underWay;
     return batch != null && batch.records().changes(key)
-        ? stateRecords.uncached(key)
-        : stateRecords.get(key);
+        ? StateRecords.uncached(from, key)
+        : stateRecords.get(from, key);
   }
 
   /** The first {@code limit} state records of a range, from one moment. */
@@ -331,8 +325,8 @@ final class Engine implements AutoCloseable {
   }
 
   /** See {@link io.kvorum.api.StoreReader#recentRecords}. */
-  RecordPage recentRecords(KeyRange range, int limit, long maxBytes) {
-    return stateRecords.recent(range, limit, maxBytes);
+  RecordPage recentRecords(RecordReader from, KeyRange range, int limit, long maxBytes) {
+    return stateRecords.recent(from, range, limit, maxBytes);
   }
 
   /** When garbage is due next, above a timestamp. */

@@ -16,6 +16,7 @@ import io.kvorum.api.RaftBatch;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StackReserve;
@@ -73,12 +74,14 @@ public final class RocksMvccStore implements CheckpointableStore {
   private final ConflictCounters conflicts = new ConflictCounters();
   private final PlainWrites plain = new PlainWrites();
   private final ReentrantLock compaction = new ReentrantLock();
+  private final StoreReader cached;
 
   private RocksMvccStore(
       LiveEngine live, StoreOptions options, Generations generations, SyncMode mode) {
     this.live = live;
     this.generations = generations;
     this.mode = mode;
+    this.cached = new CachedStore(live, plain);
     this.checks = new ArgumentChecks(options.maxValueBytes());
   }
 
@@ -217,19 +220,8 @@ public final class RocksMvccStore implements CheckpointableStore {
    * @hidden
    */
   @Override
-  public byte @Nullable [] cachedAt(byte[] key, long ts) {
-    ArgumentChecks.readKey(key);
-    ArgumentChecks.timestamp(ts, "ts");
-    if (!live.leases().tryEnter()) {
-      return null;
-    }
-    try {
-      live.checkUsable();
-      byte[] version = live.get().cachedLiveAt(key, ts);
-      return version == null ? null : VersionBytes.value(key, version);
-    } finally {
-      live.exit();
-    }
+  public StoreReader cached() {
+    return cached;
   }
 
   @Override
@@ -287,9 +279,18 @@ public final class RocksMvccStore implements CheckpointableStore {
    */
   @Override
   public List<StoredEntry> entriesAt(List<byte[]> keys, long ts) {
+    return entries(keys, (key, fillsCache) -> liveAt(key, ts, fillsCache));
+  }
+
+  /** Finds the version of a key that a read sees. */
+  interface LiveVersions {
+    byte @Nullable [] of(byte[] key, boolean fillsCache);
+  }
+
+  static List<StoredEntry> entries(List<byte[]> keys, LiveVersions versions) {
     List<StoredEntry> found = new ArrayList<>(keys.size());
     for (byte[] key : keys) {
-      byte[] version = liveAt(key, ts, keys.size() <= MAX_CACHED_KEYS);
+      byte[] version = versions.of(key, keys.size() <= MAX_CACHED_KEYS);
       if (version != null) {
         KeyValue entry =
             VersionBytes.isLarge(version)
@@ -370,7 +371,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   @Override
   public byte @Nullable [] getRecord(byte[] key) {
     ArgumentChecks.recordKey(key);
-    return live.reading(() -> live.get().record(key));
+    return live.reading(() -> live.get().record(live.get().database(), key));
   }
 
   @Override
@@ -387,7 +388,8 @@ public final class RocksMvccStore implements CheckpointableStore {
   @Override
   public RecordPage recentRecords(KeyRange range, int limit, long maxBytes) {
     ArgumentChecks.range(range);
-    return live.reading(() -> live.get().recentRecords(range, limit, maxBytes));
+    return live.reading(
+        () -> live.get().recentRecords(live.get().database(), range, limit, maxBytes));
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.kvorum.api.internal.RecordPage;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.RecordIterator;
+import io.kvorum.store.rocks.db.RecordReader;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -35,14 +36,19 @@ final class StateRecords {
 
   /** A copy of a record's value; null when there is none. */
   byte @Nullable [] get(byte[] key) {
+    return get(db, key);
+  }
+
+  /** As {@link #get(byte[])}; the reader supplies what the cache lacks. */
+  byte @Nullable [] get(RecordReader from, byte[] key) {
     HashedKey hashed = new HashedKey(key);
     byte[] cached = cache.get(hashed);
-    byte[] found = cached != null ? cached : cache.load(hashed, () -> marked(uncached(key)));
+    byte[] found = cached != null ? cached : cache.load(hashed, () -> marked(uncached(from, key)));
     return found.length == 0 ? null : Arrays.copyOf(found, found.length - 1);
   }
 
-  byte @Nullable [] uncached(byte[] key) {
-    return db.get(StoreKeys.state(key));
+  static byte @Nullable [] uncached(RecordReader from, byte[] key) {
+    return from.get(StoreKeys.state(key));
   }
 
   /* In the cache a value has one more byte, so that an empty one differs from none. */
@@ -52,7 +58,11 @@ final class StateRecords {
 
   /** Walks over a range that is not empty, in the database. */
   RecordIterator open(KeyRange range) {
-    return db.records(StoreKeys.stateFrom(range.start()), StoreKeys.stateTo(range.end()));
+    return open(db, range);
+  }
+
+  private static RecordIterator open(RecordReader from, KeyRange range) {
+    return from.records(StoreKeys.stateFrom(range.start()), StoreKeys.stateTo(range.end()));
   }
 
   /** The record on which an iterator stands. */
@@ -61,14 +71,14 @@ final class StateRecords {
   }
 
   /** See {@link io.kvorum.api.StoreReader#recentRecords}. */
-  RecordPage recent(KeyRange range, int limit, long maxBytes) {
+  RecordPage recent(RecordReader from, KeyRange range, int limit, long maxBytes) {
     RecordPage.Builder page = new RecordPage.Builder(limit, maxBytes);
     RecordPage held = range.isEmpty() ? page.build(true) : tail.read(range, page);
     if (held != null) {
       return held;
     }
     long writes = tail.writes();
-    try (RecordIterator stored = open(range)) {
+    try (RecordIterator stored = open(from, range)) {
       for (boolean more = stored.first(); more; more = stored.next()) {
         if (!page.fits(stored.valueLength()) || !page.add(at(stored))) {
           return page.build(false);

@@ -15,6 +15,7 @@ import io.kvorum.api.MvccSnapshot;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.store.Streams;
 import java.io.ByteArrayInputStream;
@@ -336,11 +337,13 @@ final class StoreSubject implements Subject {
 
   @Override
   public byte @Nullable [] get(byte[] key, long ts) {
-    byte[] cached = store.cachedAt(key, ts);
-    byte[] value = store.getAt(key, ts);
-    if (cached != null) {
-      assertThat(cached).as("the cached value").isEqualTo(value);
+    byte[] value;
+    try {
+      value = store.cached().getAt(key, ts);
+    } catch (CachedReader.Miss miss) {
+      return store.getAt(key, ts);
     }
+    assertThat(store.getAt(key, ts)).as("the value that was cached").isEqualTo(value);
     return value;
   }
 

@@ -11,8 +11,10 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.store.Streams;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.nio.ByteBuffer;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -39,6 +42,7 @@ final class CacheLimitsTest {
   private static final CacheLimits TINY = new CacheLimits(5_000, 5_000, 1_000, 100, 300, 2, 1, 1);
 
   @TempDir Path dir;
+  private boolean triesMemory;
   private int cachedAnswers;
 
   static LongStream seeds() {
@@ -55,13 +59,14 @@ final class CacheLimitsTest {
       expected = play(model, seed, dir.resolve("model"));
     }
     for (CacheLimits limits : List.of(OFF, TINY, CacheLimits.USUAL)) {
+      triesMemory = !limits.equals(OFF);
       Path own = dir.resolve("store-" + limits.recordBytes());
       try (RocksMvccStore store = StepwiseStores.open(own, OPTIONS, 20, limits)) {
         List<Object> answers = play(store, seed, dir.resolve("copy-" + limits.recordBytes()));
         for (int i = 0; i < expected.size(); i++) {
           assertThat(answers.get(i)).as("answer %d with %s", i, limits).isEqualTo(expected.get(i));
         }
-        assertThat(cachedAnswers > 0).as("answers from memory").isEqualTo(!limits.equals(OFF));
+        assertThat(cachedAnswers > 0).as("answers from memory").isEqualTo(triesMemory);
       }
     }
   }
@@ -152,18 +157,31 @@ final class CacheLimitsTest {
     long last = store.lastCommitTs();
     long ts = Math.max(store.minRetainedTs(), last - random.nextLong(3) * random.nextLong(5));
     List<byte[]> keys = keys(random);
-    answers.add(store.entriesAt(keys, ts));
+    answers.add(ask(store, seen -> seen.entriesAt(keys, ts)));
     answers.add(store.entriesAt(range(random), random.nextBoolean(), 20, ts));
     for (byte[] key : List.of(keys.get(0), key(random.nextInt(KEYS)))) {
-      byte[] cached = store instanceof RocksMvccStore rocks ? rocks.cachedAt(key, ts) : null;
-      cachedAnswers += cached == null ? 0 : 1;
-      answers.add(Arrays.toString(cached == null ? store.getAt(key, ts) : cached));
+      answers.add(ask(store, seen -> Arrays.toString(seen.getAt(key, ts))));
     }
     answers.add(store.scanRecords(range(random), 5));
-    answers.add(Arrays.toString(store.getRecord(record(random))));
-    answers.add(
-        store.recentRecords(
-            KeyRange.from(record(random)), 1 + random.nextInt(40), random.nextInt(5_000)));
+    byte[] record = record(random);
+    answers.add(ask(store, seen -> Arrays.toString(seen.getRecord(record))));
+    KeyRange tail = KeyRange.from(record(random));
+    int limit = 1 + random.nextInt(40);
+    int maxBytes = random.nextInt(5_000);
+    answers.add(ask(store, seen -> seen.recentRecords(tail, limit, maxBytes)));
+  }
+
+  private <T> T ask(StoreReader store, Function<StoreReader, T> reading) {
+    if (!triesMemory) {
+      return reading.apply(store);
+    }
+    try {
+      T answer = reading.apply(store.cached());
+      cachedAnswers++;
+      return answer;
+    } catch (CachedReader.Miss miss) {
+      return reading.apply(store);
+    }
   }
 
   private static List<byte[]> keys(Random random) {

@@ -2,6 +2,7 @@
 package io.kvorum.store.rocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LogPosition;
@@ -9,7 +10,9 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.CachedReader.Miss;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -75,39 +78,89 @@ class CachedReadsTest {
   }
 
   @Test
-  void aThreadThatMustNotWaitGetsOnlyCachedValuesAndWaitsForNoLease() {
+  void aThreadThatMustNotWaitGetsShortValuesFromMemoryAndWaitsForNoLease() {
     store.applyMutations(
-        List.of(
-            Mutation.put(bytes(1), bytes(10)),
-            Mutation.put(bytes(2), new byte[NewestCache.MAX_ENTRY])),
+        List.of(Mutation.put(bytes(1), bytes(10)), Mutation.put(bytes(2), new byte[10_000])),
         List.of(),
         0,
         1);
+    store.applyMutations(List.of(Mutation.put(bytes(1), bytes(11))), List.of(), 1, 2);
+    StoreReader cached = store.cached();
 
-    assertThat(store.cachedAt(bytes(1), 1)).isEqualTo(bytes(10));
-    assertThat(store.cachedAt(bytes(2), 1)).isNull();
+    assertThat(cached.getAt(bytes(1), 2)).isEqualTo(bytes(11));
+    assertThat(cached.getAt(bytes(3), 2)).isNull();
+    assertThat(cached.getRecord(bytes(3))).isNull();
+    assertThat(cached.lastCommitTs()).isEqualTo(2);
+    assertThatThrownBy(() -> cached.getAt(bytes(2), 2)).isInstanceOf(Miss.class);
+    assertThatThrownBy(() -> cached.scanAt(KeyRange.all(), 1, 2)).isInstanceOf(Miss.class);
     store
         .live()
         .leases()
         .exclusively(
             () ->
-                assertThat(CompletableFuture.supplyAsync(() -> store.cachedAt(bytes(1), 1)).join())
-                    .isNull());
+                assertThatThrownBy(
+                        CompletableFuture.supplyAsync(() -> cached.getAt(bytes(1), 2))::join)
+                    .hasCauseInstanceOf(Miss.class));
+  }
+
+  /* The older file is cached, and the newer one is not: RocksDB must not answer from the older. */
+  @Test
+  void aReadThatNeedsAFileMissesUntilItsBlockIsCached() {
+    store.applyMutations(puts(1), List.of(), 0, 1);
+    close();
+    open();
+    assertThatThrownBy(() -> store.cached().getAt(bytes(KEYS), 1)).isInstanceOf(Miss.class);
+    assertThat(store.getAt(bytes(KEYS), 1)).isEqualTo(filler(KEYS, 1));
+    assertThat(store.cached().getAt(bytes(KEYS), 1)).isEqualTo(filler(KEYS, 1));
+
+    store.applyMutations(puts(2), List.of(), 1, 2);
+    close();
+    open();
+    int misses = 0;
+    for (int key = 0; key < 2 * KEYS; key++) {
+      for (int ts = 1; ts <= 2; ts++) {
+        try {
+          assertThat(store.cached().getAt(bytes(key), ts)).isEqualTo(filler(key, ts));
+        } catch (Miss miss) {
+          misses++;
+          assertThat(store.getAt(bytes(key), ts)).isEqualTo(filler(key, ts));
+        }
+      }
+    }
+    assertThat(misses).isBetween(2, 3 * KEYS);
+  }
+
+  private static List<Mutation> puts(int ts) {
+    return IntStream.range(0, 2 * KEYS)
+        .<Mutation>mapToObj(key -> Mutation.put(bytes(key), filler(key, ts)))
+        .toList();
+  }
+
+  private static byte[] filler(int key, int ts) {
+    byte[] value = new byte[100];
+    new Random(2L * key + ts).nextBytes(value);
+    return value;
   }
 
   @Test
   void aTransactionsReadsStayCachedUntilTheyAreOverwritten() {
-    store.putAt(bytes(1), bytes(10), 1, 0);
+    store.applyMutations(
+        List.of(
+            Mutation.put(new byte[] {0}, new byte[100_000]),
+            Mutation.put(bytes(1), bytes(10)),
+            Mutation.put(bytes(3), new byte[100_000])),
+        List.of(),
+        0,
+        1); // the long values keep the key out of the blocks that an open reads
     close();
     open();
     store.putAt(bytes(0), bytes(0), 2, 0);
     List<byte[]> keys = List.of(bytes(1), bytes(2));
-    assertThat(store.cachedAt(bytes(1), 2)).isNull();
+    assertThatThrownBy(() -> store.cached().getAt(bytes(1), 2)).isInstanceOf(Miss.class);
 
     assertThat(store.entriesAt(keys, 2)).hasSize(1);
 
-    assertThat(store.cachedAt(bytes(1), 2)).isEqualTo(bytes(10));
-    assertThat(store.cachedAt(bytes(2), 2)).isNull();
+    assertThat(store.cached().getAt(bytes(1), 2)).isEqualTo(bytes(10));
     assertThat(store.getAt(bytes(2), 2)).isNull();
     store.applyMutations(List.of(Mutation.put(bytes(2), bytes(20))), keys, 2, 3);
     assertThat(store.entriesAt(keys, 2)).hasSize(1);

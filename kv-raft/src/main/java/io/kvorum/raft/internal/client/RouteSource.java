@@ -33,6 +33,11 @@ public interface RouteSource {
     return false;
   }
 
+  /** As {@link #isOutdatedAfterRead}, for a thread that must not wait. */
+  default CompletableFuture<Boolean> findOutdatedAfterRead(Routing used) {
+    return CompletableFuture.completedFuture(false);
+  }
+
   /**
    * Completes when a call is to be made again, by the routes that are current then.
    *

@@ -23,7 +23,6 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -179,18 +178,26 @@ public final class Router implements TimestampSource {
         routing ->
             routes.isOutdated(routing)
                 ? CompletableFuture.failedFuture(WrongShardException.forCaller())
-                : read.apply(routing)
-                    .handle(
-                        (found, error) -> {
-                          if (error == null) {
-                            return counted(routing, found);
-                          }
-                          Throwable why = CompletionCause.of(error);
-                          boolean isOfState =
-                              why instanceof LargeValueException
-                                  || why instanceof ReadTimestampCompactedException;
-                          throw new CompletionException(isOfState ? counted(routing, why) : why);
-                        }));
+                : countedAsync(routing, read.apply(routing)));
+  }
+
+  private <T extends @Nullable Object> CompletableFuture<T> countedAsync(
+      Routing used, CompletableFuture<T> read) {
+    return read.handle((found, error) -> error == null || isOfState(CompletionCause.of(error)))
+        .thenCompose(
+            showsState ->
+                showsState
+                    ? routes.findOutdatedAfterRead(used)
+                    : CompletableFuture.completedFuture(false))
+        .thenCompose(
+            isOutdated ->
+                isOutdated
+                    ? CompletableFuture.failedFuture(WrongShardException.forCaller())
+                    : read);
+  }
+
+  private static boolean isOfState(Throwable error) {
+    return error instanceof LargeValueException || error instanceof ReadTimestampCompactedException;
   }
 
   private <T extends @Nullable Object> T counted(Routing used, T found) {

@@ -236,7 +236,7 @@ public final class Node<E extends NodeExtension> {
     }
 
     @Override
-    public ResultProto mark(ResultProto result) {
+    public CompletableFuture<ResultProto> mark(ResultProto result) {
       return extension.mark(result);
     }
 

@@ -47,6 +47,7 @@ public final class Database implements RecordReader, AutoCloseable {
   private final RocksDB db;
   private final ReadOptions reads;
   private final ReadOptions flushedReads;
+  private final RecordReader cached;
   private final WriteOptions direct;
   private final WriteOptions raft;
   private final WriteOptions repeatable;
@@ -73,6 +74,9 @@ public final class Database implements RecordReader, AutoCloseable {
     this.db = db;
     this.reads = natives.own(new ReadOptions());
     this.flushedReads = natives.own(new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER));
+    this.cached =
+        new CachedRecords(
+            db, natives.own(new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER)), failStop);
     boolean logged = durability.fsmSyncMode() != SyncMode.NOWAL;
     this.direct = natives.own(new WriteOptions().setSync(durability.directIsSynced()));
     this.raft =
@@ -165,6 +169,11 @@ public final class Database implements RecordReader, AutoCloseable {
   /** At {@code snapshot}, or now when it is null. */
   public RecordIterator records(@Nullable Snapshot snapshot, byte[] from, byte[] to) {
     return new RecordIterator(db, failStop, skipped, snapshot, from, to, true, 0);
+  }
+
+  /** A reader that waits for no disk, see {@link CachedRecords}. */
+  public RecordReader cached() {
+    return cached;
   }
 
   /** A reader whose iterators throw {@link SkipLimitException} if one move skips more records. */

@@ -6,6 +6,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.fsm.interpret.RecordInvariants;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.TransactionId;
@@ -146,6 +147,7 @@ public final class SimHost implements Environment {
     private final InMemoryMvccStore store;
     private Consumer<StoreFailedException> listener = failure -> {};
     private @Nullable StoreFailedException failure;
+    private int cachedReads;
 
     OnDisk(Path directory, InMemoryMvccStore store) {
       this.directory = directory;
@@ -160,6 +162,9 @@ public final class SimHost implements Environment {
         case "onFailure" -> listener = (Consumer<StoreFailedException>) arguments[0];
         case "openRaftBatch", "applyMutations", "compact" -> write(method);
         default -> checkNotFailed();
+      }
+      if (method.getName().equals("cached") && ++cachedReads % 3 == 0) {
+        return new CachedReader(); // as if the read needed a file
       }
       try {
         return method.invoke(store, arguments);

@@ -8,6 +8,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
@@ -85,14 +86,9 @@ public class GroupReads {
    */
   public CompletableFuture<byte @Nullable []> getAsync(
       byte[] key, ReadOptions options, Deadline deadline) {
-    return find(key, options, deadline).thenCompose(ts -> getAt(store.apply(deadline), key, ts));
-  }
-
-  private CompletableFuture<byte @Nullable []> getAt(StoreReader now, byte[] key, long ts) {
-    byte[] cached = now.cachedAt(key, ts);
-    return cached != null
-        ? CompletableFuture.completedFuture(cached)
-        : CompletableFuture.supplyAsync(() -> now.getAt(key, ts), readers);
+    return find(key, options, deadline)
+        .thenCompose(
+            ts -> CachedReader.read(store.apply(deadline), readers, now -> now.getAt(key, ts)));
   }
 
   /**

@@ -390,7 +390,7 @@ public final class NodeServices implements NodeExtension {
   }
 
   @Override
-  public ResultProto mark(ResultProto result) {
+  public CompletableFuture<ResultProto> mark(ResultProto result) {
     return sharding.mark(result);
   }
 

@@ -8,6 +8,7 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
@@ -66,7 +67,8 @@ final class Catalog {
     return load(first.store());
   }
 
-  private Optional<RouteTable> load(StoreReader store) {
+  /** Loads the catalog from this view of the first group's store. */
+  Optional<RouteTable> load(StoreReader store) {
     Optional<StateReads.Routes> stored = StateReads.routes(store);
     synchronized (this) {
       RouteTable before = known;
@@ -112,8 +114,7 @@ final class Catalog {
     return first
         .timestamps()
         .find(ReadOptions.linearizable(), deadline)
-        .thenApplyAsync(
-            applied -> load(first.store(deadline)), first.isLocal() ? Runnable::run : threads);
+        .thenCompose(applied -> CachedReader.read(first.store(deadline), threads, this::load));
   }
 
   /** Waits for the newest version. */

@@ -7,7 +7,9 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.raft.internal.client.OneRange;
 import io.kvorum.raft.internal.client.RouteSource;
 import io.kvorum.raft.internal.client.Router;
@@ -149,9 +151,23 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
     return used == unsharded && isSharded(0);
   }
 
-  /* A node asks its store at most once for each state that is read. */
+  @Override
+  public CompletableFuture<Boolean> findOutdatedAfterRead(Routing used) {
+    return used == unsharded ? findSharded(0) : CompletableFuture.completedFuture(false);
+  }
+
   @Override
   public boolean isSharded(long seenTs) {
+    return isSharded(seenTs, first.store());
+  }
+
+  private CompletableFuture<Boolean> findSharded(long seenTs) {
+    return CachedReader.read(
+        first.store(), shards.threads().readers(), store -> isSharded(seenTs, store));
+  }
+
+  /* A node asks its store at most once for each state that is read. */
+  private boolean isSharded(long seenTs, StoreReader store) {
     if (heard.isDone() || !first.isLocal()) {
       return heard.isDone();
     }
@@ -159,8 +175,8 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
     if (Math.max(applied, seenTs) <= unshardedUpTo) {
       return false;
     }
-    if (OwnedRanges.stamp(first.store()) != 0
-        && catalog.load().filter(RouteTable::hasFirst).isPresent()) {
+    if (OwnedRanges.stamp(store) != 0
+        && catalog.load(store).filter(RouteTable::hasFirst).isPresent()) {
       heard.complete(true);
       return true;
     }
@@ -169,14 +185,16 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
   }
 
   /** Adds the news of the routes to a result of the first group, for clients. */
-  ResultProto mark(ResultProto result) {
+  CompletableFuture<ResultProto> mark(ResultProto result) {
     if (result.getFactsCount() > 0) { // a replica reports even if its store has failed
-      return result.toBuilder()
-          .setSpread(heard.isDone())
-          .setRoutesVersion(catalog.knownVersion())
-          .build();
+      return CompletableFuture.completedFuture(
+          result.toBuilder()
+              .setSpread(heard.isDone())
+              .setRoutesVersion(catalog.knownVersion())
+              .build());
     }
-    return isSharded(result.getTimestamp()) ? result.toBuilder().setSpread(true).build() : result;
+    return findSharded(result.getTimestamp())
+        .thenApply(isSharded -> isSharded ? result.toBuilder().setSpread(true).build() : result);
   }
 
   // ---- newer versions ------------------------------------------------------------------------
@@ -208,11 +226,13 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
             : CompletableFuture.completedFuture(first)
                 .thenCompose(
                     group -> group.timestamps().find(ReadOptions.linearizable(), deadline));
-    return newest.thenCompose(
-        ts ->
-            isSharded(0)
-                ? catalog.above(0, deadline).thenApply(Optional::isPresent)
-                : CompletableFuture.completedFuture(false));
+    return newest
+        .thenCompose(ts -> findSharded(0))
+        .thenCompose(
+            isSharded ->
+                isSharded
+                    ? catalog.above(0, deadline).thenApply(Optional::isPresent)
+                    : CompletableFuture.completedFuture(false));
   }
 
   /** The current routes; after a pause if they are unchanged. */

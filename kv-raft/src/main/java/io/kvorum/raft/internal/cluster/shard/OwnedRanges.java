@@ -3,10 +3,14 @@ package io.kvorum.raft.internal.cluster.shard;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,5 +64,22 @@ final class OwnedRanges {
     return now(ofCall)
         .map(held -> keys.stream().allMatch(range -> held.isReadable(range, ts)))
         .orElse(true);
+  }
+
+  /**
+   * Completes with the timestamp, or fails with {@link WrongShardException} unless the keys {@link
+   * #areReadable(List, long, StoreReader) are readable}. Never waits.
+   */
+  CompletableFuture<Long> checkReadable(
+      List<KeyRange> keys, long ts, StoreReader ofCall, Executor readers) {
+    return CachedReader.read(
+        ofCall,
+        readers,
+        seen -> {
+          if (!areReadable(keys, ts, seen)) {
+            throw WrongShardException.forCaller();
+          }
+          return ts;
+        });
   }
 }

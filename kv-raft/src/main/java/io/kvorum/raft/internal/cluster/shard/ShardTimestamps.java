@@ -5,12 +5,12 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.group.read.TimestampSource;
-import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.HashSet;
@@ -114,13 +114,7 @@ final class ShardTimestamps implements TimestampSource {
     OwnedRanges known = held;
     return known == null
         ? found
-        : found.thenApply(
-            ts -> {
-              if (!known.areReadable(keys, ts, group.store())) {
-                throw WrongShardException.forCaller();
-              }
-              return ts;
-            });
+        : found.thenCompose(ts -> known.checkReadable(keys, ts, group.store(), readers));
   }
 
   /*
@@ -174,7 +168,11 @@ final class ShardTimestamps implements TimestampSource {
 
     private CompletableFuture<Long> settled(long ts) {
       StoreReader store = group.store();
-      StateReads.TwoPhases now = StateReads.twoPhases(store);
+      return CachedReader.read(store, readers, StateReads::twoPhases)
+          .thenCompose(now -> settled(ts, now, store));
+    }
+
+    private CompletableFuture<Long> settled(long ts, StateReads.TwoPhases now, StoreReader store) {
       if (now.lastCommitTs() > ts) {
         return after(now.lastCommitTs());
       } else if (now.prepared() == 0) {

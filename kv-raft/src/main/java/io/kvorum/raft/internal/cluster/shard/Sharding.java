@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -138,7 +139,7 @@ public final class Sharding {
   }
 
   /** Adds the routing facts for clients to a result of the first group. */
-  public ResultProto mark(ResultProto result) {
+  public CompletableFuture<ResultProto> mark(ResultProto result) {
     return firstRoutes.mark(result);
   }
 

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
@@ -146,14 +147,12 @@ final class Snapshots {
     return shard
         .timestamps()
         .find(keys.ranges(), options, deadline)
-        .thenApplyAsync(
-            ts -> {
-              if (!shard.held().areReadable(keys.ranges(), ts, shard.access().store(deadline))) {
-                throw WrongShardException.forCaller();
-              }
-              return ts;
-            },
-            shard.access().isLocal() ? Runnable::run : shards.threads().background());
+        .thenCompose(
+            ts ->
+                shard
+                    .held()
+                    .checkReadable(
+                        keys.ranges(), ts, shard.access().store(deadline), readersOf(shard)));
   }
 
   /** Whether a group has held some keys, with no commit of them, from one timestamp to another. */
@@ -168,7 +167,11 @@ final class Snapshots {
           return keys.isUnwritten(store, from, to)
               && shard.held().areReadable(keys.ranges(), from, store);
         },
-        shard.access().isLocal() ? shards.threads().readers() : shards.threads().background());
+        readersOf(shard));
+  }
+
+  private Executor readersOf(Shard shard) {
+    return shard.access().isLocal() ? shards.threads().readers() : shards.threads().background();
   }
 
   /* Takes a step in all groups at once. */

@@ -3,8 +3,11 @@ package io.kvorum.raft.internal.group.read;
 
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.fsm.interpret.Lineage;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * Refuses the timestamps that a restore or a recovery has left out. A caller with such a timestamp
@@ -23,12 +26,13 @@ public final class ForkCheck {
   }
 
   /**
-   * As {@link #check}, for the start of a watch: a timestamp from before the group was founded is
-   * refused too. A read at such a timestamp is not, because a group may join a sharded store late.
+   * As {@link #check(long)}, for the start of a watch: a timestamp from before the group was
+   * founded is refused too. A read at such a timestamp is not, because a group may join a sharded
+   * store late.
    */
   public void checkStart(long ts) {
     check(ts);
-    for (Lineage.History history : lineageAt(ts).histories()) {
+    for (Lineage.History history : lineageAt(ts, store).histories()) {
       if (history.isFoundedAfter(ts)) {
         throw new ReadTimestampCompactedException(
             "cannot start a watch at timestamp "
@@ -49,7 +53,22 @@ public final class ForkCheck {
    * @throws ReadTimestampCompactedException if it was left out
    */
   public void check(long ts) {
-    for (Lineage.History history : lineageAt(ts).histories()) {
+    check(ts, store);
+  }
+
+  /** As {@link #check(long)}, for a thread that must not wait. Completes with the timestamp. */
+  CompletableFuture<Long> check(long ts, Executor readers) {
+    return CachedReader.read(
+        store,
+        readers,
+        seen -> {
+          check(ts, seen);
+          return ts;
+        });
+  }
+
+  private void check(long ts, StoreReader seen) {
+    for (Lineage.History history : lineageAt(ts, seen).histories()) {
       if (history.leavesOut(ts)) {
         throw new ReadTimestampCompactedException(
             "cannot read at timestamp "
@@ -64,12 +83,12 @@ public final class ForkCheck {
     }
   }
 
-  private Lineage lineageAt(long ts) {
+  private Lineage lineageAt(long ts, StoreReader seen) {
     Known now = known;
     // A group may get its id after its first commits.
     if (now.upToTs() < ts || (ts > 0 && now.lineage().histories().isEmpty())) {
-      long upToTs = store.lastCommitTs(); // first: a later fork leaves out nothing below it
-      now = new Known(upToTs, Lineage.of(store));
+      long upToTs = seen.lastCommitTs(); // first: a later fork leaves out nothing below it
+      now = new Known(upToTs, Lineage.of(seen));
       known = now;
     }
     return now.lineage();

@@ -18,6 +18,7 @@ import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -38,11 +39,13 @@ public final class ReadTimestamps implements TimestampSource {
   private final AppliedWaiters applied;
   private final UnappliedEntries unapplied;
   private final ForkCheck forks;
+  private final Executor readers;
   private final Scheduler scheduler;
   private final Supplier<KvException> closed;
   private final Freshness freshness;
 
   /**
+   * @param readers read the records that are not in memory
    * @param closed the exception with which a read fails once the timer is closed
    */
   public ReadTimestamps(
@@ -53,6 +56,7 @@ public final class ReadTimestamps implements TimestampSource {
       AppliedWaiters applied,
       UnappliedEntries unapplied,
       ForkCheck forks,
+      Executor readers,
       Scheduler scheduler,
       Supplier<KvException> closed) {
     this.server = server;
@@ -62,6 +66,7 @@ public final class ReadTimestamps implements TimestampSource {
     this.applied = applied;
     this.unapplied = unapplied;
     this.forks = forks;
+    this.readers = readers;
     this.scheduler = scheduler;
     this.closed = closed;
     this.freshness = new Freshness(scheduler::nanos);
@@ -74,11 +79,7 @@ public final class ReadTimestamps implements TimestampSource {
       return committed(atLeast.commitTs(), deadline);
     } else if (options instanceof ReadOptions.At at) {
       return committed(at.timestamp(), deadline)
-          .thenApply(
-              reached -> {
-                forks.check(at.timestamp());
-                return at.timestamp();
-              });
+          .thenCompose(reached -> forks.check(at.timestamp(), readers));
     } else if (options instanceof ReadOptions.Stale stale) {
       return notOlderThan(stale.maxAge(), deadline);
     }

@@ -9,10 +9,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ClientInterceptors;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
@@ -67,9 +71,11 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
     private final Consumer<Throwable> ended;
     private final @Nullable SslContext tls;
     private final ManagedChannel channel;
+    private final Channel calls;
     private final PeerStream quick;
     private final PeerStream work;
     private final PeerStream writes;
+    private final PeerStream brief;
     private @Nullable PeerStream bulk; // guarded by this; version 0.1 does not know it
     private @Nullable PeerStream leases; // guarded by this
 
@@ -79,21 +85,31 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
       this.ended = ended;
       this.tls = dialling.to(address);
       this.channel = channel(address, longestMessage, tls);
-      this.quick = open(PeerProtocol.QUICK, AT_ONCE);
+      this.calls = dialling.calls(channel);
+      this.quick = open(calls, PeerProtocol.QUICK, AT_ONCE);
       this.work = open(PeerProtocol.WORK);
       // The dependents of a write never block: at the leader they run in the thread that applies.
-      this.writes = open(PeerProtocol.WORK, AT_ONCE);
+      this.writes = open(calls, PeerProtocol.WORK, AT_ONCE);
+      Metadata headers = new Metadata();
+      headers.put(PeerProtocol.BRIEF, "1");
+      this.brief =
+          open(
+              ClientInterceptors.intercept(
+                  calls, MetadataUtils.newAttachHeadersInterceptor(headers)),
+              PeerProtocol.WORK,
+              AT_ONCE);
     }
 
     private PeerStream open(MethodDescriptor<Envelope, Envelope> method) {
-      return open(method, CallOptions.DEFAULT);
+      return open(calls, method, CallOptions.DEFAULT);
     }
 
     /* gRPC would end the stream with the incoming call on whose thread it was opened. */
-    private PeerStream open(MethodDescriptor<Envelope, Envelope> method, CallOptions options) {
+    private PeerStream open(
+        Channel on, MethodDescriptor<Envelope, Envelope> method, CallOptions options) {
       Context ofCaller = Context.ROOT.attach();
       try {
-        return new PeerStream(dialling.calls(channel).newCall(method, options), ended);
+        return new PeerStream(on.newCall(method, options), ended);
       } finally {
         Context.ROOT.detach(ofCaller);
       }
@@ -112,6 +128,8 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
         return Commands.isLease(submit.command()) ? leases() : writes;
       } else if (request instanceof PeerRequest.SubmitAll) {
         return writes;
+      } else if (PeerProtocol.isBrief(request)) {
+        return brief;
       }
       return method == PeerProtocol.QUICK ? quick : work;
     }
@@ -138,6 +156,7 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
       quick.end(why);
       work.end(why);
       writes.end(why);
+      brief.end(why);
       synchronized (this) {
         if (bulk != null) {
           bulk.end(why);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.rpc;
 
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -12,6 +14,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.thirdparty.io.grpc.Drainable;
 import org.apache.ratis.thirdparty.io.grpc.KnownLength;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
@@ -32,7 +35,32 @@ final class PeerProtocol {
   /** For everything else. */
   static final MethodDescriptor<Envelope, Envelope> WORK = method("Work");
 
+  /**
+   * The header of a call of {@link #WORK} that carries only requests which are {@link #isBrief}.
+   * Releases before 0.7 ignore it.
+   */
+  static final Metadata.Key<String> BRIEF =
+      Metadata.Key.of("kvorum-brief", Metadata.ASCII_STRING_MARSHALLER);
+
   private PeerProtocol() {}
+
+  /**
+   * Whether the network's own threads may handle the request and its answer. It writes nothing to
+   * the log, and uses no cursor or feed: those belong to the call that has opened them.
+   */
+  static boolean isBrief(PeerRequest request) {
+    if (!(request instanceof PeerRequest.Call asked)) {
+      return request instanceof PeerRequest.Turn;
+    }
+    CallProto call = asked.call();
+    return switch (call.getKindCase()) {
+      case GET, RECORD, RECORDS -> true;
+      case TIMESTAMP -> call.getTimestamp().getScope() != ReadProto.Scope.ALL_SHARDS;
+      case SCAN -> !call.getScan().getPin();
+      case TIME -> !call.getTime().hasFeed();
+      default -> false;
+    };
+  }
 
   static MethodDescriptor<Envelope, Envelope> methodFor(PeerRequest request) {
     if (request instanceof PeerRequest.StoreBlob || request instanceof PeerRequest.FetchBlob) {

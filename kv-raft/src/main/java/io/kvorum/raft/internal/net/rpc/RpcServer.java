@@ -116,7 +116,9 @@ public final class RpcServer {
     @Override
     public <Q, A> @Nullable Executor getExecutor(ServerCall<Q, A> call, Metadata metadata) {
       String method = call.getMethodDescriptor().getFullMethodName();
-      return method.equals(PeerProtocol.QUICK.getFullMethodName()) || others.contains(method)
+      return method.equals(PeerProtocol.QUICK.getFullMethodName())
+              || metadata.containsKey(PeerProtocol.BRIEF)
+              || others.contains(method)
           ? Runnable::run
           : null; // the server's own
     }

@@ -15,7 +15,9 @@
  *       answering side takes two blobs at a time.
  *   <li>{@code Work}: everything else, on threads that may wait. The batches of leases use a second
  *       call of this stream, so that they wait behind no writes. Writes use a third, whose answers
- *       the network's own thread takes.
+ *       the network's own thread takes. Reads without a cursor, and turns, use a fourth, which a
+ *       header marks as brief. The network's own threads handle these at both ends; a read goes to
+ *       another thread only for what is not in memory.
  * </ul>
  *
  * <p>Each stream is a {@link io.kvorum.raft.internal.net.rpc.Connection} of the answering side. A

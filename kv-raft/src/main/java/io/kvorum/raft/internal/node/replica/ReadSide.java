@@ -95,6 +95,7 @@ final class ReadSide {
             state.applied(),
             state.machine().unapplied(),
             new ForkCheck(ServedStore.of(state)),
+            context.threads().readers(),
             scheduler,
             lifecycle::refusal);
     this.watches =

@@ -22,8 +22,8 @@ public interface ReplicaOwner {
   }
 
   /** Adds the node's news for clients to the result of a call. */
-  default ResultProto mark(ResultProto result) {
-    return result;
+  default CompletableFuture<ResultProto> mark(ResultProto result) {
+    return CompletableFuture.completedFuture(result);
   }
 
   /** The removal of a member waits for this step, and is refused if the step fails. */

@@ -56,8 +56,8 @@ final class ServedStore implements StoreReader {
   }
 
   @Override
-  public byte @Nullable [] cachedAt(byte[] key, long ts) {
-    return read(() -> store.cachedAt(key, ts));
+  public StoreReader cached() {
+    return new ServedStore(store.cached(), lifecycle, coversCursors);
   }
 
   @Override

@@ -2,7 +2,9 @@
 package io.kvorum.raft.internal.node.service;
 
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
@@ -20,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /*
@@ -35,8 +38,8 @@ import java.util.function.Supplier;
  * its turns, cursors, feeds, copies and holds on the log. Thread-safe; never blocks.
  *
  * <p>Invariants: (1) open calls and feeds take at most {@link #REQUEST_BYTES}, and one call more;
- * (2) no read begins while {@link #UNSENT_BYTES} are unsent, and at most {@link #READS} run; (3)
- * after the end no read begins, and each resource is released once.
+ * (2) no read begins while {@link #UNSENT_BYTES} are unsent, and at most {@link #READS} run that
+ * may wait; (3) after the end no read begins, and each resource is released once.
  */
 public final class Caller implements Connection, Owner {
 
@@ -132,6 +135,25 @@ public final class Caller implements Connection, Owner {
     return read.result();
   }
 
+  /** As {@link #read(Executor, Supplier)}, but in this thread if the store's memory can answer. */
+  CompletableFuture<ResultProto> read(
+      Executor threads, StoreReader store, Function<StoreReader, ResultProto> work) {
+    if (takesAnswers()) {
+      try {
+        return CompletableFuture.completedFuture(sendable(work.apply(store.cached())));
+      } catch (CachedReader.Miss miss) {
+        // A thread that may wait does it.
+      } catch (RuntimeException e) {
+        return CompletableFuture.failedFuture(e);
+      }
+    }
+    return read(threads, () -> work.apply(store));
+  }
+
+  private synchronized boolean takesAnswers() {
+    return !hasEnded && unsent < UNSENT_BYTES;
+  }
+
   private void beginReads() {
     while (true) {
       Read read;
@@ -154,20 +176,23 @@ public final class Caller implements Connection, Owner {
   /* Completing the result sends the answer, so the next read sees its bytes. */
   private void run(Read read) {
     try {
-      ResultProto result = read.work().get();
-      if (node.unsent.get() >= Callers.UNSENT_BYTES
-          && result.getSerializedSize() > SHORT_ANSWER_BYTES) {
-        throw new UnavailableException(
-            "the node is buffering too many responses that its clients have not read yet;"
-                + " try again later",
-            null);
-      }
-      read.result().complete(result);
+      read.result().complete(sendable(read.work().get()));
     } catch (RuntimeException | Error e) {
       read.result().completeExceptionally(e);
     }
     endRead();
     beginReads();
+  }
+
+  private ResultProto sendable(ResultProto result) {
+    if (node.unsent.get() >= Callers.UNSENT_BYTES
+        && result.getSerializedSize() > SHORT_ANSWER_BYTES) {
+      throw new UnavailableException(
+          "the node is buffering too many responses that its clients have not read yet;"
+              + " try again later",
+          null);
+    }
+    return result;
   }
 
   private synchronized void endRead() {

@@ -24,7 +24,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 
 /** Gives each request for one group to the handler of its kind. Thread-safe; never blocks. */
 public final class Dispatcher {
@@ -44,7 +43,7 @@ public final class Dispatcher {
           CallProto.KindCase, BiFunction<CallProto, Caller, CompletableFuture<ResultProto>>>
       calls = new ConcurrentHashMap<>();
 
-  private final UnaryOperator<ResultProto> marks;
+  private final Function<ResultProto, CompletableFuture<ResultProto>> marks;
 
   /**
    * Without handlers.
@@ -53,7 +52,10 @@ public final class Dispatcher {
    * @param nodes knows the members of the first group
    * @param marks gets the result of each call, and must not block
    */
-  public Dispatcher(Identities members, Identities nodes, UnaryOperator<ResultProto> marks) {
+  public Dispatcher(
+      Identities members,
+      Identities nodes,
+      Function<ResultProto, CompletableFuture<ResultProto>> marks) {
     this.marks = marks;
     this.authorization = new Authorization(members, nodes);
     onOwned(PeerRequest.Call.class, (call, caller) -> answer(call.call(), caller));
@@ -181,9 +183,7 @@ public final class Dispatcher {
       throw new InvalidArgumentException(
           "this group does not support calls of the kind " + call.getKindCase());
     }
-    return handler
-        .apply(call, caller)
-        .thenApply(result -> new PeerAnswer.Result(marks.apply(result)));
+    return handler.apply(call, caller).thenCompose(marks).thenApply(PeerAnswer.Result::new);
   }
 
   /** The deadline of a request whose sender waits for the given time. */

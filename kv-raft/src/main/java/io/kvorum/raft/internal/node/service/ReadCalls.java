@@ -13,6 +13,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.CachedReader;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
@@ -35,7 +36,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +46,7 @@ public final class ReadCalls implements AutoCloseable {
   private static final int PAGE_BYTES = 1 << 20;
   private static final int PAGE_ENTRIES = 10_000;
   private static final long MAX_WAIT_MILLIS = 3_000;
+  private static final int MAX_KEYS_AT_ONCE = 32;
   private static final OpenForCallers.Limits CURSORS =
       new OpenForCallers.Limits("cursors", 64, 256);
 
@@ -93,11 +94,13 @@ public final class ReadCalls implements AutoCloseable {
     dispatcher.onCall(KindCase.GET, (call, caller) -> get(caller, call.getGet()));
     dispatcher.onCall(
         KindCase.SCAN,
-        (call, caller) -> read(caller, call.getScan(), null, (read, ts) -> scan(caller, read, ts)));
+        (call, caller) ->
+            read(caller, call.getScan(), null, (seen, read, ts) -> scan(seen, caller, read, ts)));
     dispatcher.onCall(
-        KindCase.RECORD, (call, caller) -> read(caller, call.getRecord(), null, this::record));
+        KindCase.RECORD, (call, caller) -> read(caller, call.getRecord(), null, ReadCalls::record));
     dispatcher.onCall(
-        KindCase.RECORDS, (call, caller) -> read(caller, call.getRecords(), null, this::records));
+        KindCase.RECORDS,
+        (call, caller) -> read(caller, call.getRecords(), null, ReadCalls::records));
     dispatcher.onCall(
         KindCase.EVENTS, (call, caller) -> read(caller, call.getEvents(), null, this::events));
     dispatcher.onCall(
@@ -109,7 +112,8 @@ public final class ReadCalls implements AutoCloseable {
                     caller,
                     call.getTime(),
                     null,
-                    (read, ts) -> at(applied.lastCommitTs()).setOldest(store.minRetainedTs())));
+                    (seen, read, ts) ->
+                        at(applied.lastCommitTs()).setOldest(seen.minRetainedTs())));
     dispatcher.onCall(
         KindCase.KEEP,
         (call, caller) -> use(caller, call.getKeep(), pages -> ResultProto.newBuilder()));
@@ -135,15 +139,24 @@ public final class ReadCalls implements AutoCloseable {
     feeds.close();
   }
 
+  /* A long read would hold up the network's thread, even from memory. */
+  private void checkMayWait(StoreReader seen) {
+    if (seen != store) {
+      throw new CachedReader.Miss();
+    }
+  }
+
   private static ResultProto.Builder at(long ts) {
     return ResultProto.newBuilder().setTimestamp(ts);
   }
 
+  /** Reads at a timestamp. It may be broken off by a {@link CachedReader.Miss}, and run again. */
+  private interface Reading {
+    ResultProto.Builder from(StoreReader seen, ReadProto read, long ts);
+  }
+
   private CompletableFuture<ResultProto> read(
-      Caller caller,
-      ReadProto read,
-      byte @Nullable [] key,
-      BiFunction<ReadProto, Long, ResultProto.Builder> reading) {
+      Caller caller, ReadProto read, byte @Nullable [] key, Reading reading) {
     return find(read, key)
         .thenCompose(
             ts -> {
@@ -152,14 +165,15 @@ public final class ReadCalls implements AutoCloseable {
                       Math.max(read.getTimeoutMillis(), MAX_WAIT_MILLIS), scheduler);
               return caller.read(
                   threads,
-                  () -> {
+                  store,
+                  seen -> {
                     if (deadline.hasPassed()) { // the client has asked another member by now
                       throw new UnavailableException(
                           "the read timed out: it was queued for too long behind other"
                               + " reads from the same client",
                           null);
                     }
-                    return reading.apply(read, ts).build();
+                    return reading.from(seen, read, ts).build();
                   });
             });
   }
@@ -167,7 +181,7 @@ public final class ReadCalls implements AutoCloseable {
   /* The target is chosen first, so that the timestamp is found for all keys that are read. */
   private CompletableFuture<ResultProto> getWithTarget(Caller caller, ReadProto read) {
     return caller
-        .read(threads, () -> get(read, applied.lastCommitTs()).build())
+        .read(threads, store, seen -> get(seen, read, applied.lastCommitTs()).build())
         .handle((guess, error) -> error == null ? withTarget(read, guess) : read)
         .thenCompose(longer -> read(caller, longer, null, this::getAll)); // reports a failure
   }
@@ -187,7 +201,7 @@ public final class ReadCalls implements AutoCloseable {
       return getWithTarget(caller, read);
     }
     return read.getKeyListCount() == 0
-        ? read(caller, read, read.getKey().toByteArray(), this::get)
+        ? read(caller, read, read.getKey().toByteArray(), ReadCalls::get)
         : read(caller, read, null, this::getAll);
   }
 
@@ -239,22 +253,25 @@ public final class ReadCalls implements AutoCloseable {
             });
   }
 
-  private ResultProto.Builder get(ReadProto read, long ts) {
+  private static ResultProto.Builder get(StoreReader seen, ReadProto read, long ts) {
     byte[] key = read.getKey().toByteArray();
     try {
-      return found(store.getAt(key, ts)).setTimestamp(ts);
+      return found(seen.getAt(key, ts)).setTimestamp(ts);
     } catch (LargeValueException e) {
-      LargeReference large = Objects.requireNonNull(store.largeAt(key, ts));
+      LargeReference large = Objects.requireNonNull(seen.largeAt(key, ts));
       return at(ts).addEntries(large(read.getKey(), large.length()).setLargeId(large.id()));
     }
   }
 
-  private ResultProto.Builder getAll(ReadProto read, long ts) {
+  private ResultProto.Builder getAll(StoreReader seen, ReadProto read, long ts) {
+    if (read.getKeyListCount() > MAX_KEYS_AT_ONCE) {
+      checkMayWait(seen);
+    }
     ResultProto.Builder page = at(ts);
     int keys = 0;
     for (long bytes = 0; keys < read.getKeyListCount() && bytes < PAGE_BYTES; keys++) {
       ByteString key = read.getKeyList(keys);
-      for (StoredEntry stored : store.entriesAt(List.of(key.toByteArray()), ts)) {
+      for (StoredEntry stored : seen.entriesAt(List.of(key.toByteArray()), ts)) {
         KeyValue found = stored.entry();
         EntryProto entry =
             (found.isLarge()
@@ -270,8 +287,8 @@ public final class ReadCalls implements AutoCloseable {
     return page.setKeysRead(keys);
   }
 
-  private ResultProto.Builder record(ReadProto read, long ts) {
-    return found(store.getRecord(read.getKey().toByteArray()));
+  private static ResultProto.Builder record(StoreReader seen, ReadProto read, long ts) {
+    return found(seen.getRecord(read.getKey().toByteArray()));
   }
 
   private static ResultProto.Builder found(byte @Nullable [] value) {
@@ -289,14 +306,14 @@ public final class ReadCalls implements AutoCloseable {
   }
 
   /* The timestamp comes last: a member that has reached it has the watermark of this page. */
-  private ResultProto.Builder records(ReadProto read, long ts) {
+  private static ResultProto.Builder records(StoreReader seen, ReadProto read, long ts) {
     KeyRange range = Protos.range(read.getKeys());
     int limit = Math.min(read.getLimit(), PAGE_ENTRIES);
     RecordPage found =
         read.getMaxBytes() > 0
-            ? store.recentRecords(range, limit, Math.min(read.getMaxBytes(), PAGE_BYTES))
-            : firstRecords(range, limit);
-    ResultProto.Builder page = at(store.lastCommitTs()).setMore(!found.isLast());
+            ? seen.recentRecords(range, limit, Math.min(read.getMaxBytes(), PAGE_BYTES))
+            : firstRecords(seen, range, limit);
+    ResultProto.Builder page = at(seen.lastCommitTs()).setMore(!found.isLast());
     for (KeyValue record : found.records()) {
       page.addEntries(
           EntryProto.newBuilder()
@@ -306,9 +323,9 @@ public final class ReadCalls implements AutoCloseable {
     return page;
   }
 
-  private RecordPage firstRecords(KeyRange range, int limit) {
+  private static RecordPage firstRecords(StoreReader seen, KeyRange range, int limit) {
     List<KeyValue> found = new ArrayList<>();
-    try (RecordCursor records = store.openRecords(range)) {
+    try (RecordCursor records = seen.openRecords(range)) {
       for (long bytes = 0; records.next(); ) {
         if (found.size() >= limit || bytes >= PAGE_BYTES) {
           return new RecordPage(found, false);
@@ -322,7 +339,8 @@ public final class ReadCalls implements AutoCloseable {
   }
 
   /* A client can go on without a handle, unless it has asked for nothing else. */
-  private ResultProto.Builder scan(Caller caller, ReadProto read, long ts) {
+  private ResultProto.Builder scan(StoreReader seen, Caller caller, ReadProto read, long ts) {
+    checkMayWait(seen);
     KeyRange range = Protos.range(read.getKeys());
     Pages pages = new Pages(store.openCursor(range, ts, read.getReverse()));
     boolean isKept = false;
@@ -393,7 +411,8 @@ public final class ReadCalls implements AutoCloseable {
   }
 
   /* An event that would make a page too long begins the next page. */
-  private ResultProto.Builder events(ReadProto read, long ts) {
+  private ResultProto.Builder events(StoreReader seen, ReadProto read, long ts) {
+    checkMayWait(seen);
     CommitReader reader =
         commits.open(
             Protos.range(read.getKeys()),

@@ -104,6 +104,7 @@ class LoneLeaderTest {
             applied,
             unapplied,
             new ForkCheck(store),
+            Runnable::run,
             scheduler,
             () -> new KvException("closed"));
     pause = SECOND.multipliedBy(2);

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.ReservedPort;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.tls.Dialling;
@@ -164,6 +166,26 @@ class PeerLinksTest {
             .thenRun(() -> isOnLoop.complete(ThreadExecutorMap.currentExecutor() != null));
     next().answer().complete(DONE);
     return isOnLoop.get(30, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void theNetworksThreadsHandleAReadAndItsAnswerButNoCursorAndNoWrite() throws Exception {
+    Queue<Boolean> handledOnLoop = new ConcurrentLinkedQueue<>();
+    serve(
+        request -> {
+          handledOnLoop.add(ThreadExecutorMap.currentExecutor() != null);
+          return later(request);
+        });
+    links(Duration.ofSeconds(30));
+    CallProto get = CallProto.newBuilder().setGet(ReadProto.getDefaultInstance()).build();
+    CallProto cursor = CallProto.newBuilder().setScan(ReadProto.newBuilder().setPin(true)).build();
+
+    assertThat(isTakenByTheNetwork(new PeerRequest.Call(get))).isTrue();
+    assertThat(isTakenByTheNetwork(new PeerRequest.Call(cursor))).isFalse();
+    assertThat(isTakenByTheNetwork(new PeerRequest.Submit(ByteString.copyFromUtf8("w"), 5)))
+        .isTrue();
+
+    assertThat(handledOnLoop).containsExactly(true, false, false);
   }
 
   /* The control is a second write, which comes behind the one that is held up. */

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
@@ -12,13 +14,17 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
+import io.kvorum.store.rocks.RocksMvccStore;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The budgets of callers whose transport holds every answer until the test takes it. */
 final class CallerTest {
@@ -50,6 +56,48 @@ final class CallerTest {
     while (!threads.isEmpty()) {
       threads.remove().run();
     }
+  }
+
+  @Test
+  void aReadChangesThreadsOnlyForTheDiskOrAFullConnection(@TempDir Path dir) {
+    byte[] near = {1};
+    byte[] far = {3};
+    try (RocksMvccStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
+      // The long values keep the key out of the blocks that an open reads.
+      store.putAt(new byte[] {2}, new byte[100_000], 1, 0);
+      store.putAt(far, far, 1, 0);
+      store.putAt(new byte[] {4}, new byte[100_000], 1, 0);
+      store.rewriteFiles(false);
+    }
+    try (RocksMvccStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
+      store.putAt(near, near, 2, 0);
+
+      assertThat(get(store, near)).isCompletedWithValue(ByteString.copyFrom(near));
+      CompletableFuture<ByteString> fromDisk = get(store, far);
+      assertThat(fromDisk).isNotDone();
+      work();
+      assertThat(fromDisk).isCompletedWithValue(ByteString.copyFrom(far));
+
+      paused.unsent(MIB);
+      CompletableFuture<ByteString> behind = get(store, near);
+      work();
+      assertThat(behind).isNotDone();
+      paused.unsent(0);
+      work();
+      assertThat(behind).isCompletedWithValue(ByteString.copyFrom(near));
+    }
+  }
+
+  private CompletableFuture<ByteString> get(StoreReader store, byte[] key) {
+    return paused
+        .read(
+            threads::add,
+            store,
+            seen ->
+                ResultProto.newBuilder()
+                    .setContent(ByteString.copyFrom(Objects.requireNonNull(seen.getAt(key, 2))))
+                    .build())
+        .thenApply(ResultProto::getContent);
   }
 
   @Test
