@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.IndexReads;
+import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.Prefetching;
 import io.kvorum.api.internal.RangeSnapshots;
 import java.nio.ByteBuffer;
@@ -109,8 +110,6 @@ sealed interface RangeReader {
 
   record OfTransaction(Transaction transaction) implements RangeReader {
 
-    private static final long LEADING_BYTES = 1 << 20;
-
     @Override
     public List<KeyValue> getAll(List<byte[]> keys) {
       return transaction.getAll(keys);
@@ -118,20 +117,9 @@ sealed interface RangeReader {
 
     @Override
     public List<byte @Nullable []> leadingValues(List<byte[]> keys) {
-      if (!(transaction instanceof Prefetching ahead)) {
-        return values(keys);
-      }
-      ahead.prefetch(() -> keys, List.of());
       List<byte @Nullable []> values = new ArrayList<>();
-      long bytes = 0;
-      for (byte[] key : keys) {
-        if (bytes >= LEADING_BYTES || (!values.isEmpty() && ahead.needsRequest(key))) {
-          break;
-        }
-        byte[] value = transaction.get(key);
-        values.add(value);
-        bytes += value == null ? 0 : value.length;
-      }
+      KeyPages.first(transaction, keys)
+          .forEach(entry -> values.add(entry == null ? null : entry.value()));
       return values;
     }
 

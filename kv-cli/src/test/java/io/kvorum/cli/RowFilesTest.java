@@ -362,6 +362,32 @@ class RowFilesTest {
     TableService.assertSound(kv(), name, members);
   }
 
+  record Essay(int id, String title, String text) {}
+
+  @Test
+  void shortLinesChangeLongRowsOfSeveralPages() throws IOException {
+    Table<Integer, Essay> table =
+        Table.builder(name, Essay.class, "id", Integer.class)
+            .uniqueIndex("title", "title")
+            .open(kv());
+    String text = "x".repeat(400_000);
+    StringBuilder lines = new StringBuilder("id,title\n");
+    for (int id = 0; id < 8; id++) {
+      table.put(new Essay(id, "t" + id, text));
+      lines.append(id).append(",t").append(id + 1).append('\n');
+    }
+    table.put(new Essay(20, "taken", ""));
+
+    assertRefused(load(lines + "9,taken\n"), "line 10");
+    done(load(lines.toString()));
+
+    for (int id = 0; id < 8; id++) {
+      assertThat(new Essay(id, "t" + (id + 1), text).equals(table.get(id)))
+          .as("row %d", id)
+          .isTrue();
+    }
+  }
+
   @Test
   void rowsWithCompositeKeysSwapValuesAndTheSuggestedUndoRevertsThat() throws IOException {
     Table<Spot, Seat> seats =

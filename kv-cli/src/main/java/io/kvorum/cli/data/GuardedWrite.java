@@ -5,12 +5,10 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import java.nio.ByteBuffer;
+import io.kvorum.api.internal.KeyPages;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -22,10 +20,6 @@ import org.jspecify.annotations.Nullable;
  *     own reads are checked too
  */
 public record GuardedWrite(Mutation mutation, Predicate<@Nullable KeyValue> expects) {
-
-  private static final int FIRST_READ = 8;
-  private static final int LONGEST_READ = 128;
-  private static final long READ_BYTES = 1 << 20;
 
   /**
    * The end of some writes.
@@ -73,23 +67,16 @@ public record GuardedWrite(Mutation mutation, Predicate<@Nullable KeyValue> expe
     return new Result(writes.size(), commitTs[0]);
   }
 
-  /* The lengths of the values are not known, so a read has more keys only while they are short. */
   private static boolean dropChanged(Transaction tx, List<GuardedWrite> pending) {
     List<GuardedWrite> kept = new ArrayList<>();
-    for (int from = 0, count = FIRST_READ; from < pending.size(); ) {
-      List<GuardedWrite> some = pending.subList(from, Math.min(pending.size(), from + count));
-      Map<ByteBuffer, KeyValue> found = new HashMap<>();
-      long bytes = 0;
-      for (KeyValue entry : tx.getAll(some.stream().map(write -> write.mutation.key()).toList())) {
-        found.put(ByteBuffer.wrap(entry.key()), entry);
-        bytes += entry.isLarge() ? 0 : entry.valueLength();
-      }
-      some.stream()
-          .filter(write -> write.expects.test(found.get(ByteBuffer.wrap(write.mutation.key()))))
-          .forEach(kept::add);
-      from += some.size();
-      count = bytes < READ_BYTES ? Math.min(2 * count, LONGEST_READ) : Math.max(1, count / 2);
-    }
+    KeyPages.forEach(
+        tx,
+        pending.stream().map(write -> write.mutation.key()).toList(),
+        (stored, i) -> {
+          if (pending.get(i).expects.test(stored)) {
+            kept.add(pending.get(i));
+          }
+        });
     boolean hasDropped = kept.size() < pending.size();
     pending.clear();
     pending.addAll(kept);

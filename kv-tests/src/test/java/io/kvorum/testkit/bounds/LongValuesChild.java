@@ -13,6 +13,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.PageLimit;
 import io.kvorum.records.Table;
 import io.kvorum.records.internal.tools.Schemas;
@@ -29,10 +30,10 @@ final class LongValuesChild {
   static final int HEAP_MEBIBYTES = 128;
 
   /** The first keys; a page that grows while its values are short is then at its longest. */
-  private static final int SHORT = 255;
+  private static final int SHORT = 292;
 
-  private static final int KEYS = SHORT + 400;
-  private static final byte[] LONG = new byte[400 << 10];
+  private static final int KEYS = SHORT + 300;
+  private static final byte[] LONG = new byte[600 << 10];
 
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Picture(int id, byte[] bytes) {}
@@ -68,6 +69,14 @@ final class LongValuesChild {
     long count = kv.transact(tx -> map.keys().in(tx).count());
     assertThat(count).isEqualTo(KEYS);
 
+    List<byte[]> keys =
+        IntStream.range(0, KEYS).mapToObj(i -> Codec.utf8().encode("k" + name(i))).toList();
+    kv.transact(
+        tx -> {
+          KeyPages.forEach(tx, keys, (entry, i) -> assertThat(entry).isNotNull());
+          return true;
+        });
+
     assertThat(Schemas.of(kv).list()).hasSize(1);
 
     int listed = 0;
@@ -82,10 +91,7 @@ final class LongValuesChild {
     List<Picture> tooMany = IntStream.range(0, KEYS).mapToObj(i -> new Picture(i, LONG)).toList();
     assertThatThrownBy(() -> table.putAll(tooMany)).isInstanceOf(InvalidArgumentException.class);
 
-    List<Mutation> deletes =
-        IntStream.range(0, KEYS)
-            .<Mutation>mapToObj(i -> Mutation.delete(Codec.utf8().encode("k" + name(i))))
-            .toList();
+    List<Mutation> deletes = keys.stream().<Mutation>map(Mutation::delete).toList();
     ReadOptions before = ReadOptions.at(kv.write(deletes).timestamp() - 1);
     assertThat(map.keys().count()).isZero();
     assertThat(map.keys().with(before).count()).isEqualTo(KEYS);

@@ -193,7 +193,7 @@ final class CatalogTest {
         .containsExactly("{\"id\":2,\"email\":\"bob\",\"town\":\"Rome\",\"points\":7}");
     Map<String, String> twin = Map.of("id", "3", "email", "ann");
     assertThat(rows.holders(rows.draft(twin, null).uniqueValues()))
-        .map(Rows.Row::keyText)
+        .map(Rows.Holder::keyText)
         .containsExactly("2");
     assertThatThrownBy(() -> kv.transact(tx -> rows.putAll(tx, List.of(twin))))
         .isInstanceOf(DuplicateKeyException.class);

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.entries;
 
-import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.KeyPages;
 import io.kvorum.cli.data.Expiries;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.transfer.format.Place;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -47,24 +46,29 @@ final class StoredTwins {
     if (unread.isEmpty()) {
       return;
     }
-    Map<ByteBuffer, KeyValue> found = new HashMap<>();
-    store
-        .kv()
-        .getAll(unread.stream().map(line -> line.getKey().key()).toList())
-        .forEach(stored -> found.put(ByteBuffer.wrap(stored.key()), stored));
+    List<Map.Entry<Mutation.Put, Place>> different = store.kv().transact(this::differences);
     long now = store.millis();
-    for (Map.Entry<Mutation.Put, Place> line : unread) {
-      Mutation.Put entry = line.getKey();
-      KeyValue stored = found.get(ByteBuffer.wrap(entry.key()));
-      boolean isThere =
-          stored != null
-              && (!comparesValues
-                  || (!stored.isLarge() && Arrays.equals(stored.value(), entry.value())));
-      if (!isThere && !Expiries.isOver(entry.expireAt(), now)) {
-        onDifference.accept(entry.key(), line.getValue());
+    for (Map.Entry<Mutation.Put, Place> line : different) {
+      if (!Expiries.isOver(line.getKey().expireAt(), now)) {
+        onDifference.accept(line.getKey().key(), line.getValue());
       }
     }
     unread.clear();
     unreadBytes = 0;
+  }
+
+  private List<Map.Entry<Mutation.Put, Place>> differences(Transaction tx) {
+    List<Map.Entry<Mutation.Put, Place>> different = new ArrayList<>();
+    KeyPages.forEach(
+        tx,
+        unread.stream().map(line -> line.getKey().key()).toList(),
+        (stored, i) -> {
+          byte[] value = unread.get(i).getKey().value();
+          if (stored == null
+              || (comparesValues && (stored.isLarge() || !Arrays.equals(stored.value(), value)))) {
+            different.add(unread.get(i));
+          }
+        });
+    return different;
   }
 }

@@ -54,7 +54,6 @@ final class ImportPlan implements Closeable {
 
   private final List<InputRow> unchecked = new ArrayList<>();
   private long uncheckedChars;
-  private int rowsAtOnce = 8;
   private long added;
   private long changed;
   private long unchanged;
@@ -81,7 +80,7 @@ final class ImportPlan implements Closeable {
     unchecked.add(row);
     uncheckedChars +=
         row.fields.values().stream().mapToLong(value -> String.valueOf(value).length()).sum();
-    if (unchecked.size() == rowsAtOnce || uncheckedChars > CHECKED_CHARS) {
+    if (unchecked.size() == CHECKED_ROWS || uncheckedChars > CHECKED_CHARS) {
       try {
         check();
       } catch (IOException e) {
@@ -91,18 +90,24 @@ final class ImportPlan implements Closeable {
   }
 
   private void check() throws IOException {
-    List<RowDrafts.Draft> valid = drafts.check(unchecked);
+    drafts.check(unchecked, this::planAll);
+    unchecked.forEach(row -> row.errors().forEach(errors));
+    unchecked.clear();
+    uncheckedChars = 0;
+  }
+
+  private void planAll(List<RowDrafts.Draft> valid) throws IOException {
     List<List<Rows.UniqueValue>> wanted = new ArrayList<>();
     for (RowDrafts.Draft draft : valid) {
       wanted.add(claim(draft));
     }
-    Iterator<Rows.@Nullable Row> found =
+    Iterator<Rows.@Nullable Holder> found =
         table.holders(wanted.stream().flatMap(List::stream).toList()).iterator();
     for (int i = 0; i < valid.size(); i++) {
       RowDrafts.Draft draft = valid.get(i);
       Map<String, Object> others = new LinkedHashMap<>();
       for (Rows.UniqueValue value : wanted.get(i)) {
-        Rows.Row holder = found.next();
+        Rows.Holder holder = found.next();
         if (holder != null && !Arrays.equals(holder.key(), draft.row().key())) {
           others.put(value.index(), holder.keyText());
         }
@@ -111,12 +116,6 @@ final class ImportPlan implements Closeable {
         plan(draft, others);
       }
     }
-    unchecked.forEach(row -> row.errors().forEach(errors));
-    unchecked.clear();
-    uncheckedChars = 0;
-    // A short line may change a long row, so reads grow only while the stored rows are short.
-    int longest = valid.stream().mapToInt(RowDrafts.Draft::bytes).max().orElse(1);
-    rowsAtOnce = Math.min(Math.min(2 * rowsAtOnce, CHECKED_ROWS), 1 + CHECKED_CHARS / longest);
   }
 
   /* Compares a row with the earlier lines, and returns the unique values that are new to it. */

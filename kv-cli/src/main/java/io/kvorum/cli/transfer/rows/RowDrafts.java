@@ -50,8 +50,16 @@ final class RowDrafts implements Closeable {
     this.notices = notices;
   }
 
-  /** Returns the valid rows, and notes the errors of the others in them. */
-  List<Draft> check(List<InputRow> rows) throws IOException {
+  /** Takes valid rows. */
+  interface Pages {
+    void accept(List<Draft> valid) throws IOException;
+  }
+
+  /**
+   * Passes the valid rows on, and notes the errors of the others in them. A short line may change a
+   * long row, so the stored rows decide how long a page is.
+   */
+  void check(List<InputRow> rows, Pages pages) throws IOException {
     Map<InputRow, byte[]> keys = new LinkedHashMap<>();
     for (InputRow row : rows) {
       try {
@@ -60,18 +68,23 @@ final class RowDrafts implements Closeable {
         row.refuse(e);
       }
     }
-    Iterator<Rows.@Nullable Row> stored = table.getAll(List.copyOf(keys.values())).iterator();
-    List<Draft> drafts = new ArrayList<>();
-    for (InputRow row : keys.keySet()) {
-      try {
-        check(row, stored.next()).ifPresent(drafts::add);
-      } catch (CodecException e) {
-        row.refuse(
-            "", "the stored row is damaged; remove it with kv tables delete: " + e.getMessage());
+    Iterator<InputRow> inputs = keys.keySet().iterator();
+    for (List<byte[]> rest = List.copyOf(keys.values()); !rest.isEmpty(); ) {
+      List<Rows.@Nullable Row> page = table.leading(rest);
+      List<Draft> drafts = new ArrayList<>();
+      for (Rows.Row stored : page) {
+        InputRow row = inputs.next();
+        try {
+          check(row, stored).ifPresent(drafts::add);
+        } catch (CodecException e) {
+          row.refuse(
+              "", "the stored row is damaged; remove it with kv tables delete: " + e.getMessage());
+        }
       }
+      checkNewKeys(drafts);
+      pages.accept(drafts);
+      rest = rest.subList(page.size(), rest.size());
     }
-    checkNewKeys(drafts);
-    return drafts;
   }
 
   private Optional<Draft> check(InputRow input, Rows.@Nullable Row stored) {

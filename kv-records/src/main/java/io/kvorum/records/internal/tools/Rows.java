@@ -15,6 +15,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.KeyPages;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
@@ -32,6 +33,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -111,6 +113,17 @@ public final class Rows {
     read(wanted).forEach(entry -> found.put(ByteBuffer.wrap(entry.key()), row(entry)));
     List<@Nullable Row> rows = new ArrayList<>();
     wanted.forEach(key -> rows.add(found.get(ByteBuffer.wrap(key))));
+    return rows;
+  }
+
+  /** The newest rows of the leading keys, or nulls: about a MiB of them, and at least one. */
+  public List<@Nullable Row> leading(List<byte[]> primaryKeys) {
+    List<byte[]> wanted = primaryKeys.stream().map(store::rowKey).toList();
+    List<@Nullable Row> rows = new ArrayList<>();
+    store
+        .kv
+        .transact(tx -> KeyPages.first(tx, wanted))
+        .forEach(entry -> rows.add(entry == null ? null : row(entry)));
     return rows;
   }
 
@@ -245,22 +258,30 @@ public final class Rows {
     return Json.object(RowConversion.toStored(shape, fields, old, ""));
   }
 
-  /** For each value the stored row that has it, or null, in two reads. */
-  public List<@Nullable Row> holders(List<UniqueValue> values) {
-    List<KeyValue> entries = read(values.stream().map(UniqueValue::bytes).toList());
-    ValuesByKey owners = new ValuesByKey(entries);
-    ValuesByKey rows =
-        new ValuesByKey(read(entries.stream().map(entry -> store.rowKey(entry.value())).toList()));
-    List<@Nullable Row> holders = new ArrayList<>();
+  /** The primary key of a row that has a unique value, see {@link Row#keyText}. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  public record Holder(byte[] key, String keyText) {}
+
+  /** For each value the newest row that has it, or null. Reads the rows in pages. */
+  public List<@Nullable Holder> holders(List<UniqueValue> values) {
+    ValuesByKey owners = new ValuesByKey(read(values.stream().map(UniqueValue::bytes).toList()));
+    List<byte[]> owning =
+        values.stream().flatMap(value -> Stream.ofNullable(owners.get(value.bytes()))).toList();
+    Iterator<@Nullable Row> page = Collections.emptyIterator();
+    int done = 0;
+    List<@Nullable Holder> holders = new ArrayList<>();
     for (UniqueValue value : values) {
-      byte[] owner = owners.get(value.bytes());
-      byte[] row = owner == null ? null : rows.get(store.rowKey(owner));
+      Row row = null;
+      if (owners.get(value.bytes()) != null) {
+        page = page.hasNext() ? page : leading(owning.subList(done, owning.size())).iterator();
+        row = page.next();
+        done++;
+      }
       Index index = requireNonNull(schema.indexes.get(value.index()));
       holders.add(
-          owner != null
-                  && row != null
-                  && RowStore.confirms(schema, index, value.bytes(), owner, row)
-              ? row(new KeyValue(store.rowKey(owner), row))
+          row != null
+                  && RowStore.confirms(schema, index, value.bytes(), row.key(), row.entry.value())
+              ? new Holder(row.key(), row.keyText())
               : null);
     }
     return holders;
@@ -294,25 +315,24 @@ public final class Rows {
    */
   private void prepare(
       Transaction tx, List<byte[]> primaryKeys, List<? extends Map<String, ?>> rows) {
-    List<byte[]> rowKeys = primaryKeys.stream().map(store::rowKey).toList();
-    ValuesByKey found =
-        new ValuesByKey(
-            tx.getAll(Stream.concat(rowKeys.stream(), Stream.of(store.schemaKey)).toList()));
+    store.prefetchRows(tx, primaryKeys::stream); // with the schema
     List<byte[]> entries = new ArrayList<>();
     Set<KeyValue> givenUp = new HashSet<>();
-    for (int i = 0; i < rows.size(); i++) {
-      byte[] value = found.get(rowKeys.get(i));
-      Row old = value == null ? null : row(new KeyValue(rowKeys.get(i), value));
-      List<byte[]> wanted =
-          draft(rows.get(i), old).uniqueValues().stream().map(UniqueValue::bytes).toList();
-      entries.addAll(wanted);
-      for (UniqueValue held : old == null ? List.<UniqueValue>of() : old.uniqueValues()) {
-        if (wanted.stream().noneMatch(each -> Arrays.equals(each, held.bytes()))) {
-          entries.add(held.bytes());
-          givenUp.add(new KeyValue(held.bytes(), primaryKeys.get(i)));
-        }
-      }
-    }
+    KeyPages.forEach(
+        tx,
+        primaryKeys.stream().map(store::rowKey).toList(),
+        (stored, i) -> {
+          Row old = stored == null ? null : row(stored);
+          List<byte[]> wanted =
+              draft(rows.get(i), old).uniqueValues().stream().map(UniqueValue::bytes).toList();
+          entries.addAll(wanted);
+          for (UniqueValue held : old == null ? List.<UniqueValue>of() : old.uniqueValues()) {
+            if (wanted.stream().noneMatch(each -> Arrays.equals(each, held.bytes()))) {
+              entries.add(held.bytes());
+              givenUp.add(new KeyValue(held.bytes(), primaryKeys.get(i)));
+            }
+          }
+        });
     if (!entries.isEmpty()) {
       tx.getAll(entries).stream()
           .filter(givenUp::contains)
