@@ -10,6 +10,7 @@ import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
+import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.EarlierRelease;
@@ -72,8 +73,9 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       paramLabel = "NAME",
       description =
           "Which ones, of: ${COMPLETION-CANDIDATES}. Ratios are those of the first one. Default:"
-              + " those before kvorum-tls. --earlier adds kvorum-earlier. With only tpcc workloads,"
-              + " the default is kvorum and postgres, and --earlier adds earlier-sync.")
+              + " those before kvorum-tls. --earlier adds kvorum-earlier. With only tpcc and tatp"
+              + " workloads, the default is kvorum and postgres, for tatp also local-sync, and"
+              + " --earlier adds earlier-sync.")
   private List<PeerSystem> wanted =
       Stream.of(PeerSystem.values()).filter(PeerSystem::isDefault).toList();
 
@@ -137,6 +139,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       paramLabel = "PERCENT",
       description =
           "Items, customers and orders of the tpcc workloads, in percent of those of TPC-C. The"
+              + " tatp workloads have 2,000 subscribers for each percent. The"
               + " system kvorum-full always has 100. Default: ${DEFAULT-VALUE}.")
   private int rowsPercent = Scale.DEFAULT.percent();
 
@@ -231,14 +234,17 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
 
   /** The systems that the options ask for. */
   Set<PeerSystem> systems() {
-    boolean onlyTpcc = cases().all().stream().allMatch(load -> load.workload().isTpcc());
-    Set<PeerSystem> systems =
-        new LinkedHashSet<>(
-            onlyTpcc && !isGiven("--systems")
-                ? List.of(PeerSystem.KVORUM, PeerSystem.POSTGRES)
-                : wanted);
+    List<Workload> workloads = cases().all().stream().map(LoadCase::workload).toList();
+    boolean onlyTables = workloads.stream().allMatch(Workload::hasTerminals);
+    Set<PeerSystem> systems = new LinkedHashSet<>(wanted);
+    if (onlyTables && !isGiven("--systems")) {
+      systems = new LinkedHashSet<>(List.of(PeerSystem.KVORUM, PeerSystem.POSTGRES));
+      if (workloads.stream().anyMatch(Workload::isTatp)) {
+        systems.add(PeerSystem.LOCAL_SYNC);
+      }
+    }
     if (earlier.folder().isPresent() && systems.stream().noneMatch(PeerSystem::isEarlier)) {
-      systems.add(onlyTpcc ? PeerSystem.EARLIER_SYNC : PeerSystem.KVORUM_EARLIER);
+      systems.add(onlyTables ? PeerSystem.EARLIER_SYNC : PeerSystem.KVORUM_EARLIER);
     }
     return systems;
   }

@@ -42,7 +42,7 @@ final class CompareTable {
       if (load.hasRate()) {
         latencies(table, report, load);
       }
-      if (load.workload().isTpcc()) {
+      if (load.workload().hasTerminals()) {
         line(table, "  failed calls", report, s -> s.of(load).map(r -> (double) r.errors()));
         line(table, "  us, median", report, s -> s.of(load).map(r -> r.latency().p50()));
         line(table, "  us, 99 %", report, s -> s.of(load).map(r -> r.latency().p99()));

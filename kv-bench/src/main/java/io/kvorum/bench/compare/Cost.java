@@ -17,8 +17,11 @@ enum Cost {
   DISK("device bytes, all replicas", true),
   /** Not a cost, but shown with them. */
   SMALLEST_SHARE("% of the jobs, slowest replica", true),
-  /** Of the replicas and the client together. Only terminals report this and the following. */
+  /** Of the replica or client that used most. It limits a cluster with a host for each. */
+  BUSIEST_PROCESSOR("busiest host: us of processor", true),
+  /** Of the replicas and the client together. */
   TOTAL_PROCESSOR("all processes: us of processor", true),
+  /** Only the workload derived from TPC-C reports this and the following. */
   RUNS("runs per 100 commits", true),
   READ_ONLY_RUNS("runs per 100 read-only commits", true);
 
@@ -56,7 +59,7 @@ enum Cost {
       case LEADER_PROCESSOR, FOLLOWER_PROCESSOR -> usage.processorMicros();
       case LEADER_ALLOCATED, FOLLOWER_ALLOCATED -> usage.allocatedBytes();
       case LEADER_SENT, FOLLOWER_SENT -> usage.sentBytes();
-      case DISK, SMALLEST_SHARE, TOTAL_PROCESSOR, RUNS, READ_ONLY_RUNS -> null;
+      case DISK, SMALLEST_SHARE, BUSIEST_PROCESSOR, TOTAL_PROCESSOR, RUNS, READ_ONLY_RUNS -> null;
     };
   }
 }

@@ -52,7 +52,7 @@ final class HtmlReport {
         "<p>%d replicas of each system on one machine, each in a process of its own (%s)%s. %s</p>",
         report.replicas(),
         report.heap(),
-        report.cases().stream().allMatch(load -> load.workload().isTpcc()) ? "" : keys(),
+        report.cases().stream().allMatch(load -> load.workload().hasTerminals()) ? "" : keys(),
         Html.escape(report.method()));
     line("<p>");
     report.conditions().forEach(condition -> line("%s<br>", Html.escape(condition)));

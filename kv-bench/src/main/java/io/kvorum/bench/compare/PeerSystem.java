@@ -35,7 +35,8 @@ enum PeerSystem {
   EARLIER_SYNC("earlier-sync", null, KvorumEarlier.Sync.class.getName(), null),
   KVORUM_SHARDED("kvorum-sharded", null, KvorumSharded.class.getName(), null),
   KVORUM_FULL("kvorum-full", null, KvorumSync.class.getName(), null),
-  KVORUM_LOCAL("kvorum-local", null, KvorumLocal.class.getName(), null);
+  KVORUM_LOCAL("kvorum-local", null, KvorumLocal.class.getName(), null),
+  LOCAL_SYNC("local-sync", null, KvorumLocal.Sync.class.getName(), null);
 
   /** Of every system that replicates. */
   static final int REPLICAS = 3;
@@ -88,13 +89,16 @@ enum PeerSystem {
   /** Whether the calls of this workload come from a client. */
   boolean usesClient(Workload workload) {
     return hasClient()
-        || (this == POSTGRES ? workload.isTpcc() : runsTpcc() && workload == Workload.TPCC_CLIENT);
+        || (this == POSTGRES ? workload.hasTerminals() : workload.isAtClient() && runs(workload));
   }
 
-  /** Whether the system takes part in the workload derived from TPC-C. */
-  boolean runsTpcc() {
+  /** Whether the system takes part in a workload that has terminals. */
+  boolean runs(Workload workload) {
     return switch (this) {
-      case KVORUM, KVORUM_NOSYNC, KVORUM_NOWAL, KVORUM_SHARDED, KVORUM_FULL, POSTGRES -> true;
+      case KVORUM, KVORUM_NOSYNC, KVORUM_NOWAL, KVORUM_FULL, POSTGRES -> true;
+      case KVORUM_LOCAL, LOCAL_SYNC -> true;
+      case KVORUM_SHARDED -> workload.isTpcc();
+      case KVORUM_CLIENT -> workload.isTatp();
       default -> isEarlier();
     };
   }

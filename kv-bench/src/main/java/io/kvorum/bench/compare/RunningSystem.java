@@ -19,12 +19,14 @@ import io.kvorum.bench.tpcc.Kind;
 import io.kvorum.bench.tpcc.Scale;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -69,12 +71,22 @@ final class RunningSystem implements AutoCloseable {
       PeerProcess leader = awaitLeader();
       Held packetsBefore = hosts.packets();
       Held fsyncsBefore = hosts.fsyncs();
-      long tpccCases =
-          cases.stream().filter(load -> load.workload().isTpcc() && offers(load)).count();
-      if (tpccCases < cases.size()) {
+      List<Workload> tables =
+          cases.stream()
+              .filter(this::offers)
+              .map(LoadCase::workload)
+              .filter(Workload::hasTerminals)
+              .toList();
+      if (tables.size() < cases.size()) {
         leader.load();
       }
-      loaded = tpccCases > 0 ? tpccLoader().loadTpcc() : null;
+      loaded =
+          tables.stream().anyMatch(Workload::isTpcc)
+              ? loader(Workload.TPCC).loadTables(Workload.TPCC)
+              : null;
+      if (tables.stream().anyMatch(Workload::isTatp)) {
+        TpccDriver.Loaded unused = loader(Workload.TATP).loadTables(Workload.TATP);
+      }
       Held packets = hosts.packets().since(packetsBefore);
       Held fsyncs = hosts.fsyncs().since(fsyncsBefore); // before the probes add their own
       for (int i = 0; i < processes.size(); i++) {
@@ -96,7 +108,7 @@ final class RunningSystem implements AutoCloseable {
 
   boolean offers(LoadCase load) {
     return replicas.get(0).workloads().contains(load.workload())
-        && (system.runsTpcc() || !load.workload().isTpcc())
+        && (!load.workload().hasTerminals() || system.runs(load.workload()))
         && (replicas.size() > 1 || !load.workload().isAtFollower())
         && (!system.hasClient() || load.workload().isForAnyReplica());
   }
@@ -159,10 +171,11 @@ final class RunningSystem implements AutoCloseable {
     if (load.workload().isAtFollower()) {
       followers = followers.subList(0, 1); // the others have next to nothing to do
     }
-    Counts countsBefore = load.workload().isTpcc() ? counts() : Counts.NONE;
+
     long begin = System.nanoTime();
     double stealBefore = StealMeter.seconds();
     List<Usage> before = usage(processes);
+    Counts countsBefore = counts();
     Held packetsBefore = hosts.packets();
     Held fsyncsBefore = hosts.fsyncs();
     List<SharedRound.Replica> callers = new ArrayList<>();
@@ -189,10 +202,14 @@ final class RunningSystem implements AutoCloseable {
           shared.parts().stream().mapToLong(part -> part.result().operations()).min().orElseThrow();
       costs.put(Cost.SMALLEST_SHARE, 100.0 * fewest / result.operations());
     }
+    DoubleSummaryStatistics micros =
+        IntStream.range(0, processes.size())
+            .mapToDouble(i -> after.get(i).processorMicros() - before.get(i).processorMicros())
+            .summaryStatistics();
+    costs.put(Cost.BUSIEST_PROCESSOR, micros.getMax() / result.operations());
+    costs.put(Cost.TOTAL_PROCESSOR, micros.getSum() / result.operations());
     if (load.workload().isTpcc()) {
-      double micros = processorMicros(after) - processorMicros(before);
       Counts counts = counts();
-      costs.put(Cost.TOTAL_PROCESSOR, micros / result.operations());
       costs.put(Cost.RUNS, 100 * counts.runsPerCommit(countsBefore, Kind.values()));
       costs.put(
           Cost.READ_ONLY_RUNS,
@@ -216,10 +233,6 @@ final class RunningSystem implements AutoCloseable {
         : List.of(leader);
   }
 
-  private static double processorMicros(List<Usage> usage) {
-    return usage.stream().mapToDouble(Usage::processorMicros).sum();
-  }
-
   /** Checks the consistency of the terminals' tables. Returns null if none were loaded. */
   @Nullable TpccResult checkTpcc(Scale scale) throws InterruptedException {
     if (loaded == null) {
@@ -228,24 +241,21 @@ final class RunningSystem implements AutoCloseable {
     Counts counts = Counts.NONE;
     List<String> violations;
     try {
+      List<Usage> unused = usage(processes); // a failed round has left older counts
       counts = counts();
-      violations = tpccLoader().violations(counts);
+      violations = loader(Workload.TPCC).violations(counts);
     } catch (LoadFailedException e) {
       violations = List.of("the tables could not be read: " + e.getMessage());
     }
     return new TpccResult(system.scale(scale), loaded, counts, violations);
   }
 
-  private PeerProcess tpccLoader() throws InterruptedException {
-    return system.usesClient(Workload.TPCC) ? client() : awaitLeader();
+  private PeerProcess loader(Workload workload) throws InterruptedException {
+    return system.usesClient(workload) ? client() : awaitLeader();
   }
 
-  private Counts counts() throws InterruptedException {
-    Counts sum = Counts.NONE;
-    for (PeerProcess process : processes) {
-      sum = sum.plus(process.counts());
-    }
-    return sum;
+  private Counts counts() {
+    return processes.stream().map(PeerProcess::counts).reduce(Counts.NONE, Counts::plus);
   }
 
   /** The result of a round, the cost of one operation, and the delayed packets and fsyncs. */

@@ -30,7 +30,11 @@ public enum Access {
   /** See {@link Target#work}. */
   WORK(true),
   /** See {@link Target#openDatabase}. */
-  TPCC(true);
+  TPCC(true),
+  /** See {@link Target#openRegister}. */
+  TATP(true),
+  /** The reads of {@link Target#openRegister}. */
+  TATP_READ(false);
 
   private final boolean writes;
 

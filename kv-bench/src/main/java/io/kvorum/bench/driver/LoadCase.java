@@ -46,6 +46,6 @@ public record LoadCase(
   public String toString() {
     return hasRate()
         ? workload + ", " + perSecond + " a second"
-        : workload + ", " + inFlight + (workload.isTpcc() ? " terminals" : " in flight");
+        : workload + ", " + inFlight + (workload.hasTerminals() ? " terminals" : " in flight");
   }
 }

@@ -47,7 +47,16 @@ final class Requests {
       case MANY_LOCKS -> new Request.Lock("any-" + random.nextInt(keys.loaded()));
       case TABLE_INSERT -> new Request.InsertRow();
       case TABLE_LOOKUP -> new Request.LookUpRow(random.nextInt(keys.loaded()));
-      case JOBS, SLOW_JOBS, TPCC, TPCC_FOLLOWERS, TPCC_SPREAD, TPCC_CLIENT ->
+      case JOBS,
+          SLOW_JOBS,
+          TPCC,
+          TPCC_FOLLOWERS,
+          TPCC_SPREAD,
+          TPCC_CLIENT,
+          TATP,
+          TATP_CLIENT,
+          TATP_GET,
+          TATP_GET_BY ->
           throw new IllegalStateException(
               "the workload " + workload + " cannot be run as single requests");
     };

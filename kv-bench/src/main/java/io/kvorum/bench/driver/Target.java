@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.driver;
 
+import io.kvorum.bench.tatp.Register;
 import io.kvorum.bench.tpcc.Database;
 import java.util.Collection;
 import java.util.List;
@@ -127,6 +128,12 @@ public interface Target extends AutoCloseable {
   default Database openDatabase() {
     throw new UnsupportedOperationException(
         "the benchmarked system does not support " + Access.TPCC);
+  }
+
+  /** Opens the tables of the workload derived from TATP. Called at most once. */
+  default Register openRegister() {
+    throw new UnsupportedOperationException(
+        "the benchmarked system does not support " + Access.TATP);
   }
 
   @Override

@@ -11,14 +11,8 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs one process's share of the workload derived from TPC-C. Used by one thread. */
@@ -33,7 +27,7 @@ public final class TpccDriver {
   private final long seed;
   private final SplittableRandom terminalSeeds;
   private final AtomicLong serials;
-  private final ExecutorService threads = Executors.newCachedThreadPool(LoadDriver::sender);
+  private final Terminals threads = new Terminals();
   private @Nullable Database database;
 
   /**
@@ -60,14 +54,9 @@ public final class TpccDriver {
   public Loaded load() throws InterruptedException {
     target.beforeRound();
     Database tables = database();
-    AtomicLong rows = new AtomicLong();
-    long begin = System.nanoTime();
-    runAll(
-        IntStream.rangeClosed(0, scale.warehouses())
-            .mapToObj(
-                part ->
-                    () -> rows.addAndGet(Population.generate(scale, seed, part, tables::insert))));
-    Loaded loaded = new Loaded(rows.get(), secondsSince(begin));
+    Loaded loaded =
+        threads.load(
+            scale.warehouses() + 1, part -> Population.generate(scale, seed, part, tables::insert));
     tables.afterLoad();
     return loaded;
   }
@@ -80,24 +69,25 @@ public final class TpccDriver {
    */
   public RoundPart part(LoadCase load, double seconds) throws InterruptedException {
     Database tables = database();
-    List<Terminal> terminals = new ArrayList<>();
+    List<Runnable> terminals = new ArrayList<>();
     for (int i = 0; i < load.inFlight(); i++) {
-      terminals.add(
+      Terminal terminal =
           new Terminal(
               tables,
               scale,
               load.firstCaller() + i,
               terminalSeeds.nextLong(),
               serials::incrementAndGet,
-              InstantSource.system()));
+              InstantSource.system());
+      terminals.add(terminal::call);
     }
-    Round round = new Round();
+    Terminals.Round round = new Terminals.Round();
     long nanos = (long) (seconds * 1e9);
     try (AutoCloseable unused = tables.startWorkers(scale.warehouses(), round::failed)) {
       long begin = System.nanoTime();
-      runAll(terminals.stream().map(terminal -> () -> round.run(terminal, begin + nanos)));
+      threads.repeat(terminals, seconds, round);
       awaitDeliveries(System.nanoTime() + nanos + DRAIN_NANOS);
-      return round.result(load, secondsSince(begin));
+      return round.result(load, Terminals.secondsSince(begin));
     } catch (InterruptedException e) {
       throw e;
     } catch (Exception e) {
@@ -130,47 +120,5 @@ public final class TpccDriver {
       database = target.openDatabase();
     }
     return database;
-  }
-
-  private void runAll(Stream<Runnable> tasks) throws InterruptedException {
-    try {
-      for (Future<Object> task : threads.invokeAll(tasks.map(Executors::callable).toList())) {
-        task.get();
-      }
-    } catch (ExecutionException e) {
-      throw new LoadFailedException(String.valueOf(e.getCause()), e);
-    }
-  }
-
-  private static double secondsSince(long nanos) {
-    return (System.nanoTime() - nanos) / 1e9;
-  }
-
-  private static final class Round {
-    private final Tally tally = new Tally(); // guarded by this
-
-    void run(Terminal terminal, long end) {
-      do {
-        long begin = System.nanoTime();
-        try {
-          terminal.call();
-          done(System.nanoTime() - begin);
-        } catch (RuntimeException e) {
-          failed(e);
-        }
-      } while (System.nanoTime() - end < 0);
-    }
-
-    synchronized void done(long nanos) {
-      tally.done(nanos);
-    }
-
-    synchronized void failed(RuntimeException e) {
-      tally.failed(e.toString());
-    }
-
-    synchronized RoundPart result(LoadCase load, double seconds) {
-      return tally.part(load, seconds);
-    }
   }
 }

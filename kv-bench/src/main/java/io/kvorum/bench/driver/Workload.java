@@ -63,7 +63,15 @@ public enum Workload {
   /** As {@link #TPCC}, with terminals at all replicas. */
   TPCC_SPREAD("tpcc-spread"),
   /** As {@link #TPCC}, with terminals at a client. */
-  TPCC_CLIENT("tpcc-client");
+  TPCC_CLIENT("tpcc-client"),
+  /** The read-mostly mix derived from TATP. The callers are terminals at all replicas. */
+  TATP("tatp"),
+  /** As {@link #TATP}, with terminals at a client. */
+  TATP_CLIENT("tatp-client"),
+  /** As {@link #TATP}, but each call gets a subscriber by its key. */
+  TATP_GET("tatp-get"),
+  /** As {@link #TATP}, but each call gets a subscriber by the unique index. */
+  TATP_GET_BY("tatp-get-by");
 
   /** Commits of a {@link #BATCH} write this many entries. */
   public static final int BATCH_ENTRIES = 100;
@@ -96,6 +104,7 @@ public enum Workload {
   public boolean isAtAllReplicas() {
     return switch (this) {
       case HOT_PUT, COUNTER, MERGE, LOCK, MANY_LOCKS, JOBS, SLOW_JOBS, TPCC_SPREAD -> true;
+      case TATP, TATP_GET, TATP_GET_BY -> true;
       default -> false;
     };
   }
@@ -108,6 +117,21 @@ public enum Workload {
   /** Whether the callers are the terminals of a {@link TpccDriver}. */
   public boolean isTpcc() {
     return needs().contains(Access.TPCC);
+  }
+
+  /** Whether the callers are the terminals of a {@link TatpDriver}. */
+  public boolean isTatp() {
+    return needs().contains(Access.TATP_READ);
+  }
+
+  /** Whether the callers are terminals: threads that make blocking calls on tables. */
+  public boolean hasTerminals() {
+    return isTpcc() || isTatp();
+  }
+
+  /** Whether this workload is for a client, on a host of its own. */
+  public boolean isAtClient() {
+    return this == TPCC_CLIENT || this == TATP_CLIENT;
   }
 
   /** Whether {@link Target#fill} must be called before a round. */
@@ -127,6 +151,8 @@ public enum Workload {
       case TABLE_LOOKUP -> EnumSet.of(Access.LOOK_UP_ROW);
       case JOBS, SLOW_JOBS -> EnumSet.of(Access.WORK);
       case TPCC, TPCC_FOLLOWERS, TPCC_SPREAD, TPCC_CLIENT -> EnumSet.of(Access.TPCC);
+      case TATP, TATP_CLIENT -> EnumSet.of(Access.TATP, Access.TATP_READ);
+      case TATP_GET, TATP_GET_BY -> EnumSet.of(Access.TATP_READ);
       case COUNTER -> EnumSet.of(Access.ADD);
       case MERGE -> EnumSet.of(Access.MERGE);
       case LOCK, MANY_LOCKS -> EnumSet.of(Access.LOCK);

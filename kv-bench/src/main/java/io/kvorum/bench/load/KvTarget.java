@@ -14,6 +14,8 @@ import io.kvorum.bench.driver.Entry;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.Versions;
 import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.tatp.KvorumRegister;
+import io.kvorum.bench.tatp.Register;
 import io.kvorum.bench.tpcc.Database;
 import io.kvorum.bench.tpcc.KvorumDatabase;
 import java.time.Duration;
@@ -125,6 +127,11 @@ public abstract class KvTarget implements Target {
   @Override
   public Database openDatabase() {
     return new KvorumDatabase(kv());
+  }
+
+  @Override
+  public Register openRegister() {
+    return new KvorumRegister(kv());
   }
 
   private synchronized RecordLoads records() {

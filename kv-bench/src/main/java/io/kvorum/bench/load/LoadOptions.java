@@ -25,7 +25,8 @@ public final class LoadOptions extends CheckedOptions {
   private static final int MAX_ROUNDS = 100;
   private static final double MAX_SECONDS = 3_600;
   private static final int MAX_THREADS = 64;
-  private static final int DEFAULT_TERMINALS = 8;
+  private static final int TPCC_TERMINALS = 8;
+  private static final int TATP_TERMINALS = 18;
   private static final int MAX_TERMINALS = 128;
 
   @Option(
@@ -46,7 +47,7 @@ public final class LoadOptions extends CheckedOptions {
       defaultValue = "1,16,64,256,1024",
       description =
           "Closed loop, with so many requests under way. Default: 1,16,64,256,1024;"
-              + " for tpcc, 8 terminals.")
+              + " for tpcc, 8 terminals; for tatp, 18.")
   private List<Integer> inFlight = List.of();
 
   @Option(
@@ -115,6 +116,9 @@ public final class LoadOptions extends CheckedOptions {
     check(
         workloads.stream().noneMatch(Workload::isTpcc),
         "the tpcc workloads run only in kv bench compare");
+    check(
+        workloads.stream().noneMatch(Workload::isTatp),
+        "the tatp workloads run only in kv bench compare");
     checkForComparison();
   }
 
@@ -129,10 +133,13 @@ public final class LoadOptions extends CheckedOptions {
         rates.isEmpty() || workloads.stream().noneMatch(Workload::isJobs),
         "the job workloads take --in-flight, the number of workers, and no --rates");
     for (LoadCase load : cases()) {
-      if (load.workload().isTpcc()) {
+      if (load.workload().hasTerminals()) {
         check(
             !load.hasRate() && load.inFlight() <= MAX_TERMINALS,
-            "tpcc takes --in-flight with 1 to " + MAX_TERMINALS + " terminals, and no --rates");
+            (load.workload().isTpcc() ? "tpcc" : "tatp")
+                + " takes --in-flight with 1 to "
+                + MAX_TERMINALS
+                + " terminals, and no --rates");
       }
     }
     // Written so that NaN is refused.
@@ -158,9 +165,9 @@ public final class LoadOptions extends CheckedOptions {
   }
 
   private List<Integer> callers(Workload workload) {
-    return workload.isTpcc()
+    return workload.hasTerminals()
             && !spec().commandLine().getParseResult().hasMatchedOption("--in-flight")
-        ? List.of(DEFAULT_TERMINALS)
+        ? List.of(workload.isTpcc() ? TPCC_TERMINALS : TATP_TERMINALS)
         : inFlight;
   }
 

@@ -10,6 +10,7 @@ import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadDriver;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Target;
+import io.kvorum.bench.driver.TatpDriver;
 import io.kvorum.bench.driver.TpccDriver;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.tpcc.Counts;
@@ -64,6 +65,7 @@ public final class PeerMain {
       throws IOException, InterruptedException {
     UsageMeter meter = new UsageMeter();
     TpccDriver tpcc = new TpccDriver(target, start.scale(), start.seed(), start.place().self());
+    TatpDriver tatp = new TatpDriver(target, start.scale(), start.seed(), start.place().self());
     BufferedReader questions = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = questions.readLine(); line != null; line = questions.readLine()) {
       PeerQuestion question = Json.read(line, PeerQuestion.class);
@@ -79,6 +81,13 @@ public final class PeerMain {
               question.write()
                   ? PeerLine.loaded(tpcc.load())
                   : PeerLine.result(tpcc.part(load, question.seconds())));
+          continue;
+        }
+        if (load != null && load.workload().isTatp()) {
+          answer(
+              question.write()
+                  ? PeerLine.loaded(tatp.load())
+                  : PeerLine.result(tatp.part(load, question.seconds())));
           continue;
         }
         if (load != null && !question.write()) {

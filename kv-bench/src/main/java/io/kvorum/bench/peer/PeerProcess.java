@@ -44,6 +44,7 @@ public final class PeerProcess implements AutoCloseable {
   private final BufferedReader answers;
   private final PrintWriter questions;
   private PeerLine.@Nullable Ready ready;
+  private Counts counts = Counts.NONE;
 
   private PeerProcess(Process process) {
     this.process = process;
@@ -124,15 +125,15 @@ public final class PeerProcess implements AutoCloseable {
     PeerLine.State unused = found(answer(LOAD_SECONDS).state());
   }
 
-  /** See {@link TpccDriver#load}. */
-  public TpccDriver.Loaded loadTpcc() throws InterruptedException {
-    ask(new PeerQuestion(true, LoadCase.closed(Workload.TPCC, 1), 0, 0, null, null));
+  /** Inserts the initial rows of a workload that has terminals. */
+  public TpccDriver.Loaded loadTables(Workload workload) throws InterruptedException {
+    ask(new PeerQuestion(true, LoadCase.closed(workload, 1), 0, 0, null, null));
     return found(answer(LOAD_SECONDS).loaded());
   }
 
-  /** See {@link TpccDriver#counts}. */
-  public Counts counts() throws InterruptedException {
-    return state(false, STATE_SECONDS).counts();
+  /** See {@link TpccDriver#counts}. As of the last reading of {@link #usage}. */
+  public Counts counts() {
+    return counts;
   }
 
   /** See {@link TpccDriver#violations}. */
@@ -143,7 +144,9 @@ public final class PeerProcess implements AutoCloseable {
 
   private PeerLine.State state(boolean write, int seconds) throws InterruptedException {
     ask(new PeerQuestion(write, null, 0, 0, null, null));
-    return found(answer(seconds).state());
+    PeerLine.State state = found(answer(seconds).state());
+    counts = state.counts();
+    return state;
   }
 
   /**

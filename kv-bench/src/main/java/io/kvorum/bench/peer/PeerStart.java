@@ -10,7 +10,7 @@ import io.kvorum.bench.tpcc.Scale;
  * @param folder empty, on the disk that is measured
  * @param threads that send
  * @param seed of keys and values
- * @param scale of the workload derived from TPC-C
+ * @param scale of the workloads that have terminals
  */
 public record PeerStart(
     String factory, String folder, Place place, int threads, long seed, Scale scale) {

@@ -16,7 +16,7 @@
  * in:  {"write": false}                                     true: write all keys first
  * out: {"state": {"leads": true, "usage": {..}, ..}}        or {"failed": ".."}
  * in:  {"write": true, "load": {..}}                        fills the load's table or queue
- * out: {"state": {..}}, for tpcc {"loaded": {..}}           or {"failed": ".."}
+ * out: {"state": {..}}, for terminals {"loaded": {..}}      or {"failed": ".."}
  * in:  {"load": {..}, "seconds": 5.0, "lagSeconds": 0.0}
  * out: {"result": {..}}                                     or {"failed": ".."}
  * in:  {"echoPort": 40123}                                  of the next replica

@@ -30,12 +30,9 @@ import io.kvorum.bench.tpcc.Rows.StockKey;
 import io.kvorum.bench.tpcc.Rows.Warehouse;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -49,12 +46,10 @@ public final class KvorumDatabase implements Database {
 
   private static final String BY_NAME = "by-name";
   private static final String BY_CUSTOMER = "by-customer";
-  private static final Duration LOAD_TIMEOUT = Duration.ofMinutes(1);
 
   private final ReplicatedKv kv;
   private final Ledger ledger = new Ledger();
-  private final Map<Class<?>, BiConsumer<Transaction, List<? extends Record>>> loaders =
-      new HashMap<>();
+  private final Loaders loaders;
   private final Table<Integer, Item> items;
   private final Table<Integer, Warehouse> warehouses;
   private final Table<DistrictKey, District> districts;
@@ -70,51 +65,34 @@ public final class KvorumDatabase implements Database {
   /** Opens the tables, and creates them if necessary. */
   public KvorumDatabase(ReplicatedKv kv) {
     this.kv = kv;
-    items = open("items", Item.class, Integer.class);
-    warehouses = open("warehouses", Warehouse.class, Integer.class);
-    districts = open("districts", District.class, DistrictKey.class);
+    loaders = new Loaders(kv);
+    items = loaders.open("items", Item.class, Integer.class);
+    warehouses = loaders.open("warehouses", Warehouse.class, Integer.class);
+    districts = loaders.open("districts", District.class, DistrictKey.class);
     customers =
-        open(
+        loaders.open(
             Customer.class,
             Table.builder("customers", Customer.class, "id", CustomerKey.class)
                 .index(BY_NAME, "id.warehouse", "id.district", "last", "first"));
-    history = open("history", History.class, EventKey.class);
-    stock = open("stock", Stock.class, StockKey.class);
+    history = loaders.open("history", History.class, EventKey.class);
+    stock = loaders.open("stock", Stock.class, StockKey.class);
     orders =
-        open(
+        loaders.open(
             Order.class,
             Table.builder("orders", Order.class, "id", OrderKey.class)
                 .index(BY_CUSTOMER, "id.warehouse", "id.district", "customer"));
-    newOrders = open("orders-new", NewOrder.class, OrderKey.class);
-    lines = open("order-lines", OrderLine.class, LineKey.class);
-    results = open("delivery-results", DeliveryResult.class, EventKey.class);
+    newOrders = loaders.open("orders-new", NewOrder.class, OrderKey.class);
+    lines = loaders.open("order-lines", OrderLine.class, LineKey.class);
+    results = loaders.open("delivery-results", DeliveryResult.class, EventKey.class);
     deliveries =
         WorkQueue.builder("deliveries", DeliveryJob.class)
             .orderedBy(job -> Integer.toString(job.id().warehouse()))
             .open(kv);
   }
 
-  private <K, R extends Record> Table<K, R> open(String name, Class<R> type, Class<K> key) {
-    return open(type, Table.builder(name, type, "id", key));
-  }
-
-  private <K, R extends Record> Table<K, R> open(Class<R> type, Table.Builder<K, R> builder) {
-    Table<K, R> table = builder.open(kv);
-    loaders.put(
-        type,
-        (tx, rows) -> BulkCalls.insertAll(table.in(tx), rows.stream().map(type::cast).toList()));
-    return table;
-  }
-
   @Override
   public void insert(List<? extends Record> rows) {
-    var loader = requireNonNull(loaders.get(rows.get(0).getClass()));
-    kv.withTimeout(LOAD_TIMEOUT)
-        .transact(
-            tx -> {
-              loader.accept(tx, rows);
-              return null;
-            });
+    loaders.insert(rows);
   }
 
   @Override

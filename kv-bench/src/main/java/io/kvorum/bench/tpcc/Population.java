@@ -18,30 +18,24 @@ import io.kvorum.bench.tpcc.Rows.Stock;
 import io.kvorum.bench.tpcc.Rows.StockKey;
 import io.kvorum.bench.tpcc.Rows.Warehouse;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /** Generates the initial rows. The same scale and seed give the same rows. */
 public final class Population {
 
-  private static final int BATCH_ROWS = 500;
   private static final long FIRST_PAYMENT = 1_000;
   private static final long CREDIT_LIMIT = 5_000_000;
   private static final Instant FOUNDED = Instant.parse("2020-02-03T04:05:06.789Z");
 
   private final Scale scale;
   private final RandomValues random;
-  private final Consumer<List<Record>> sink;
-  private final Map<Class<?>, List<Record>> batches = new LinkedHashMap<>();
-  private long rows;
+  private final Batches batches;
 
   private Population(Scale scale, long seed, Consumer<List<Record>> sink) {
     this.scale = scale;
     this.random = new RandomValues(scale, seed);
-    this.sink = sink;
+    this.batches = new Batches(sink);
   }
 
   /**
@@ -57,27 +51,28 @@ public final class Population {
     } else {
       population.addWarehouse(part);
     }
-    population.batches.values().forEach(sink);
-    return population.rows;
+    return population.batches.finish();
   }
 
   private void addItems() {
     for (int item = 1; item <= scale.items(); item++) {
       int price = random.uniform(100, 10_000);
-      add(new Item(item, random.uniform(1, 10_000), random.letters(14, 24), price, notes()));
+      batches.add(
+          new Item(item, random.uniform(1, 10_000), random.letters(14, 24), price, notes()));
     }
   }
 
   private void addWarehouse(int warehouse) {
     long revenue = FIRST_PAYMENT * scale.customers();
-    add(new Warehouse(warehouse, name(), address(), tax(), Scale.DISTRICTS * revenue));
+    batches.add(new Warehouse(warehouse, name(), address(), tax(), Scale.DISTRICTS * revenue));
     for (int item = 1; item <= scale.items(); item++) {
       StockKey key = new StockKey(warehouse, item);
-      add(new Stock(key, random.uniform(10, 100), labels(Scale.DISTRICTS), 0, 0, 0, notes()));
+      batches.add(
+          new Stock(key, random.uniform(10, 100), labels(Scale.DISTRICTS), 0, 0, 0, notes()));
     }
     for (int district = 1; district <= Scale.DISTRICTS; district++) {
       DistrictKey key = new DistrictKey(warehouse, district);
-      add(new District(key, name(), address(), tax(), revenue, scale.customers() + 1));
+      batches.add(new District(key, name(), address(), tax(), revenue, scale.customers() + 1));
       List<Integer> buyers = random.permutation(scale.customers());
       for (int number = 1; number <= scale.customers(); number++) {
         addCustomer(key.customer(number));
@@ -87,7 +82,7 @@ public final class Population {
   }
 
   private void addCustomer(CustomerKey key) {
-    add(
+    batches.add(
         new Customer(
             key,
             random.letters(8, 16),
@@ -104,34 +99,25 @@ public final class Population {
             1,
             0,
             random.letters(300, Rows.MAX_NOTES_LENGTH)));
-    EventKey payment = new EventKey(key.warehouse(), rows);
-    add(new History(payment, key.district(), key, FOUNDED, FIRST_PAYMENT, random.letters(12, 24)));
+    EventKey payment = new EventKey(key.warehouse(), batches.rows());
+    batches.add(
+        new History(payment, key.district(), key, FOUNDED, FIRST_PAYMENT, random.letters(12, 24)));
   }
 
   private void addOrder(OrderKey key, int customer) {
     boolean isDelivered = key.number() <= scale.deliveredOrders();
     Order order = new Order(key, customer, FOUNDED, null, random.uniform(5, 15), true);
     if (isDelivered) {
-      add(order.afterDelivery(random.uniform(1, 10)));
+      batches.add(order.afterDelivery(random.uniform(1, 10)));
     } else {
-      add(order);
-      add(new NewOrder(key));
+      batches.add(order);
+      batches.add(new NewOrder(key));
     }
     for (LineKey line : order.lineKeys().toList()) {
       int item = random.uniform(1, scale.items());
       int amount = isDelivered ? 0 : random.uniform(1, 999_999);
       Instant delivered = isDelivered ? FOUNDED : null;
-      add(new OrderLine(line, item, key.warehouse(), delivered, 5, amount, labels(1)));
-    }
-  }
-
-  private void add(Record row) {
-    rows++;
-    List<Record> batch = batches.computeIfAbsent(row.getClass(), any -> new ArrayList<>());
-    batch.add(row);
-    if (batch.size() == BATCH_ROWS) {
-      batches.remove(row.getClass());
-      sink.accept(batch);
+      batches.add(new OrderLine(line, item, key.warehouse(), delivered, 5, amount, labels(1)));
     }
   }
 

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.bench.delay.DelayProgram;
 import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.driver.BlockDevice;
+import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.LoadCase;
 import java.io.PrintWriter;
@@ -44,6 +45,7 @@ final class CompareCommandTest {
         "--earlier=src | --earlier src is not a folder that contains a kv-raft jar",
         "--workloads=tpcc --rates=10 | and no --rates",
         "--workloads=tpcc --in-flight=129 | 1 to 128 terminals",
+        "--workloads=tatp-get --rates=10 | and no --rates",
         "--warehouses=0 | --warehouses is 0",
         "--rows=101 | --rows is 101",
         "--round-trip=-1 | --round-trip is -1.0; it must be between 0 and 100",
@@ -193,6 +195,7 @@ final class CompareCommandTest {
       value = {
         "--workloads=tpcc --earlier=jars | [kvorum, postgres, earlier-sync] | tpcc, 8 terminals",
         "--workloads=tpcc --systems=kvorum-full --in-flight=32 | [kvorum-full] | tpcc, 32 terminals",
+        "--workloads=tatp --earlier=jars | [kvorum, postgres, local-sync, earlier-sync] | tatp, 18 terminals",
         "--systems=kvorum --earlier=jars | [kvorum, kvorum-earlier] | put, 1 in flight"
       })
   void terminalsHaveTheirOwnDefaults(String options, String systems, String firstCase) {
@@ -228,6 +231,35 @@ final class CompareCommandTest {
       assertThat(system.of(load, Cost.RUNS).orElseThrow()).isGreaterThanOrEqualTo(100);
       assertThat(system.of(load, Cost.TOTAL_PROCESSOR).orElseThrow())
           .isGreaterThan(system.of(load, Cost.LEADER_PROCESSOR).orElseThrow());
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void theReadMostlyLoadsRunAtTheReplicasAndAtAClient(@TempDir Path folder) throws Exception {
+    int exit =
+        run(
+            "--systems=local-sync",
+            "--workloads=tatp,tatp-client,tatp-get,tatp-get-by",
+            "--in-flight=3",
+            "--rows=1",
+            "--rounds=1",
+            "--seconds=0.5",
+            "--warmup=0",
+            "--dir=" + folder,
+            "--out=" + folder);
+
+    assertThat(exit).as(err.toString()).isZero();
+    SystemResult system =
+        Json.read(Files.readString(folder.resolve("compare.json")), CompareReport.class)
+            .systems()
+            .get(0);
+    assertThat(system.results()).hasSize(4);
+    for (CaseResult result : system.results()) {
+      assertThat(result.errors()).isZero();
+      assertThat(system.of(result.load(), Cost.BUSIEST_PROCESSOR).orElseThrow())
+          .isGreaterThanOrEqualTo(system.of(result.load(), Cost.LEADER_PROCESSOR).orElseThrow())
+          .isLessThan(system.of(result.load(), Cost.TOTAL_PROCESSOR).orElseThrow());
     }
   }
 

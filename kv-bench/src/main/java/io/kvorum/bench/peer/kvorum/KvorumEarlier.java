@@ -40,7 +40,14 @@ public final class KvorumEarlier implements TargetFactory {
     public Set<Access> offers() {
       Set<Access> offers = EnumSet.copyOf(super.offers());
       if (!Objects.equals(origin(Table.class).getParent(), origin(KvNode.class).getParent())) {
-        offers.removeAll(Set.of(Access.INSERT_ROW, Access.LOOK_UP_ROW, Access.WORK, Access.TPCC));
+        offers.removeAll(
+            Set.of(
+                Access.INSERT_ROW,
+                Access.LOOK_UP_ROW,
+                Access.WORK,
+                Access.TPCC,
+                Access.TATP,
+                Access.TATP_READ));
       }
       return offers;
     }

@@ -22,10 +22,23 @@ public final class KvorumLocal implements TargetFactory {
 
   @Override
   public Target start(Path folder, Place place) {
+    return start(folder, place, SyncMode.NOWAL);
+  }
+
+  /** The same in mode sync. */
+  public static final class Sync implements TargetFactory {
+
+    @Override
+    public Target start(Path folder, Place place) {
+      return KvorumLocal.start(folder, place, SyncMode.SYNC);
+    }
+  }
+
+  private static Target start(Path folder, Place place, SyncMode mode) {
     KvNode.Builder builder = KvNode.builder().insecureTransport().localReads(true);
     ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     KvorumReplica replica =
-        new KvorumReplica(folder, place, SyncMode.NOWAL, builder) {
+        new KvorumReplica(folder, place, mode, builder) {
           @Override
           public void close() {
             timer.shutdownNow();

@@ -7,6 +7,7 @@ import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.peer.TargetFactory;
+import io.kvorum.bench.tatp.Register;
 import io.kvorum.bench.tpcc.Database;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -55,6 +56,7 @@ public final class Postgres implements TargetFactory {
     private final @Nullable Server server;
     private final boolean isPrimary;
     private @Nullable PostgresDatabase database;
+    private @Nullable PostgresRegister register;
 
     Host(Endpoint primary, @Nullable Server server, boolean isPrimary) {
       this.primary = primary;
@@ -64,7 +66,7 @@ public final class Postgres implements TargetFactory {
 
     @Override
     public Set<Access> offers() {
-      return Set.of(Access.WORK, Access.TPCC);
+      return Set.of(Access.WORK, Access.TPCC, Access.TATP, Access.TATP_READ);
     }
 
     @Override
@@ -98,6 +100,12 @@ public final class Postgres implements TargetFactory {
     public Database openDatabase() {
       database = new PostgresDatabase(primary);
       return database;
+    }
+
+    @Override
+    public Register openRegister() {
+      register = new PostgresRegister(primary);
+      return register;
     }
 
     @Override
@@ -171,6 +179,9 @@ public final class Postgres implements TargetFactory {
     public void close() {
       if (database != null) {
         database.close();
+      }
+      if (register != null) {
+        register.close();
       }
       if (server != null) {
         server.close();

@@ -28,14 +28,11 @@ import io.kvorum.bench.tpcc.Rows.Stock;
 import io.kvorum.bench.tpcc.Rows.Warehouse;
 import io.kvorum.bench.tpcc.Scale;
 import io.kvorum.bench.tpcc.UnknownItemException;
-import java.io.IOException;
 import java.sql.SQLException;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -109,29 +106,27 @@ final class PostgresDatabase implements Database, AutoCloseable {
       FROM (SELECT w, d, c, sum(amount) AS total FROM billed GROUP BY w, d, c) AS bills
       WHERE warehouse = w AND district = d AND customer = c""";
 
-  private final Endpoint primary;
+  private final Sessions sessions;
   private final Ledger ledger = new Ledger();
-  private final Deque<Session> pool = new ConcurrentLinkedDeque<>();
+
   private volatile @Nullable Workers workers;
 
   /** Creates the tables. All terminals must use this object, because it wakes the workers. */
   PostgresDatabase(Endpoint primary) {
-    this.primary = primary;
-    TABLES.forEach(table -> execute(table.createStatement()));
-    execute("CREATE INDEX ON customers (warehouse, district, last, first)");
-    execute("CREATE INDEX ON orders (warehouse, district, customer, number)");
+    sessions = new Sessions(primary);
+    TABLES.forEach(table -> sessions.execute(table.createStatement()));
+    sessions.execute("CREATE INDEX ON customers (warehouse, district, last, first)");
+    sessions.execute("CREATE INDEX ON orders (warehouse, district, customer, number)");
   }
 
   @Override
   public void insert(List<? extends Record> rows) {
-    SqlTable<?> table =
-        TABLES.stream().filter(each -> each.type().isInstance(rows.get(0))).findAny().orElseThrow();
-    withSession(session -> session.transact(false, () -> {}, sql -> sql.insert(table, rows)));
+    sessions.insert(TABLES, rows);
   }
 
   @Override
   public void afterLoad() {
-    execute("VACUUM ANALYZE");
+    sessions.execute("VACUUM ANALYZE");
   }
 
   @Override
@@ -300,7 +295,7 @@ final class PostgresDatabase implements Database, AutoCloseable {
   @Override
   public long backlog() {
     Session.Body<Integer> count = sql -> sql.one(NUMBER, "SELECT count(*) FROM deliveries");
-    return withSession(session -> session.transact(true, () -> {}, count));
+    return sessions.with(session -> session.transact(true, () -> {}, count));
   }
 
   @Override
@@ -311,7 +306,7 @@ final class PostgresDatabase implements Database, AutoCloseable {
   @Override
   public void forEachRow(Consumer<Record> action) {
     for (SqlTable<?> table : TABLES) {
-      withSession(
+      sessions.with(
           session -> {
             session.scan(table, action);
             return table;
@@ -321,7 +316,7 @@ final class PostgresDatabase implements Database, AutoCloseable {
 
   @Override
   public void close() {
-    pool.forEach(Session::close);
+    sessions.close();
   }
 
   private static Customer customer(Session sql, CustomerQuery query) throws SQLException {
@@ -340,32 +335,10 @@ final class PostgresDatabase implements Database, AutoCloseable {
     return rows.stream().mapToInt(column).toArray();
   }
 
-  private void execute(String sql) {
-    withSession(
-        session -> {
-          session.execute(sql);
-          return sql;
-        });
-  }
-
   private <T> T transact(Kind kind, Session.Body<T> body) {
     boolean readOnly = kind == Kind.ORDER_STATUS || kind == Kind.STOCK_LEVEL;
     return ledger.count(
-        kind, onRun -> withSession(session -> session.transact(readOnly, onRun, body)));
-  }
-
-  private <T> T withSession(Session.Body<T> body) {
-    try {
-      Session idle = pool.poll();
-      Session session = idle != null ? idle : new Session(primary.connect());
-      try {
-        return body.run(session);
-      } finally {
-        pool.push(session);
-      }
-    } catch (SQLException | IOException e) {
-      throw new IllegalStateException(e);
-    }
+        kind, onRun -> sessions.with(session -> session.transact(readOnly, onRun, body)));
   }
 
   /**

@@ -67,15 +67,32 @@ final class Session implements AutoCloseable {
         connection.commit();
         return result;
       } catch (SQLException e) {
-        if (!CONFLICTS.contains(String.valueOf(e.getSQLState()))
-            || System.nanoTime() - begin > RETRY_NANOS) {
-          throw e;
-        }
+        throwUnlessRetried(e, begin);
       } finally {
         if (!connection.isClosed()) {
           connection.rollback(); // sends nothing after a commit
         }
       }
+    }
+  }
+
+  /** Runs one statement as a transaction in one round trip, and retries it after conflicts. */
+  <T> T autoCommit(Body<T> statement) throws SQLException {
+    long begin = System.nanoTime();
+    connection.setAutoCommit(true);
+    while (true) {
+      try {
+        return statement.run(this);
+      } catch (SQLException e) {
+        throwUnlessRetried(e, begin);
+      }
+    }
+  }
+
+  private static void throwUnlessRetried(SQLException e, long begin) throws SQLException {
+    if (!CONFLICTS.contains(String.valueOf(e.getSQLState()))
+        || System.nanoTime() - begin > RETRY_NANOS) {
+      throw e;
     }
   }
 

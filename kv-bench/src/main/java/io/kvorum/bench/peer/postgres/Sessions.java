@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.bench.peer.postgres;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
+
+/** A pool of sessions with the primary, which grows to the number of callers. Thread-safe. */
+final class Sessions implements AutoCloseable {
+
+  private final Endpoint primary;
+  private final Deque<Session> idle = new ConcurrentLinkedDeque<>();
+
+  Sessions(Endpoint primary) {
+    this.primary = primary;
+  }
+
+  <T> T with(Session.Body<T> body) {
+    try {
+      Session polled = idle.poll();
+      Session session = polled != null ? polled : new Session(primary.connect());
+      try {
+        return body.run(session);
+      } finally {
+        idle.push(session);
+      }
+    } catch (SQLException | IOException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  void execute(String sql) {
+    with(
+        session -> {
+          session.execute(sql);
+          return sql;
+        });
+  }
+
+  /** Inserts rows of one of these tables in one transaction. */
+  void insert(List<SqlTable<?>> tables, List<? extends Record> rows) {
+    SqlTable<?> table =
+        tables.stream().filter(each -> each.type().isInstance(rows.get(0))).findAny().orElseThrow();
+    with(session -> session.transact(false, () -> {}, sql -> sql.insert(table, rows)));
+  }
+
+  @Override
+  public void close() {
+    idle.forEach(Session::close);
+  }
+}
