@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -36,6 +37,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -154,6 +156,8 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   /** The cases that replace the cases of the options; null for none. */
   private @Nullable Cases fixedCases;
 
+  private Plan plan = Plan.USUAL;
+
   /** The command. */
   public CompareCommand() {
     this(1);
@@ -165,9 +169,10 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   }
 
   /** With cases that no options can name, such as a closed loop beside fixed rates. */
-  static CompareCommand of(Cases cases) {
+  static CompareCommand of(Cases cases, Plan plan) {
     CompareCommand command = new CompareCommand();
     command.fixedCases = cases;
+    command.plan = plan;
     return command;
   }
 
@@ -265,7 +270,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     double limit = isGiven("--warmup") ? 0 : warmupLimit;
     BlockDevice device = BlockDevice.of(folder);
     List<String> notes = new ArrayList<>();
-    try (CompareRun run = new CompareRun(cases, device, retries, notes, err())) {
+    try (CompareRun run = new CompareRun(cases, plan, device, retries, notes, err())) {
       for (PeerSystem system : systems()) {
         try {
           run.add(system, start(system, program, folder, results), limit);
@@ -279,29 +284,37 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       if (fixedWarmup > 0) {
         run.warmUp(fixedWarmup);
       }
-      run.measure(options.rounds(), options.seconds());
-      return new CompareReport(
-          machine,
-          PeerSystem.REPLICAS,
-          options.keys(),
-          options.rounds(),
-          options.seconds(),
-          fixedWarmup,
-          limit,
-          "-Xmx" + heap,
-          delays(),
-          spread,
-          cases.all(),
-          cases.brief(),
-          device.source(),
-          run.results(scale()),
-          notes);
+      Function<List<SystemResult>, CompareReport> report =
+          systems ->
+              new CompareReport(
+                  machine,
+                  PeerSystem.REPLICAS,
+                  options.keys(),
+                  options.rounds(),
+                  options.seconds(),
+                  fixedWarmup,
+                  limit,
+                  String.join(" ", jvmOptions()),
+                  delays(),
+                  spread,
+                  cases.all(),
+                  cases.brief(),
+                  device.source(),
+                  systems,
+                  notes);
+      run.measure(options.rounds(), options.seconds(), soFar -> save(report.apply(soFar), results));
+      return report.apply(run.results(scale()));
     }
+  }
+
+  private List<String> jvmOptions() {
+    return Stream.concat(Stream.of("-Xmx" + heap), plan.jvmOptions().stream()).toList();
   }
 
   private RunningSystem start(PeerSystem system, DelayProgram program, Path folder, Path results)
       throws IOException, InterruptedException {
-    List<String> jvm = List.of("-Xmx" + heap, "-cp", PeerClassPath.of(system, earlier));
+    List<String> jvm = new ArrayList<>(jvmOptions());
+    jvm.addAll(List.of("-cp", PeerClassPath.of(system, earlier)));
     Path own = Files.createDirectory(folder.resolve(system.toString()));
     List<LoadCase> loads = cases().of(system);
     int replicas = system.replicas();
@@ -336,8 +349,15 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     return new RunningSystem(system, processes, hosts, spread, loads);
   }
 
+  /* Renamed into place, so that a run which is killed leaves whole results. */
+  private static void save(CompareReport report, Path results) throws IOException {
+    Path next = results.resolve(CompareReport.FILE + ".new");
+    Json.write(next, report);
+    Files.move(next, results.resolve(CompareReport.FILE), StandardCopyOption.ATOMIC_MOVE);
+  }
+
   private void report(CompareReport report, Path results) throws IOException {
-    Json.write(results.resolve("compare.json"), report);
+    save(report, results);
     Files.writeString(results.resolve("report.html"), new HtmlReport(report).text());
     PrintWriter stdout = spec().commandLine().getOut();
     stdout.println(report.machine());

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * @param seconds of a round
  * @param warmupSeconds of each case on each system before the first round
  * @param warmupLimit in seconds, of a {@link WarmUp} for each system instead; 0 for none
- * @param heap of each system's JVM, as the option says it
+ * @param heap the options of each system's JVM, of which the heap is the first
  * @param delays that were asked for
  * @param spread whether callers were distributed over all replicas
  * @param cases all cases that were requested
@@ -46,6 +46,8 @@ record CompareReport(
     String device,
     List<SystemResult> systems,
     List<String> notes) {
+
+  static final String FILE = "compare.json";
 
   CompareReport {
     briefCases = Objects.requireNonNullElse(briefCases, List.of()); // older results have none

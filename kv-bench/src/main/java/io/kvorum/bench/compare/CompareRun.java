@@ -11,7 +11,6 @@ import io.kvorum.bench.tpcc.Scale;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -21,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 /** Measures every case on every system that is up, in turns, and records the costs. */
 final class CompareRun implements AutoCloseable {
 
+  private final long begin = System.nanoTime();
   private final Cases cases;
+  private final Plan plan;
   private final List<String> notes;
   private final PrintWriter progress;
   private final BlockDevice device;
@@ -29,12 +30,13 @@ final class CompareRun implements AutoCloseable {
   private final List<Entrant> entrants = new ArrayList<>();
 
   /** A system, and what has been measured of it. */
-  private static final class Entrant {
+  private final class Entrant implements Schedule.Runner {
     final PeerSystem name;
     final RunningSystem system;
     final Map<LoadCase, List<RoundResult>> rounds = new LinkedHashMap<>();
     final Map<LoadCase, List<Map<Cost, Double>>> costs = new LinkedHashMap<>();
     final List<Disturbance> disturbances = new ArrayList<>();
+    final List<Sample> samples = new ArrayList<>();
     Held packets = Held.NOTHING;
     Held fsyncs = Held.NOTHING;
     @Nullable WarmUp warmUp;
@@ -42,6 +44,25 @@ final class CompareRun implements AutoCloseable {
     Entrant(PeerSystem name, RunningSystem system) {
       this.name = name;
       this.system = system;
+    }
+
+    @Override
+    public boolean takes(LoadCase load) {
+      if (!cases.of(name).contains(load) || !system.isAlive() || !system.offers(load)) {
+        return false;
+      }
+      if (system.cannotSpread(load)) {
+        note(
+            name
+                + " is left out where callers are at all replicas: only its leader takes requests");
+        return false;
+      }
+      return true;
+    }
+
+    @Override
+    public List<Sample> samples() {
+      return samples;
     }
 
     MeasuredDelays delays() {
@@ -57,11 +78,13 @@ final class CompareRun implements AutoCloseable {
    */
   CompareRun(
       Cases cases,
+      Plan plan,
       BlockDevice device,
       StealRetries retries,
       List<String> notes,
       PrintWriter progress) {
     this.cases = cases;
+    this.plan = plan;
     this.device = device;
     this.retries = retries;
     this.notes = notes;
@@ -78,12 +101,13 @@ final class CompareRun implements AutoCloseable {
     Entrant entrant = new Entrant(name, system);
     entrants.add(entrant);
     say("%s is up", name);
-    List<LoadCase> mix = cases.all().stream().filter(load -> takes(entrant, load)).toList();
+    List<LoadCase> mix = cases.all().stream().filter(entrant::takes).toList();
     if (warmupLimit == 0 || mix.isEmpty()) {
       return;
     }
     try {
-      WarmUp warmUp = WarmUp.run(subject(entrant), mix, warmupLimit, System::nanoTime);
+      WarmUp warmUp =
+          WarmUp.run(subject(entrant), mix, plan.firstSeconds(), warmupLimit, System::nanoTime);
       entrant.warmUp = warmUp;
       if (warmUp.warm()) {
         say("%s was %s", name, warmUp);
@@ -104,8 +128,15 @@ final class CompareRun implements AutoCloseable {
       }
 
       @Override
-      public List<Double> compileSeconds() throws InterruptedException {
+      public List<Double> compileSeconds() {
         return entrant.system.compileSeconds();
+      }
+
+      @Override
+      public void passed(double seconds, double share) {
+        say(
+            "%s after %.0f s: compiling for %.0f %% of the time",
+            entrant.name, seconds, 100 * share);
       }
     };
   }
@@ -118,45 +149,39 @@ final class CompareRun implements AutoCloseable {
   void warmUp(double seconds) throws IOException, InterruptedException {
     for (LoadCase load : cases.all()) {
       for (Entrant entrant : entrants) {
-        measure(entrant, load, seconds, false);
+        if (entrant.takes(load)) {
+          measure(entrant, load, seconds, 0, 1);
+        }
       }
     }
   }
 
-  void measure(int count, double seconds) throws IOException, InterruptedException {
+  /** Saves the results so far. */
+  interface Saver {
+    void save(List<SystemResult> unchecked) throws IOException;
+  }
+
+  void measure(int count, double seconds, Saver saver) throws IOException, InterruptedException {
     if (retries.count() > 0) {
       note("rounds with CPU steal were repeated (--steal-retries " + retries.count() + ")");
     }
-    List<Entrant> order = new ArrayList<>(entrants);
-    for (int round = 1; round <= count; round++) {
-      for (LoadCase load : cases.all()) {
-        StringBuilder line = new StringBuilder();
-        for (Entrant entrant : order) {
-          line.append(measure(entrant, load, cases.seconds(load, seconds), true));
-        }
-        say("round %d, %s:%s", round, load, line);
-      }
-      Collections.rotate(order, -1);
+    Schedule.Turn<Entrant> turn =
+        (round, load, due, attempts) -> {
+          StringBuilder line = new StringBuilder();
+          for (Entrant entrant : due) {
+            line.append(measure(entrant, load, cases.seconds(load, seconds), round, attempts));
+          }
+          say("round %d, %s:%s", round, load, line);
+          saver.save(entrants.stream().map(entrant -> result(entrant, null, null)).toList());
+        };
+    if (!new Schedule(plan, count, System::nanoTime, begin).run(cases.all(), entrants, turn)) {
+      note("the time limit has ended the added rounds");
     }
     for (Entrant entrant : entrants) {
       if (entrant.delays().overshot()) {
         note(entrant.name + " had longer delays than were asked for: the machine was too busy");
       }
     }
-  }
-
-  private boolean takes(Entrant entrant, LoadCase load) {
-    RunningSystem system = entrant.system;
-    if (!cases.of(entrant.name).contains(load) || !system.isAlive() || !system.offers(load)) {
-      return false;
-    }
-    if (system.cannotSpread(load)) {
-      note(
-          entrant.name
-              + " is left out where callers are at all replicas: only its leader takes requests");
-      return false;
-    }
-    return true;
   }
 
   private RunningSystem.Measured filledRound(
@@ -178,18 +203,15 @@ final class CompareRun implements AutoCloseable {
     return measured;
   }
 
-  private String measure(Entrant entrant, LoadCase load, double seconds, boolean counts)
+  /** Measures a round, and returns it in words. Round 0 does not count. */
+  private String measure(Entrant entrant, LoadCase load, double seconds, int round, int attempts)
       throws IOException, InterruptedException {
-    if (!takes(entrant, load)) {
-      return "";
-    }
+    boolean counts = round > 0;
     try {
-      StealRetries.Attempt<RunningSystem.Measured> attempt =
-          () -> filledRound(entrant, load, seconds, counts);
       RunningSystem.Measured measured =
           counts
-              ? retries.leastStolen(attempt, RunningSystem.Measured::disturbance)
-              : attempt.run();
+              ? counted(entrant, load, seconds, round, attempts)
+              : filledRound(entrant, load, seconds, false);
       RoundResult result = measured.result();
       if (counts) {
         entrant.rounds.computeIfAbsent(load, any -> new ArrayList<>()).add(result);
@@ -213,27 +235,50 @@ final class CompareRun implements AutoCloseable {
     }
   }
 
+  /** Repeats a round by its disturbance alone, so that a system's own slow rounds still count. */
+  private RunningSystem.Measured counted(
+      Entrant entrant, LoadCase load, double seconds, int round, int attempts)
+      throws IOException, InterruptedException {
+    StealRetries.Attempt<RunningSystem.Measured> attempt =
+        () -> {
+          RunningSystem.Measured one = filledRound(entrant, load, seconds, true);
+          entrant.samples.add(new Sample(round, one.result(), one.costs(), one.disturbance()));
+          return one;
+        };
+    RunningSystem.Measured measured;
+    int left = attempts;
+    do {
+      measured = retries.leastStolen(attempt, RunningSystem.Measured::disturbance);
+    } while (--left > 0 && measured.disturbance().disturbed());
+    return measured;
+  }
+
   /** Checks the tables, and returns the results in the order in which the systems were given. */
   List<SystemResult> results(Scale scale) throws InterruptedException {
     List<SystemResult> all = new ArrayList<>();
     for (Entrant entrant : entrants) {
-      List<CaseResult> results = new ArrayList<>();
-      entrant.rounds.forEach((load, each) -> results.add(CaseResult.of(load, each)));
-      List<CaseCost> costs = new ArrayList<>();
-      entrant.costs.forEach((load, each) -> costs.add(CaseCost.of(load, each)));
-      all.add(
-          new SystemResult(
-              entrant.name.toString(),
-              entrant.system.settings(),
-              results,
-              costs,
-              entrant.delays(),
-              entrant.warmUp,
-              compileSeconds(entrant),
-              entrant.disturbances,
-              entrant.system.checkTpcc(scale)));
+      all.add(result(entrant, compileSeconds(entrant), entrant.system.checkTpcc(scale)));
     }
     return all;
+  }
+
+  private static SystemResult result(
+      Entrant entrant, @Nullable Double compileSeconds, @Nullable TpccResult tpcc) {
+    List<CaseResult> results = new ArrayList<>();
+    entrant.rounds.forEach((load, each) -> results.add(CaseResult.of(load, each)));
+    List<CaseCost> costs = new ArrayList<>();
+    entrant.costs.forEach((load, each) -> costs.add(CaseCost.of(load, each)));
+    return new SystemResult(
+        entrant.name.toString(),
+        entrant.system.settings(),
+        results,
+        costs,
+        entrant.delays(),
+        entrant.warmUp,
+        compileSeconds,
+        entrant.disturbances,
+        tpcc,
+        entrant.samples);
   }
 
   private @Nullable Double compileSeconds(Entrant entrant) throws InterruptedException {

@@ -3,6 +3,7 @@ package io.kvorum.bench.compare;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
@@ -13,12 +14,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
@@ -27,17 +30,21 @@ import picocli.CommandLine.ParameterException;
     name = "page",
     mixinStandardHelpOptions = true,
     description = {
-      "Measures the figures of docs/benchmarks.md, and writes them into that page and the README."
-          + " Takes about an hour; needs git, etcd on the PATH, and what compare --standard"
-          + " needs. Each part keeps its results in a folder, so that one can be repeated."
-          + " By default it measures the parts standard, loopback and apply. The tpcc parts and"
-          + " records need PostgreSQL. --earlier adds a column to loopback and the tpcc parts."
+      "Measures the figures of docs/benchmarks.md, and writes them into that page, the page on the"
+          + " method and the README. Takes about 45 minutes; needs git, PostgreSQL, and what"
+          + " compare --standard needs. Each part keeps its results in a folder, so that one can be"
+          + " repeated. The published parts are standard, tables and apply; the others only leave"
+          + " a report. --earlier adds a release to all but apply, put-4k and records."
     })
 public final class PageCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int GIT_SECONDS = 60;
   private static final int MAX_ROUNDS = 100;
   private static final int MAX_SECONDS = 3_600;
+  private static final int MAX_MINUTES = 24 * 60;
+
+  /** Of a part's time, for checking its tables and ending its processes. */
+  private static final int ENDING_SECONDS = 60;
 
   @Mixin private EarlierRelease earlier = new EarlierRelease();
 
@@ -57,25 +64,32 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
   @Option(
       names = "--rounds",
       paramLabel = "N",
-      defaultValue = "3",
-      description = "Rounds of each case of a comparison. Default: ${DEFAULT-VALUE}.")
-  private int rounds;
+      description =
+          "Rounds of each case. Default: 7, or 3 in a part that is not published. With fewer than 7,"
+              + " the pages are written as for --trial.")
+  private @Nullable Integer rounds;
 
   @Option(
       names = "--seconds",
       paramLabel = "S",
-      defaultValue = "30",
       description =
-          "Length of a round of puts under full load; other rounds take a third of it. Default:"
-              + " ${DEFAULT-VALUE}.")
-  private int seconds;
+          "Length of a round; light cases take a third of it. Default: 3, or 30 in a part that is not"
+              + " published.")
+  private @Nullable Integer seconds;
 
   @Option(
       names = "--warmup-limit",
       paramLabel = "S",
-      defaultValue = "300",
-      description = "The longest warm-up of a system. Default: ${DEFAULT-VALUE}.")
-  private int warmupLimit;
+      description =
+          "The longest warm-up of a system. Default: 180 in the part standard, otherwise 300.")
+  private @Nullable Integer warmupLimit;
+
+  @Option(
+      names = "--minutes",
+      paramLabel = "N",
+      description =
+          "Stop replacing disturbed rounds in time to end after so many minutes. Default: no limit.")
+  private @Nullable Integer minutes;
 
   @Option(names = "--saved", description = "Measure nothing: write the pages from saved results.")
   private boolean saved;
@@ -113,9 +127,10 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
           spec().commandLine(), "--all cannot be combined with --saved or --parts");
     }
     // Checked here, because a part begins by discarding its saved results.
-    check("--rounds", rounds, 1, MAX_ROUNDS);
-    check("--seconds", seconds, 1, MAX_SECONDS);
-    check("--warmup-limit", warmupLimit, 1, MAX_SECONDS);
+    checkIfGiven("--rounds", rounds, MAX_ROUNDS);
+    checkIfGiven("--seconds", seconds, MAX_SECONDS);
+    checkIfGiven("--warmup-limit", warmupLimit, MAX_SECONDS);
+    checkIfGiven("--minutes", minutes, MAX_MINUTES);
     earlier.check(spec());
     check("--steal-retries", retries.count(), 0, StealRetries.MAX);
     String tree = System.getProperty(PeerClassPath.ROOT_PROPERTY);
@@ -129,11 +144,22 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
       if (!saved) {
         measure(wantedParts(), root, results);
       }
-      write(results, root, trial ? results : root);
+      write(results, root, isDraft() ? results : root);
       return 0;
     } catch (IOException e) {
       throw new BenchmarkFailedException("the page could not be generated: " + e, e);
     }
+  }
+
+  private void checkIfGiven(String option, @Nullable Integer value, int max) {
+    if (value != null) {
+      check(option, value, 1, max);
+    }
+  }
+
+  /** Whether the run is too short for figures that may be published. */
+  private boolean isDraft() {
+    return trial || (rounds != null && rounds < Figures.MIN_ROUNDS);
   }
 
   List<PagePart> wantedParts() {
@@ -143,48 +169,55 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     return parts.isEmpty() ? PagePart.DEFAULT : parts;
   }
 
-  /** Writes the documents from saved results. A section needs no results of other parts. */
+  /** Writes the documents from saved results, once both comparisons have some. */
   void write(Path results, Path root, Path target) throws IOException {
-    List<PageSection> sections = PageSection.read(results);
-    List<PagePart> incomplete = new ArrayList<>();
-    Path source = root;
-    String written = "only the measured sections of " + Page.FILE;
-    if (sections.isEmpty()
-        || PagePart.DEFAULT.stream().allMatch(part -> Page.hasResults(results, part))) {
-      Page page = Page.read(results);
-      page.write(source, target);
-      source = target;
-      written = "README.md, " + Page.FILE + " and its plots";
-      incomplete.addAll(page.incomplete());
+    if (!saved
+        && !PagePart.COMPARISONS.stream().allMatch(part -> PageResults.exist(results, part))) {
+      say("no page was written: it needs results for each of " + PagePart.COMPARISONS);
+      return;
     }
-    for (PageSection section : sections) {
-      section.write(source, target);
-      source = target;
-      if (!section.isComplete()) {
-        incomplete.add(section.part());
-      }
-    }
+    Page page = Page.read(results, isDraft());
+    page.write(root, target);
     PrintWriter stdout = spec().commandLine().getOut();
-    stdout.println("written: " + target + " (" + written + ")");
+    stdout.println(
+        "written: "
+            + target
+            + " (README.md, "
+            + Page.FILE
+            + ", its chart and "
+            + MethodPage.FILE
+            + ")");
     stdout.flush();
-    if (!incomplete.isEmpty()) {
-      throw new BenchmarkFailedException("figures are missing; " + again(incomplete), null);
+    List<PageRow> missing = page.missing();
+    if (!missing.isEmpty()) {
+      throw new BenchmarkFailedException(
+          "figures are missing for "
+              + missing.stream().map(row -> "\"" + row.title() + "\"").toList()
+              + ", which lack "
+              + Figures.MIN_ROUNDS
+              + " warm, undisturbed rounds; "
+              + again(missing.stream().map(PageRow::part).distinct().toList()),
+          null);
     }
   }
 
   /** A part that fails does not keep the later parts from being measured. */
   private void measure(List<PagePart> wanted, Path root, Path results) throws Exception {
     wanted.stream().flatMap(part -> part.systems().stream()).forEach(this::checkAvailable);
-    String commit = commit(root);
+    PageResults.Origin origin = new PageResults.Origin(commit(root), command());
+    long begin = System.nanoTime();
     List<PagePart> failed = new ArrayList<>();
-    for (PagePart part : wanted) {
+    for (int i = 0; i < wanted.size(); i++) {
+      PagePart part = wanted.get(i);
       Path folder = Files.createDirectories(results.resolve(part.toString()));
-      Path stamp = folder.resolve(Page.COMMIT_FILE);
-      Files.deleteIfExists(stamp);
+      Files.deleteIfExists(folder.resolve(part.resultsFile()));
+      Json.write(folder.resolve(PageResults.Origin.FILE), origin);
       say("part " + part);
       try {
-        run(part, folder);
-        Files.writeString(stamp, commit + "\n");
+        run(
+            part,
+            folder,
+            limitSeconds(wanted.subList(i, wanted.size()), (System.nanoTime() - begin) / 1e9));
       } catch (BenchmarkFailedException e) {
         say("part " + part + " failed: " + e.getMessage());
         failed.add(part);
@@ -193,6 +226,32 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     if (!failed.isEmpty()) {
       throw new BenchmarkFailedException("no page was written; " + again(failed), null);
     }
+  }
+
+  /**
+   * The time for the first of the remaining parts: its share of what the earlier ones have left.
+   */
+  double limitSeconds(List<PagePart> remaining, double usedSeconds) {
+    int own = remaining.get(0).minutes();
+    if (minutes == null || own == 0) {
+      return Double.POSITIVE_INFINITY;
+    }
+    double share = (double) own / remaining.stream().mapToInt(PagePart::minutes).sum();
+    return share * (60.0 * minutes - usedSeconds) - ENDING_SECONDS;
+  }
+
+  /** This command with its options, but without the paths of this machine. */
+  String command() {
+    StringBuilder text = new StringBuilder("./kv bench page");
+    for (OptionSpec option : spec().commandLine().getParseResult().matchedOptionsSet()) {
+      text.append(' ').append(option.longestName());
+      if (option.type() == Path.class) {
+        text.append(" DIR");
+      } else if (option.type() != boolean.class) {
+        text.append(' ').append(String.join(",", option.stringValues()));
+      }
+    }
+    return text.toString();
   }
 
   private void checkAvailable(PeerSystem system) {
@@ -205,22 +264,24 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
 
   /** The options of the part's command. */
   List<String> options(PagePart part, Path folder) {
+    boolean isPublished = PagePart.COMPARISONS.contains(part);
     List<String> lengths =
         List.of(
-            "--rounds=" + rounds,
-            "--seconds=" + seconds,
-            "--warmup-limit=" + warmupLimit,
+            "--rounds=" + Objects.requireNonNullElse(rounds, isPublished ? Figures.MIN_ROUNDS : 3),
+            "--seconds=" + Objects.requireNonNullElse(seconds, isPublished ? 3 : 30),
+            "--warmup-limit="
+                + Objects.requireNonNullElse(warmupLimit, part == PagePart.STANDARD ? 180 : 300),
             "--steal-retries=" + retries.count());
     List<String> options = new ArrayList<>(part.options(trial, lengths));
     options.addAll(List.of("--out=" + folder, "--dir=" + (dir == null ? folder : dir)));
-    if (part == PagePart.LOOPBACK || PagePart.TPCC.contains(part)) {
+    if (part.takesEarlier()) {
       earlier.folder().ifPresent(jars -> options.add("--earlier=" + jars));
     }
     return options;
   }
 
-  private void run(PagePart part, Path folder) throws Exception {
-    Callable<Integer> command = part.command();
+  private void run(PagePart part, Path folder, double limitSeconds) throws Exception {
+    Callable<Integer> command = part.command(limitSeconds);
     new CommandLine(command)
         .setOut(spec().commandLine().getOut())
         .setErr(spec().commandLine().getErr())
@@ -232,17 +293,18 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     return "repeat with --parts " + String.join(",", parts.stream().map(String::valueOf).toList());
   }
 
-  /** Changed documents do not count: this command changes them. */
+  /** The last commit that has changed the measured code. This command itself changes documents. */
   private static String commit(Path root) throws IOException, InterruptedException {
-    String changed = git(root, "diff", "--shortstat", "HEAD", "--", ".", ":!*.md", ":!docs");
-    return git(root, "rev-parse", "--short", "HEAD") + (changed.isEmpty() ? "" : " with changes");
+    String changed = git(root, "diff", "--shortstat", "HEAD");
+    return git(root, "log", "-1", "--format=%h") + (changed.isEmpty() ? "" : " with changes");
   }
 
-  /** For a command that prints no more than a pipe holds. */
+  /** Runs a command on the code. It must print no more than a pipe holds. */
   private static String git(Path root, String... arguments)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of("git", "-C", root.toString()));
     command.addAll(List.of(arguments));
+    command.addAll(List.of("--", ".", ":!*.md", ":!docs", ":!*/src/test/*"));
     Process git =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     if (!git.waitFor(GIT_SECONDS, TimeUnit.SECONDS) || git.exitValue() != 0) {

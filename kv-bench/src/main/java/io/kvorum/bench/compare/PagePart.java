@@ -3,11 +3,8 @@ package io.kvorum.bench.compare;
 
 import static io.kvorum.bench.compare.PeerSystem.ETCD;
 import static io.kvorum.bench.compare.PeerSystem.KVORUM;
-import static io.kvorum.bench.compare.PeerSystem.KVORUM_CLIENT;
 import static io.kvorum.bench.compare.PeerSystem.KVORUM_NOWAL;
-import static io.kvorum.bench.compare.PeerSystem.KVORUM_TLS;
 import static io.kvorum.bench.compare.PeerSystem.RHEAKV;
-import static io.kvorum.bench.driver.LoadCase.atRate;
 import static io.kvorum.bench.driver.LoadCase.closed;
 import static io.kvorum.bench.driver.Workload.COMPARE_AND_SET;
 import static io.kvorum.bench.driver.Workload.GET;
@@ -25,15 +22,20 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /**
- * The runs behind docs/benchmarks.md. Every system costs minutes of warm-up, so a part has only the
- * systems that tell something new.
+ * The runs of {@code kv bench page}. Every system costs minutes of warm-up, so a part has few
+ * systems, and each runs several cases. Only the {@link #DEFAULT} parts are published.
  */
 enum PagePart {
   STANDARD(
       "standard",
-      List.of(KVORUM_NOWAL, KVORUM, RHEAKV, ETCD, KVORUM_TLS, KVORUM_CLIENT),
+      List.of(KVORUM_NOWAL, PeerSystem.KVORUM_LOCAL, RHEAKV),
       standardCases(),
       List.of("--standard", "--spread")),
+  TABLES(
+      "tables",
+      List.of(KVORUM, PeerSystem.LOCAL_SYNC, PeerSystem.POSTGRES),
+      tablesCases(),
+      List.of()),
   LOOPBACK("loopback", List.of(KVORUM_NOWAL, RHEAKV, ETCD), loopbackCases(), List.of()),
   APPLY("apply", List.of(), Cases.alike(List.of()), List.of()),
   TPCC_LOOPBACK(
@@ -55,12 +57,13 @@ enum PagePart {
   RECORDS("records", List.of(KVORUM, PeerSystem.POSTGRES), recordsCases(), List.of());
 
   /** The parts of the {@link Page}, which are measured when none is named. */
-  static final List<PagePart> DEFAULT = List.of(STANDARD, LOOPBACK, APPLY);
+  static final List<PagePart> DEFAULT = List.of(STANDARD, TABLES, APPLY);
 
-  /** The parts that have a {@link PageSection} each. */
-  static final List<PagePart> SECTIONS = List.of(TPCC_LOOPBACK, TPCC_STANDARD, PUT_4K, RECORDS);
-
-  static final List<PagePart> TPCC = List.of(TPCC_LOOPBACK, TPCC_STANDARD);
+  /**
+   * The parts with {@link PageRow}s. Their systems are Kvorum, Kvorum with local reads, and the
+   * peer.
+   */
+  static final List<PagePart> COMPARISONS = List.of(STANDARD, TABLES);
 
   private final String text;
 
@@ -81,15 +84,20 @@ enum PagePart {
   }
 
   private static Cases standardCases() {
-    List<LoadCase> all =
-        List.of(
-            closed(PUT, 192),
-            closed(GET, 192),
-            atRate(PUT, 300),
-            atRate(PUT, 1_000),
-            atRate(PUT, 4_000));
-    List<LoadCase> two = List.of(closed(PUT, 192), atRate(PUT, 1_000));
-    return new Cases(all, all.subList(1, all.size()), Map.of(KVORUM_TLS, two, KVORUM_CLIENT, two));
+    return new Cases(
+        PageRow.loads(PageRow.GET, PageRow.YCSB_B, PageRow.PUT, PageRow.MANY_PUTS),
+        PageRow.loads(PageRow.GET),
+        Map.of());
+  }
+
+  private static Cases tablesCases() {
+    List<LoadCase> gets = PageRow.loads(PageRow.ROW_BY_KEY, PageRow.ROW_BY_INDEX);
+    List<LoadCase> local = PageRow.loads(PageRow.TATP, PageRow.ROW_BY_KEY, PageRow.ROW_BY_INDEX);
+    List<LoadCase> others = PageRow.loads(PageRow.TATP_CLIENT, PageRow.TPCC, PageRow.TPCC_CLIENT);
+    return new Cases(
+        Stream.concat(local.stream(), others.stream()).toList(),
+        gets,
+        Map.of(PeerSystem.LOCAL_SYNC, local));
   }
 
   private static Cases loopbackCases() {
@@ -117,31 +125,44 @@ enum PagePart {
     return Cases.alike(Stream.of(places).map(place -> closed(place, 8)).toList());
   }
 
-  /** The systems of the part's tables. The ratios refer to the first system. */
+  /** The systems of the part, without an earlier release. */
   List<PeerSystem> systems() {
     return systems;
   }
 
-  /** The rows of the part's tables. */
   Cases cases() {
     return cases;
   }
 
-  /** Whether each system has a result for each of its cases. */
-  boolean isComplete(CompareReport report) {
-    for (PeerSystem system : systems) {
-      for (LoadCase load : cases.of(system)) {
-        if (report.of(system).flatMap(each -> each.of(load)).isEmpty()) {
-          return false;
-        }
-      }
-    }
-    return true;
+  /** Whether {@code --earlier} adds a system to this part. */
+  boolean takesEarlier() {
+    return this != APPLY && this != PUT_4K && this != RECORDS;
   }
 
-  /** A new command that measures this part. */
-  Callable<Integer> command() {
-    return this == APPLY ? new ApplyCommand() : CompareCommand.of(cases);
+  /** The minutes that a published part takes on two cores, with an earlier release; otherwise 0. */
+  int minutes() {
+    return switch (this) {
+      case STANDARD -> 16;
+      case TABLES -> 27;
+      case APPLY -> 2;
+      default -> 0;
+    };
+  }
+
+  /** The file that the part's command leaves. */
+  String resultsFile() {
+    return this == APPLY ? "apply.json" : CompareReport.FILE;
+  }
+
+  /**
+   * A new command that measures this part. A published comparison adds no round after the limit.
+   */
+  Callable<Integer> command(double limitSeconds) {
+    if (this == APPLY) {
+      return new ApplyCommand();
+    }
+    return CompareCommand.of(
+        cases, COMPARISONS.contains(this) ? Plan.undisturbed(limitSeconds) : Plan.USUAL);
   }
 
   /**

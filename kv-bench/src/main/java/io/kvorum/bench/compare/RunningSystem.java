@@ -19,6 +19,7 @@ import io.kvorum.bench.tpcc.Kind;
 import io.kvorum.bench.tpcc.Scale;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.DoubleSummaryStatistics;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -41,6 +42,7 @@ final class RunningSystem implements AutoCloseable {
   private final List<PeerProcess> replicas;
   private final DelayedHosts hosts;
   private final boolean spread;
+  private final List<PeerProcess> leaderFirst;
   private final List<Probed> probed = new ArrayList<>();
   private final TpccDriver.@Nullable Loaded loaded;
 
@@ -64,6 +66,7 @@ final class RunningSystem implements AutoCloseable {
     this.spread = spread;
     this.processes = List.copyOf(processes);
     this.replicas = this.processes.subList(0, system.replicas());
+    this.leaderFirst = new ArrayList<>(replicas);
     try {
       for (PeerProcess process : processes) {
         process.awaitReady();
@@ -140,9 +143,9 @@ final class RunningSystem implements AutoCloseable {
     return processes.get(replicas.size());
   }
 
-  /** The compile time of each process since its start. */
-  List<Double> compileSeconds() throws InterruptedException {
-    return compileSeconds(usage(processes));
+  /** The compile time of each process from its start to the end of the latest round. */
+  List<Double> compileSeconds() {
+    return compileSeconds(processes.stream().map(PeerProcess::latestUsage).toList());
   }
 
   private static List<Double> compileSeconds(List<Usage> usage) {
@@ -172,9 +175,10 @@ final class RunningSystem implements AutoCloseable {
       followers = followers.subList(0, 1); // the others have next to nothing to do
     }
 
+    List<Usage> before = usage(processes);
+    // Each process is read twice, one sweep and the round apart. Two sweeps would dilute its share.
     long begin = System.nanoTime();
     double stealBefore = StealMeter.seconds();
-    List<Usage> before = usage(processes);
     Counts countsBefore = counts();
     Held packetsBefore = hosts.packets();
     Held fsyncsBefore = hosts.fsyncs();
@@ -255,7 +259,7 @@ final class RunningSystem implements AutoCloseable {
   }
 
   private Counts counts() {
-    return processes.stream().map(PeerProcess::counts).reduce(Counts.NONE, Counts::plus);
+    return processes.stream().map(PeerProcess::latestCounts).reduce(Counts.NONE, Counts::plus);
   }
 
   /** The result of a round, the cost of one operation, and the delayed packets and fsyncs. */
@@ -273,9 +277,10 @@ final class RunningSystem implements AutoCloseable {
   private PeerProcess awaitLeader() throws InterruptedException {
     long end = System.nanoTime() + LEADER_NANOS;
     while (System.nanoTime() - end < 0) {
-      for (PeerProcess replica : replicas) {
-        if (replica.leads()) {
-          return replica;
+      for (int i = 0; i < leaderFirst.size(); i++) {
+        if (leaderFirst.get(i).leads()) {
+          Collections.swap(leaderFirst, 0, i);
+          return leaderFirst.get(0);
         }
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

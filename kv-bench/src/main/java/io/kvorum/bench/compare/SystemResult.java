@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param warmUp null if it had a fixed length, or failed
  * @param compileSeconds of a replica, from its start to the end of the run; null if one has ended
  * @param disturbances of each round
- * @param tpcc null if the system ran no terminals
+ * @param tpcc null if the system did not run that workload, or the run has not ended
+ * @param samples every attempt at a round, also those that were repeated
  */
 record SystemResult(
     String system,
@@ -34,10 +35,12 @@ record SystemResult(
     @Nullable WarmUp warmUp,
     @Nullable Double compileSeconds,
     List<Disturbance> disturbances,
-    @Nullable TpccResult tpcc) {
+    @Nullable TpccResult tpcc,
+    List<Sample> samples) {
 
   SystemResult {
     disturbances = Objects.requireNonNullElse(disturbances, List.of()); // older results have none
+    samples = Objects.requireNonNullElse(samples, List.of());
   }
 
   /** The first minute, if it had this load. */

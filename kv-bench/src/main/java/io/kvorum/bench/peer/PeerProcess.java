@@ -44,7 +44,7 @@ public final class PeerProcess implements AutoCloseable {
   private final BufferedReader answers;
   private final PrintWriter questions;
   private PeerLine.@Nullable Ready ready;
-  private Counts counts = Counts.NONE;
+  private PeerLine.@Nullable State latest;
 
   private PeerProcess(Process process) {
     this.process = process;
@@ -131,9 +131,14 @@ public final class PeerProcess implements AutoCloseable {
     return found(answer(LOAD_SECONDS).loaded());
   }
 
-  /** See {@link TpccDriver#counts}. As of the last reading of {@link #usage}. */
-  public Counts counts() {
-    return counts;
+  /** The usage at the latest reading. A reading costs tens of milliseconds. */
+  public Usage latestUsage() {
+    return found(latest).usage();
+  }
+
+  /** See {@link TpccDriver#counts}. As of {@link #latestUsage}. */
+  public Counts latestCounts() {
+    return found(latest).counts();
   }
 
   /** See {@link TpccDriver#violations}. */
@@ -144,9 +149,8 @@ public final class PeerProcess implements AutoCloseable {
 
   private PeerLine.State state(boolean write, int seconds) throws InterruptedException {
     ask(new PeerQuestion(write, null, 0, 0, null, null));
-    PeerLine.State state = found(answer(seconds).state());
-    counts = state.counts();
-    return state;
+    latest = found(answer(seconds).state());
+    return latest;
   }
 
   /**

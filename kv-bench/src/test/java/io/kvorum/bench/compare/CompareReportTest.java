@@ -74,7 +74,8 @@ final class CompareReportTest {
                 null,
                 null,
                 List.of(),
-                null),
+                null,
+                List.of()),
             new SystemResult(
                 "a <peer>",
                 Map.of("durability", "\"none\" & less"),
@@ -84,7 +85,8 @@ final class CompareReportTest {
                 null,
                 null,
                 List.of(),
-                null)),
+                null,
+                List.of())),
         List.of("etcd is skipped: there is no program etcd on the PATH"));
   }
 
@@ -128,7 +130,8 @@ final class CompareReportTest {
             null,
             null,
             List.of(),
-            null);
+            null,
+            List.of());
     CompareReport report = report(load, system);
 
     assertThat(CompareTable.of(report).lines().skip(1).map(line -> line.replaceAll(" +", " ")))
@@ -154,7 +157,8 @@ final class CompareReportTest {
             new WarmUp(MANY, 60, first, 299, 300, false),
             27.5,
             List.of(new Disturbance(MANY, 10, 0.2, 0.3), new Disturbance(MANY, 10, 1.5, 0)),
-            null);
+            null,
+            List.of());
     CompareReport report = report(MANY, system);
 
     assertThat(CompareTable.of(report).lines().skip(1).map(line -> line.replaceAll(" +", " ")))

@@ -6,14 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.delay.Held;
-import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.driver.RoundResult;
 import io.kvorum.bench.driver.TpccDriver;
-import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.peer.Probed;
 import io.kvorum.bench.tpcc.Counts;
@@ -24,44 +22,51 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import javax.xml.parsers.DocumentBuilderFactory;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.w3c.dom.NodeList;
 import picocli.CommandLine;
 
-/** Made-up results are written into copies of the real documents. */
+/** Made-up results are written into small documents. */
 final class PageTest {
 
-  private static final Path ROOT = Path.of("..");
-
-  /** How many times as fast as the first system each one is. */
+  /** How many times as fast as Kvorum each system is. */
   private static final Map<PeerSystem, Double> SPEEDS =
       Map.of(
-          PeerSystem.KVORUM_NOWAL,
-          1.0,
-          PeerSystem.KVORUM,
-          0.5,
-          PeerSystem.RHEAKV,
-          2.0,
-          PeerSystem.ETCD,
-          0.25,
-          PeerSystem.POSTGRES,
-          2.0,
-          PeerSystem.KVORUM_TLS,
-          0.8,
-          PeerSystem.KVORUM_CLIENT,
-          0.4,
-          PeerSystem.KVORUM_EARLIER,
-          0.5);
+          PeerSystem.KVORUM_LOCAL, 4.0,
+          PeerSystem.LOCAL_SYNC, 40.0,
+          PeerSystem.RHEAKV, 0.8,
+          PeerSystem.POSTGRES, 2.0,
+          PeerSystem.EARLIER_SYNC, 0.5);
+
+  private static final Map<String, List<String>> BLOCKS =
+      Map.of(
+          "README.md",
+          List.of("speed", "apply"),
+          Page.FILE,
+          List.of("summary", "standard", "tables", "apply"),
+          MethodPage.FILE,
+          List.of("run", "earlier"));
+
+  private static final String TPCC_ROW =
+      "| TPC-C mix | 4,000 (1,000-7,000) | 8,000 (2,000-14,000) | 0.50 (0.50-0.50) | 0.50 (0.50-0.50) |";
 
   @TempDir Path results;
+  @TempDir Path source;
   @TempDir Path tree;
 
   @BeforeEach
-  void saveResults() throws IOException {
-    save(PagePart.STANDARD, "compare.json", report(PagePart.STANDARD, PagePart.STANDARD.systems()));
-    save(PagePart.LOOPBACK, "compare.json", report(PagePart.LOOPBACK, PagePart.LOOPBACK.systems()));
+  void saveResultsAndDocuments() throws IOException {
+    for (PagePart part : PagePart.COMPARISONS) {
+      save(part, report(part, system -> system));
+    }
     List<Object> scores = new ArrayList<>();
     for (String method : List.of("direct", "grouped", "single")) {
       for (String mode : List.of("SYNC", "NOSYNC", "NOWAL")) {
@@ -72,347 +77,309 @@ final class PageTest {
                 "primaryMetric", Map.of("score", 1_000.0 * (scores.size() + 1) * mode.length())));
       }
     }
-    save(PagePart.APPLY, "apply.json", scores);
+    save(PagePart.APPLY, scores);
+    Files.createDirectories(source.resolve("docs/design"));
+    for (String file : BLOCKS.keySet()) {
+      Files.write(
+          source.resolve(file),
+          BLOCKS.getOrDefault(file, List.of()).stream()
+              .map(name -> "Above.\n<!-- measured: " + name + " -->\nold\n<!-- end -->\nBelow.")
+              .toList());
+    }
   }
 
+  /* The machine's speed changes sevenfold from round to round, and no ratio shows it. */
   @Test
-  void thePageHasTheFiguresWithTheirRatiosAndOrigin() throws IOException {
-    Page page = Page.read(results);
-    page.write(ROOT, tree);
-
-    assertThat(page.incomplete()).isEmpty();
-    assertThat(Files.readAllLines(tree.resolve("docs/benchmarks.md")))
+  void thePageHasRatesWithRangesAndRatiosWithinRounds() throws IOException {
+    assertThat(write(Page.FILE))
         .contains(
-            "- Commit: abc1234.",
-            "- Versions: kvorum-nowal 1; kvorum 1; rheakv 1; etcd 1; kvorum-tls 1; kvorum-client 1.",
-            "| ms since due | kvorum-nowal | kvorum | rheakv | etcd |",
-            "| put, 300 a second, median | 4.0 | 8.0 (2.00) | 2.0 (0.50) | 16.0 (4.00) |",
-            "| put, 4000 a second, 99 % | 10.0 | 20.0 (2.00) | 5.0 (0.50) | 40.0 (4.00) + ! |",
-            "`+`: over 1 % of the calls of a round were never sent. `!`: some calls failed.",
-            "| put, 1 in flight | 8,000 | 16,000 (0.50) | - |",
-            "| cas-3, 64 in flight | 8,000 | 16,000 (0.50) | - |",
-            "| lock, 1 in flight | 8,000 | - | 2,000 (4.00) |",
-            "| get, 64 in flight, leader: us of processor | 600 | 300 (0.50) | - |",
-            "| raft family, single entries | 28,000 | 48,000 | 45,000 |");
+            "With local reads, Kvorum gets a row at **20** times PostgreSQL's rate, and runs YCSB B"
+                + " at **5.0** times RheaKV's rate. ",
+            "runs contended transactions at only **0.50** of PostgreSQL's rate.",
+            TPCC_ROW,
+            "| puts, 24 in flight, local reads | 16,000 (4,000-28,000) | 3,200 (800-5,600) | 5.0 (5.0-5.0) |",
+            "| raft family, single entries | 28,000 | 48,000 | 45,000 |")
+        .doesNotContain("TPC-C mix, local reads", "warm-up");
   }
 
   @Test
-  void theFirstMinuteTlsAndAClientAreRows() throws IOException {
-    Page.read(results).write(ROOT, tree);
-
-    assertThat(Files.readAllLines(tree.resolve("docs/benchmarks.md")))
-        .containsSubsequence(
-            "| - with TLS | 5.0 (1.25) |  |  |  |",
-            "| - from a client | 10.0 (2.50) |  |  |  |",
-            "| - in the first minute after a start | 1,000 | 500 (2.00) | 2,000 (0.50) | 250 (4.00) |",
-            "| - with TLS | 6,400 (1.25) |  |  |  |",
-            "| - from a client | 3,200 (2.50) |  |  |  |");
-  }
-
-  @Test
-  void thePageTellsTheMethodThatWasUsedAndWhereItFellShort() throws IOException {
-    List<PeerSystem> systems = new ArrayList<>(PagePart.LOOPBACK.systems());
-    systems.add(PeerSystem.KVORUM_EARLIER);
-    save(PagePart.LOOPBACK, "compare.json", report(PagePart.LOOPBACK, systems));
-    Page.read(results).write(ROOT, tree);
-
-    assertThat(Files.readAllLines(tree.resolve("docs/benchmarks.md")))
-        .containsSubsequence(
-            "1,000 keys, callers at all replicas. Medians of 2 rounds of 10 s for \"put, 256 in"
-                + " flight\", and of 3.3 s for the other cases. Each system was warmed until its"
-                + " compilers were nearly idle, for at most 150 s.",
-            "| a second | kvorum-nowal | rheakv | etcd | kvorum-earlier |",
-            "| put, 256 in flight | 8,000 | 16,000 (0.50) | - | 4,000 (2.00) ^ |",
-            "| put, 1 in flight | 8,000 | 16,000 (0.50) | - | 4,000 (2.00) ? ^ |",
-            "`^`: the system was not warm. `?`: a round was disturbed.",
-            "| warm-up, s | 84 | 84 | 84 | 84 ^ |",
-            "| compile time of a replica, s | 20.0 | 10.0 (0.50) | 80.0 (4.00) | 40.0 (2.00) |",
-            "| compiling in the worst round, % of a core | 2 | 2 | 2 | 2 |",
-            "| stolen in the worst round, % | 0 | 0 | 0 | 30 |",
-            "| disturbed rounds | 0 of 6 | 0 of 5 | 0 of 1 | 1 of 6 |");
-  }
-
-  @Test
-  void theReadmeQuotesLossesToo() throws IOException {
-    Page.read(results).write(ROOT, tree);
-
-    assertThat(tree.resolve("README.md"))
-        .content()
+  void theReadmeHasFiveRowsWithTheLosses() throws IOException {
+    assertThat(write("README.md"))
         .contains(
             """
-            | workload | Kvorum, `sync` mode (default) | Kvorum, `nowal` mode | RheaKV | etcd |
-            |---|---|---|---|---|
-            | median latency at 1,000 puts/s | 8.0 ms | 4.0 ms | 2.0 ms | 16.0 ms |
-            | p99 latency at 1,000 puts/s | 20.0 ms | 10.0 ms | 5.0 ms | 40.0 ms |
-            | 192 concurrent puts | 4,000 ops/s | 8,000 ops/s | 16,000 ops/s | 2,000 ops/s |
-            | the same, first minute after startup | 500 ops/s | 1,000 ops/s | 2,000 ops/s | 250 ops/s |
-            | 192 concurrent gets | 4,000 ops/s | 8,000 ops/s | 16,000 ops/s | 2,000 ops/s |
+            |---|---|---|---|
+            | a row by its key, local reads | 160,000 | PostgreSQL | 20 (20-20) |
+            | YCSB B (95 % gets), 24 in flight, local reads | 16,000 | RheaKV | 5.0 (5.0-5.0) |
+            | puts, 192 in flight | 4,000 | RheaKV | 1.25 (1.25-1.25) |
+            | TATP mix (80 % reads), local reads | 160,000 | PostgreSQL | 20 (20-20) |
+            | TPC-C mix | 4,000 | PostgreSQL | 0.50 (0.50-0.50) |
 
-            <!-- end -->
             """,
             "28,000 single entries a second in `sync` and 48,000 in `nosync`: **about 2 times");
   }
 
   @Test
-  void theSummaryNamesFlawsInWords() {
-    CompareReport report = report(PagePart.STANDARD, PagePart.STANDARD.systems());
-
-    assertThat(PageTable.summary(report, LoadCase.atRate(Workload.PUT, 4_000)).text())
-        .contains("| 2.0 ms | 16.0 ms (overloaded) (with errors) |");
+  void theMethodPageHasTheCommandTheWarmUpAndTheEarlierRelease() throws IOException {
+    assertThat(write(MethodPage.FILE))
+        .contains(
+            "    ./kv bench page --minutes 45\n",
+            "- Commit abc1234.",
+            "| postgres | 84 | 20 | 0 of 42 | 0 | 0 |",
+            "- Note: kvorum, postgres had delays.",
+            "| TPC-C mix at a client | 2.0 (2.0-2.0) | 0.50 (0.50-0.50) |");
   }
 
   @Test
-  void thePlotsThatThePageShowsHaveAPointForEachSystemAndRate() throws Exception {
-    Page.read(results).write(ROOT, tree);
+  void theChartHasABarForEachRatioAndLossesPointLeft() throws Exception {
+    assertThat(write(Page.FILE)).contains("](" + Page.CHART + ")");
+    NodeList rectangles =
+        DocumentBuilderFactory.newInstance()
+            .newDocumentBuilder()
+            .parse(tree.resolve("docs").resolve(Page.CHART).toFile())
+            .getElementsByTagName("rect");
 
-    for (String plot : List.of("latency-median.svg", "latency-99.svg")) {
-      assertThat(tree.resolve("docs/benchmarks.md")).content().contains("](" + plot + ")");
-      assertThat(
-              DocumentBuilderFactory.newInstance()
-                  .newDocumentBuilder()
-                  .parse(tree.resolve("docs").resolve(plot).toFile())
-                  .getElementsByTagName("circle")
-                  .getLength())
-          .isEqualTo(12);
-    }
-    assertThat(tree.resolve("docs/latency-median.svg")).content().contains("etcd, 300: 16<");
-    assertThat(tree.resolve("docs/latency-99.svg")).content().contains("etcd, 300: 40<");
+    assertThat(rectangles.getLength()).as("with the background").isEqualTo(1 + 17);
+    assertThat(left(rectangles, 17)).isLessThan(left(rectangles, 1));
+  }
+
+  private static double left(NodeList rectangles, int index) {
+    return Double.parseDouble(
+        rectangles.item(index).getAttributes().getNamedItem("x").getNodeValue());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.1, 0, 0", "0, 0.05, 0", "0, 0, 1"})
+  void sixCleanRoundsGiveNoFigure(double compiled, double stolen, int errors) throws IOException {
+    LoadCase load = PageRow.TPCC.load();
+    changeKvorum(
+        true,
+        samples -> {
+          samples.removeIf(each -> each.round() == 7 && each.disturbance().load().equals(load));
+          samples.add(sample(7, 1, errors, new Disturbance(load, 1, compiled, stolen)));
+        });
+
+    assertThat(Page.read(results, false).missing()).containsExactly(PageRow.TPCC);
+    assertThatThrownBy(() -> write(Page.FILE)).isInstanceOf(BenchmarkFailedException.class);
+    assertThat(tree.resolve(Page.FILE))
+        .content()
+        .contains("| TPC-C mix | - | 8,000 (2,000-14,000) | - | - |")
+        .doesNotContain("contended");
+    assertThat(tree.resolve("README.md")).content().doesNotContain("TPC-C");
+    assertThat(Page.read(results, true).missing()).as("of a draft").isEmpty();
+  }
+
+  @Test
+  void aRepeatedAttemptChangesNoFigure() throws IOException {
+    changeKvorum(true, PageTest::addLongCompilation);
+
+    assertThat(write(Page.FILE)).contains(TPCC_ROW);
+  }
+
+  @Test
+  void afterAnUnfinishedWarmUpOnlyTheCaseThatStillCompilesIsLeftOut() throws IOException {
+    changeKvorum(false, PageTest::addLongCompilation);
+
+    assertThat(Page.read(results, false).missing()).containsExactly(PageRow.TPCC);
+  }
+
+  private static void addLongCompilation(List<Sample> samples) {
+    samples.add(sample(3, 0.001, 0, new Disturbance(PageRow.TPCC.load(), 1, 0.9, 0)));
+  }
+
+  @Test
+  void aRunThatEndedBeforeItsCheckGivesNoFigureOfTpcc() throws IOException {
+    save(
+        PagePart.TABLES,
+        report(PagePart.TABLES, system -> result(system.system(), true, system.samples(), null)));
+
+    assertThat(Page.read(results, false).missing())
+        .containsExactly(PageRow.TPCC, PageRow.TPCC_CLIENT);
+  }
+
+  @Test
+  void figuresOfInconsistentTablesAreRefused() throws IOException {
+    save(
+        PagePart.TABLES,
+        report(
+            PagePart.TABLES,
+            system -> result(system.system(), true, system.samples(), check("lost"))));
+
+    assertThatThrownBy(() -> write(Page.FILE)).isInstanceOf(BenchmarkFailedException.class);
+    assertThat(tree).isEmptyDirectory();
   }
 
   @Test
   void onlyMarkedTextChangesAndASecondTimeNothing() throws IOException {
-    Page.read(results).write(ROOT, tree);
+    Page.read(results, false).write(source, tree);
     Path again = results.resolve("again");
-    Page.read(results).write(tree, again);
+    Page.read(results, false).write(tree, again);
 
-    for (String file : List.of("README.md", "docs/benchmarks.md")) {
-      assertThat(unmarked(tree.resolve(file))).isEqualTo(unmarked(ROOT.resolve(file)));
+    for (String file : BLOCKS.keySet()) {
+      assertThat(unmarked(tree.resolve(file))).isEqualTo(unmarked(source.resolve(file)));
       assertThat(again.resolve(file)).hasSameBinaryContentAs(tree.resolve(file));
     }
   }
 
   @Test
-  void aSkippedSystemAndASecondCommitAreTold() throws IOException {
-    List<PeerSystem> systems = new ArrayList<>(PagePart.STANDARD.systems());
-    systems.remove(PeerSystem.ETCD);
-    save(PagePart.STANDARD, "compare.json", report(PagePart.STANDARD, systems));
-    Files.writeString(results.resolve("apply").resolve(Page.COMMIT_FILE), "def5678\n");
-    Page page = Page.read(results);
-    page.write(ROOT, tree);
+  void thePageNeedsBothComparisonsButNotApply() throws IOException {
+    Files.delete(results.resolve("apply/apply.json"));
+    assertThat(write(Page.FILE)).contains(TPCC_ROW, "<!-- measured: apply -->\nold\n");
 
-    assertThat(page.incomplete()).containsExactly(PagePart.STANDARD);
-    assertThat(Files.readAllLines(tree.resolve("docs/benchmarks.md")))
-        .contains(
-            "- Commit: abc1234, def5678.",
-            "- etcd is skipped",
-            "| put, 300 a second, median | 4.0 | 8.0 (2.00) | 2.0 (0.50) | - |");
-  }
-
-  @Test
-  void theSameNoteOnSeveralSystemsIsListedOnce() {
-    assertThat(Page.list(List.of("kvorum had delays", "etcd is\nskipped", "rheakv had delays")))
-        .isEqualTo("- kvorum, rheakv had delays\n- etcd is skipped");
-    assertThat(Page.list(List.of("kvorum, put: failed", "etcd, put: failed")))
-        .isEqualTo("- kvorum, etcd, put: failed");
-  }
-
-  @Test
-  void aPartThatDidNotEndIsRefused() throws IOException {
-    Files.delete(results.resolve("loopback").resolve(Page.COMMIT_FILE));
-
-    assertThatThrownBy(() -> Page.read(results))
-        .isInstanceOf(BenchmarkFailedException.class)
-        .hasMessageEndingWith("measure them with --parts loopback");
+    Files.delete(results.resolve("standard/compare.json"));
+    assertThatThrownBy(() -> write(Page.FILE)).isInstanceOf(BenchmarkFailedException.class);
+    command("--parts=tables").write(results, source, results.resolve("target"));
+    assertThat(results.resolve("target")).doesNotExist();
   }
 
   @Test
   void aMarkWithoutItsEndIsRefusedBeforeAnythingIsWritten() throws IOException {
-    Page page = Page.read(results);
-    page.write(ROOT, tree);
-    Path broken = tree.resolve("docs/benchmarks.md");
+    Path broken = source.resolve(MethodPage.FILE);
     Files.writeString(broken, Files.readString(broken).replaceFirst("<!-- end -->", ""));
-    Path target = results.resolve("target");
 
-    assertThatThrownBy(() -> page.write(tree, target))
-        .isInstanceOf(BenchmarkFailedException.class)
-        .hasMessageContaining("lacks the marker <!-- measured: machine -->");
-    assertThat(target).doesNotExist();
+    assertThatThrownBy(() -> write(Page.FILE)).isInstanceOf(BenchmarkFailedException.class);
+    assertThat(tree).isEmptyDirectory();
   }
 
   @Test
   void theCommandsKnowTheOptionsOfEachPart() {
     for (PagePart part : PagePart.values()) {
       for (String option : List.of("--earlier=jars", "--trial")) {
-        String[] options = options(part, option).toArray(String[]::new);
-        assertThat(new CommandLine(part.command()).parseArgs(options).unmatched()).isEmpty();
+        String[] options = command(option).options(part, results).toArray(String[]::new);
+        assertThat(new CommandLine(part.command(60)).parseArgs(options).unmatched()).isEmpty();
       }
     }
   }
 
   @Test
-  void theLengthsReachTheComparisonsAndAnEarlierReleaseOnlyOne() {
+  void eachPartHasItsOwnLengthsUnlessTheyAreGiven() {
     String[] given = {
       "--rounds=2", "--seconds=12", "--warmup-limit=150", "--steal-retries=3", "--earlier=jars"
     };
 
-    assertThat(options(PagePart.LOOPBACK, given)).contains(given);
-    assertThat(options(PagePart.STANDARD, given))
-        .contains("--seconds=12")
-        .doesNotContain("--earlier=jars");
+    assertThat(command(given).options(PagePart.TABLES, results)).contains(given);
+    assertThat(command().options(PagePart.TABLES, results)).contains("--rounds=7", "--seconds=3");
+    assertThat(command().options(PagePart.LOOPBACK, results))
+        .contains("--rounds=3", "--seconds=30");
   }
 
   @Test
-  void aTpccPartIsWrittenWithOrWithoutTheOtherParts() throws IOException {
-    PagePart part = PagePart.TPCC_STANDARD;
-    save(
-        part,
-        "compare.json",
-        report(part, List.of(PeerSystem.KVORUM, PeerSystem.POSTGRES, PeerSystem.EARLIER_SYNC)));
-    String[] expected = {
-      "not TPC-C results",
-      "| a second | kvorum | postgres | earlier-sync |",
-      "| tpcc-spread, 8 terminals | 4,000 | 16,000 (0.25) | 8,000 (0.50) |",
-      "| initial load, rows | 450 | 1,800 (0.25) | 900 (0.50) |"
-    };
+  void aPartGetsTheTimeThatEarlierOnesHaveLeft() {
+    PageCommand command = command("--minutes=45");
 
-    assertThat(writeSaved()).contains(expected).contains("- Commit: abc1234.");
-    Files.delete(results.resolve("loopback").resolve(Page.COMMIT_FILE));
-    assertThat(writeSaved()).contains(expected).doesNotContain("- Commit: abc1234.");
+    assertThat(command.limitSeconds(PagePart.DEFAULT, 0)).isEqualTo(15 * 60);
+    assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(34 * 60);
+    assertThat(command().limitSeconds(PagePart.DEFAULT, 0)).isInfinite();
   }
 
   @Test
-  void allPartsExcludeAChoiceOfParts() {
+  void thePublishedCommandHasAllOptionsAndNoPath() {
+    assertThat(command("--parts=tables,apply", "--trial", "--earlier=/a/b", "--rounds=9").command())
+        .isEqualTo("./kv bench page --parts tables,apply --trial --earlier DIR --rounds 9");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"--all --parts=apply", "--steal-retries=-1", "--minutes=0", "--rounds=0"})
+  void aBadOptionIsRefused(String options) {
+    assertThatThrownBy(command(options.split(" ", -1))::call)
+        .isInstanceOf(CommandLine.ParameterException.class);
+  }
+
+  private String write(String file) throws IOException {
+    command("--saved").write(results, source, tree);
+    return Files.readString(tree.resolve(file));
+  }
+
+  private static PageCommand command(String... options) {
     PageCommand command = new PageCommand();
-    new CommandLine(command).parseArgs("--all", "--parts=apply");
-
-    assertThatThrownBy(command::call)
-        .isInstanceOf(CommandLine.ParameterException.class)
-        .hasMessageContaining("--all cannot be combined");
-  }
-
-  @Test
-  void aNegativeNumberOfRetriesIsRefused() {
-    PageCommand command = new PageCommand();
-    new CommandLine(command).parseArgs("--steal-retries=-1");
-
-    assertThatThrownBy(command::call)
-        .isInstanceOf(CommandLine.ParameterException.class)
-        .hasMessageContaining("--steal-retries is -1");
-  }
-
-  @Test
-  void allPartsTogetherWriteEveryTableOfThePage() throws IOException {
-    PageCommand command = new PageCommand();
-    new CommandLine(command).parseArgs("--all");
-    for (PagePart part : command.wantedParts()) {
-      if (part != PagePart.APPLY) {
-        save(part, "compare.json", report(part, part.systems()));
-      }
-    }
-
-    assertThat(writeSaved())
-        .contains(
-            "| put-4k, 192 in flight | 8,000 | 16,000 (0.50) |",
-            "| table-insert, 16 in flight | 4,000 | - |")
-        .doesNotContainPattern("Commit:? (?!abc1234)");
-    assertThat(unmarked(tree.resolve(Page.FILE))).doesNotContain("|---");
-  }
-
-  @Test
-  void aTpccPartWithoutPostgresIsIncomplete() throws IOException {
-    PagePart part = PagePart.TPCC_LOOPBACK;
-    save(part, "compare.json", report(part, List.of(PeerSystem.KVORUM)));
-
-    assertThatThrownBy(this::writeSaved).hasMessageEndingWith("repeat with --parts tpcc-loopback");
-  }
-
-  @Test
-  void figuresOfInconsistentTablesAreRefused() throws IOException {
-    PagePart part = PagePart.TPCC_LOOPBACK;
-    String json =
-        Json.line(report(part, part.systems()))
-            .replace("\"violations\":[]", "\"violations\":[\"lost\"]");
-    save(part, "compare.json", Json.read(json, CompareReport.class));
-
-    assertThatThrownBy(this::writeSaved).hasMessage("kvorum failed the consistency check: lost");
-    assertThat(tree).isEmptyDirectory();
-  }
-
-  private String writeSaved() throws IOException {
-    PageCommand command = new PageCommand();
-    new CommandLine(command).parseArgs("--saved");
-    command.write(results, ROOT, tree);
-    return Files.readString(tree.resolve(Page.FILE));
-  }
-
-  private List<String> options(PagePart part, String... given) {
-    PageCommand command = new PageCommand();
-    new CommandLine(command).parseArgs(given);
-    return command.options(part, results);
+    new CommandLine(command).parseArgs(options);
+    return command;
   }
 
   private static String unmarked(Path file) throws IOException {
     return Files.readString(file).replaceAll("(?s)<!-- measured: .*?<!-- end -->", "");
   }
 
-  private void save(PagePart part, String file, Object content) throws IOException {
+  private void save(PagePart part, Object content) throws IOException {
     Path folder = Files.createDirectories(results.resolve(part.toString()));
-    Json.write(folder.resolve(file), content);
-    Files.writeString(folder.resolve(Page.COMMIT_FILE), "abc1234\n");
+    Json.write(folder.resolve(part.resultsFile()), content);
+    Json.write(
+        folder.resolve(PageResults.Origin.FILE),
+        new PageResults.Origin("abc1234", "./kv bench page --minutes 45"));
   }
 
-  private static CompareReport report(PagePart part, List<PeerSystem> measured) {
-    List<SystemResult> systems =
-        measured.stream().map(each -> result(part, each, SPEEDS.getOrDefault(each, 1.0))).toList();
+  private void changeKvorum(boolean warm, Consumer<List<Sample>> change) throws IOException {
+    UnaryOperator<SystemResult> changed =
+        system -> {
+          List<Sample> samples = new ArrayList<>(system.samples());
+          change.accept(samples);
+          return system.system().equals("kvorum")
+              ? result(system.system(), warm, samples, check())
+              : system;
+        };
+    save(PagePart.TABLES, report(PagePart.TABLES, changed));
+  }
+
+  private static CompareReport report(PagePart part, UnaryOperator<SystemResult> change) {
+    List<PeerSystem> systems = new ArrayList<>(part.systems());
+    if (part == PagePart.TABLES) {
+      systems.add(PeerSystem.EARLIER_SYNC);
+    }
     return new CompareReport(
         new Machine("2026-11-25T10:00:00Z", 2, 24, "Linux", "JDK", 121),
         3,
         1_000,
-        2,
-        10,
+        7,
+        3,
         0,
         150,
         "-Xmx1g",
-        Delays.STANDARD,
+        Delays.NONE,
         true,
         part.cases().all(),
         part.cases().brief(),
         "",
-        systems,
-        measured.size() < part.systems().size() ? List.of("etcd is skipped") : List.of());
+        systems.stream().map(system -> result(part, system)).map(change).toList(),
+        List.of("kvorum had delays", "postgres had delays"));
   }
 
-  private static SystemResult result(PagePart part, PeerSystem system, double speed) {
-    List<CaseResult> cases = new ArrayList<>();
-    List<CaseCost> costs = new ArrayList<>();
-    List<Disturbance> disturbances = new ArrayList<>();
-    boolean unlucky = system == PeerSystem.KVORUM_EARLIER;
-    Latency latency = new Latency(4_000 / speed, 0, 10_000 / speed, 0, 0);
+  private static SystemResult result(PagePart part, PeerSystem system) {
+    List<Sample> samples = new ArrayList<>();
     for (LoadCase load : part.cases().of(system)) {
-      int lost = system == PeerSystem.ETCD && load.perSecond() == 4_000 ? 1 : 0;
-      RoundResult round =
-          new RoundResult(100, 8_000 * speed, lost, null, 1 + lost, latency, latency);
-      cases.add(CaseResult.of(load, List.of(round)));
-      costs.add(new CaseCost(load, Map.of(Cost.LEADER_PROCESSOR, 600 / speed)));
-      boolean stolen = unlucky && load.equals(LoadCase.closed(Workload.PUT, 1));
-      disturbances.add(new Disturbance(load, 10, 0.2, stolen ? 3 : 0));
+      for (int round = 1; round <= 7; round++) {
+        double speed = round * SPEEDS.getOrDefault(system, 1.0);
+        samples.add(sample(round, speed, 0, new Disturbance(load, 1, 0.01, 0)));
+      }
     }
-    RoundResult first = new RoundResult(100, 1_000 * speed, 0, null, 0, latency, latency);
-    WarmUp warmUp = new WarmUp(cases.get(0).load(), 60, first, 84, 150, !unlucky);
-    MeasuredDelays delays =
-        new MeasuredDelays(Delays.NONE, List.of(new Probed(1, 1)), Held.NOTHING, Held.NOTHING);
+    return result(system.toString(), true, samples, check());
+  }
+
+  private static SystemResult result(
+      String system, boolean warm, List<Sample> samples, @Nullable TpccResult tpcc) {
+    Sample first = samples.get(0);
     return new SystemResult(
-        system.toString(),
+        system,
         Map.of("version", system + " 1"),
-        cases,
-        costs,
-        delays,
-        warmUp,
-        20 / speed,
-        disturbances,
-        PagePart.TPCC.contains(part)
-            ? new TpccResult(
-                Scale.DEFAULT, new TpccDriver.Loaded(900, 1 / speed), Counts.NONE, List.of())
-            : null);
+        List.of(),
+        List.of(),
+        new MeasuredDelays(Delays.NONE, List.of(new Probed(1, 1)), Held.NOTHING, Held.NOTHING),
+        new WarmUp(first.disturbance().load(), 1, first.result(), 84, 150, warm),
+        20.0,
+        List.of(),
+        tpcc,
+        samples);
+  }
+
+  private static Sample sample(int round, double speed, int errors, Disturbance disturbance) {
+    Latency latency = new Latency(1, 1, 1, 1, 1);
+    return new Sample(
+        round,
+        new RoundResult(100, 1_000 * speed, errors, null, 0, latency, latency),
+        Map.of(Cost.BUSIEST_PROCESSOR, 600 / speed, Cost.TOTAL_PROCESSOR, 900 / speed),
+        disturbance);
+  }
+
+  private static TpccResult check(String... violations) {
+    return new TpccResult(
+        Scale.DEFAULT, new TpccDriver.Loaded(900, 1), Counts.NONE, List.of(violations));
   }
 }

@@ -33,7 +33,10 @@ final class WarmUpTest {
   @Test
   void itLastsUntilTheBusiestProcessWasIdleForAWholePass() throws Exception {
     // The pass from 96 to 108 s has 2 s of compiling, though its last turn has none.
-    assertThat(run(300, time -> Math.min(time, 100) / 2)).hasToString("warm after 120 s");
+    assertThat(run(300, time -> Math.min(time, 100) / 2)).hasToString("warm after 121 s");
+    assertThat(rounds)
+        .as("the case that has compiled gets the next pass")
+        .endsWith("put 12.0", "get 1.0");
   }
 
   @Test
@@ -78,6 +81,6 @@ final class WarmUpTest {
             return List.of(90.0, compiled.applyAsDouble(now), 0.0);
           }
         };
-    return WarmUp.run(system, List.of(PUTS, GETS), limit, () -> (long) (now * 1e9));
+    return WarmUp.run(system, List.of(PUTS, GETS), WarmUp.MINUTE, limit, () -> (long) (now * 1e9));
   }
 }

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.bench.compare;
+
+import static java.util.stream.Collectors.joining;
+
+import io.kvorum.bench.delay.Held;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The measured parts of the page on the method: how the published comparisons went. */
+record MethodPage(List<PageResults> parts) {
+
+  static final String FILE = "docs/design/benchmarking.md";
+
+  Map<String, String> blocks() {
+    return Map.of(
+        "run", parts.stream().map(MethodPage::run).collect(joining("\n\n")), "earlier", earlier());
+  }
+
+  private static String run(PageResults part) {
+    CompareReport report = part.report();
+    String versions =
+        report.systems().stream()
+            .flatMap(system -> Stream.ofNullable(system.settings().get("version")))
+            .distinct()
+            .collect(joining("; "));
+    List<String> facts =
+        new ArrayList<>(
+            List.of(
+                "Commit " + part.origin().commit() + ". Versions: " + versions + ".",
+                "Machine: " + report.machine().withoutDate() + ".",
+                "Options of all JVMs: `" + report.heap() + "`.",
+                String.format(
+                    Locale.ROOT,
+                    "%d planned rounds of %.1f s, or of %.1f s for single reads. Warm-up limit: %.0f s.",
+                    report.rounds(),
+                    report.seconds(),
+                    report.seconds() / Cases.BRIEFER,
+                    report.warmupLimit())));
+    notes(report.notes()).forEach(note -> facts.add("Note: " + note + "."));
+    return String.join(
+        "\n\n",
+        "### The part `" + part.part() + "`",
+        "    " + part.origin().command(),
+        facts.stream().map(fact -> "- " + fact).collect(joining("\n")),
+        warmth(report).toString());
+  }
+
+  /** Notes that differ only in their first word, the name of a system, become one. */
+  static List<String> notes(List<String> notes) {
+    Map<String, List<String>> systems = new LinkedHashMap<>();
+    for (String note : notes) {
+      int end = note.split("[ ,:]", 2)[0].length();
+      systems
+          .computeIfAbsent(note.substring(end), text -> new ArrayList<>())
+          .add(note.substring(0, end));
+    }
+    return systems.entrySet().stream()
+        .map(item -> String.join(", ", item.getValue()) + item.getKey().replace('\n', ' '))
+        .toList();
+  }
+
+  private static PageTable warmth(CompareReport report) {
+    PageTable table =
+        new PageTable(
+            "system",
+            "warm-up, s",
+            "compile time of a replica, s",
+            "disturbed attempts",
+            "added to a round trip, ms",
+            "added to an fsync, ms");
+    for (SystemResult system : report.systems()) {
+      long disturbed =
+          system.samples().stream().filter(each -> each.disturbance().disturbed()).count();
+      table.row(
+          system.system(),
+          Optional.ofNullable(system.warmUp()).map(it -> Math.round(it.seconds())),
+          Optional.ofNullable(system.compileSeconds()).map(Math::round),
+          disturbed + " of " + system.samples().size(),
+          millis(system.delays().packets(), 2),
+          millis(system.delays().fsyncs(), 1));
+    }
+    return table;
+  }
+
+  private static String millis(Held held, int times) {
+    return held.count() == 0 ? "0" : String.format(Locale.ROOT, "%.1f", times * held.meanMillis());
+  }
+
+  private String earlier() {
+    if (parts.stream().allMatch(part -> part.earlier().isEmpty())) {
+      return "No earlier release was measured.";
+    }
+    PageTable table = new PageTable("load", "rate", "processor time of a call, all hosts");
+    for (PageResults part : parts) {
+      PeerSystem now = part.kvorum(false);
+      for (PageRow row : PageRow.of(part.part())) {
+        part.earlier()
+            .ifPresent(
+                release ->
+                    table.row(
+                        row.title(),
+                        part.figures().ratio(now, release, row.load()),
+                        part.figures().ratio(now, release, row.load(), Cost.TOTAL_PROCESSOR)));
+      }
+    }
+    return table.toString();
+  }
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.bench.compare;
+
+import io.kvorum.bench.driver.Median;
+import java.util.DoubleSummaryStatistics;
+import java.util.Locale;
+import java.util.stream.DoubleStream;
+
+/** The median of some rounds, and their range. */
+record Spread(double median, double lowest, double highest) {
+
+  /** Summarises one or more rounds. */
+  static Spread of(double... rounds) {
+    DoubleSummaryStatistics all = DoubleStream.of(rounds).summaryStatistics();
+    return new Spread(Median.of(rounds), all.getMin(), all.getMax());
+  }
+
+  /** Such as {@code 0.82 (0.71-1.04)}. */
+  @Override
+  public String toString() {
+    return text(median) + " (" + text(lowest) + "-" + text(highest) + ")";
+  }
+
+  /** One of the figures, with as many decimals as the median deserves. */
+  String text(double figure) {
+    String format = median < 2 ? "%.2f" : median < 10 ? "%.1f" : "%,.0f";
+    return String.format(Locale.ROOT, format, figure);
+  }
+}
