@@ -34,7 +34,7 @@ public final class Caller {
       return getByKey();
     }
     if (percentile < 70) {
-      return register.accessInfo(new ServiceKey(id(), kind()));
+      return register.networkAccess(new ServiceKey(id(), kind()));
     }
     if (percentile < 80) {
       return register.destinations(new ServiceKey(id(), kind()), startHour(), endHour());

@@ -4,10 +4,10 @@ package io.kvorum.bench.tatp;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.bench.tatp.Register.AccessInfo;
 import io.kvorum.bench.tatp.Register.Facility;
 import io.kvorum.bench.tatp.Register.Forwarding;
 import io.kvorum.bench.tatp.Register.ForwardingKey;
+import io.kvorum.bench.tatp.Register.NetworkAccess;
 import io.kvorum.bench.tatp.Register.ServiceKey;
 import io.kvorum.bench.tatp.Register.Subscriber;
 import io.kvorum.bench.tpcc.Loaders;
@@ -25,7 +25,7 @@ public final class KvorumRegister implements Register {
   private final ReplicatedKv kv;
   private final Loaders loaders;
   private final Table<Integer, Subscriber> subscribers;
-  private final Table<ServiceKey, AccessInfo> accesses;
+  private final Table<ServiceKey, NetworkAccess> accesses;
   private final Table<ServiceKey, Facility> facilities;
   private final Table<ForwardingKey, Forwarding> forwardings;
 
@@ -38,7 +38,7 @@ public final class KvorumRegister implements Register {
             Subscriber.class,
             Table.builder("subscribers", Subscriber.class, "id", Integer.class)
                 .uniqueIndex(BY_NUMBER, "number"));
-    accesses = loaders.open("accesses", AccessInfo.class, ServiceKey.class);
+    accesses = loaders.open("accesses", NetworkAccess.class, ServiceKey.class);
     facilities = loaders.open("facilities", Facility.class, ServiceKey.class);
     forwardings = loaders.open("forwardings", Forwarding.class, ForwardingKey.class);
   }
@@ -59,7 +59,7 @@ public final class KvorumRegister implements Register {
   }
 
   @Override
-  public @Nullable AccessInfo accessInfo(ServiceKey key) {
+  public @Nullable NetworkAccess networkAccess(ServiceKey key) {
     return accesses.get(key);
   }
 

@@ -24,7 +24,7 @@ public interface Register {
   record ServiceKey(int subscriber, int kind) {}
 
   /** A way into the network. */
-  record AccessInfo(ServiceKey id, int channel, int quality, String code, String label) {}
+  record NetworkAccess(ServiceKey id, int channel, int quality, String code, String label) {}
 
   /** A service that a subscriber has booked. */
   record Facility(ServiceKey id, boolean active, int errors, int setting, String label) {}
@@ -48,7 +48,7 @@ public interface Register {
   @Nullable Subscriber subscriberWith(String number);
 
   /** Reads a row by its key. */
-  @Nullable AccessInfo accessInfo(ServiceKey key);
+  @Nullable NetworkAccess networkAccess(ServiceKey key);
 
   /** Returns the destinations that cover these hours, in order; none if the facility is off. */
   List<String> destinations(ServiceKey facility, int startHour, int endHour);

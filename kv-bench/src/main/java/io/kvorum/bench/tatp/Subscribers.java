@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.tatp;
 
-import io.kvorum.bench.tatp.Register.AccessInfo;
 import io.kvorum.bench.tatp.Register.Facility;
 import io.kvorum.bench.tatp.Register.Forwarding;
 import io.kvorum.bench.tatp.Register.ForwardingKey;
+import io.kvorum.bench.tatp.Register.NetworkAccess;
 import io.kvorum.bench.tatp.Register.ServiceKey;
 import io.kvorum.bench.tatp.Register.Subscriber;
 import io.kvorum.bench.tpcc.Batches;
@@ -65,7 +65,7 @@ public final class Subscribers {
             id, number(id), random.nextInt(FLAGS), hex(16), hex(20), positive(), positive()));
     int accesses = random.nextInt(1, KINDS + 1);
     for (int kind = 1; kind <= accesses; kind++) {
-      batches.add(new AccessInfo(new ServiceKey(id, kind), octet(), octet(), hex(3), hex(5)));
+      batches.add(new NetworkAccess(new ServiceKey(id, kind), octet(), octet(), hex(3), hex(5)));
     }
     int facilities = random.nextInt(1, KINDS + 1);
     for (int kind = 1; kind <= facilities; kind++) {

@@ -29,7 +29,7 @@ final class CallerTest {
 
     Map.of(
             "subscriber", 35,
-            "accessInfo", 35,
+            "networkAccess", 35,
             "destinations", 10,
             "relocate", 14,
             "configure", 2,

@@ -2,9 +2,9 @@
 package io.kvorum.bench.peer.postgres;
 
 import io.kvorum.bench.tatp.Register;
-import io.kvorum.bench.tatp.Register.AccessInfo;
 import io.kvorum.bench.tatp.Register.Facility;
 import io.kvorum.bench.tatp.Register.Forwarding;
+import io.kvorum.bench.tatp.Register.NetworkAccess;
 import io.kvorum.bench.tatp.Register.ServiceKey;
 import io.kvorum.bench.tatp.Register.Subscriber;
 import java.util.List;
@@ -15,7 +15,8 @@ final class PostgresRegister implements Register, AutoCloseable {
 
   private static final SqlTable<Subscriber> SUBSCRIBERS =
       new SqlTable<>("subscribers", Subscriber.class);
-  private static final SqlTable<AccessInfo> ACCESSES = new SqlTable<>("accesses", AccessInfo.class);
+  private static final SqlTable<NetworkAccess> ACCESSES =
+      new SqlTable<>("accesses", NetworkAccess.class);
   private static final List<SqlTable<?>> TABLES =
       List.of(
           SUBSCRIBERS,
@@ -70,7 +71,7 @@ final class PostgresRegister implements Register, AutoCloseable {
   }
 
   @Override
-  public @Nullable AccessInfo accessInfo(ServiceKey key) {
+  public @Nullable NetworkAccess networkAccess(ServiceKey key) {
     return row(
         ACCESSES,
         "SELECT * FROM accesses WHERE subscriber = ? AND kind = ?",
