@@ -150,7 +150,7 @@ final class CompareRun implements AutoCloseable {
     for (LoadCase load : cases.all()) {
       for (Entrant entrant : entrants) {
         if (entrant.takes(load)) {
-          measure(entrant, load, seconds, 0, 1);
+          measure(entrant, load, seconds, 0);
         }
       }
     }
@@ -166,10 +166,10 @@ final class CompareRun implements AutoCloseable {
       note("rounds with CPU steal were repeated (--steal-retries " + retries.count() + ")");
     }
     Schedule.Turn<Entrant> turn =
-        (round, load, due, attempts) -> {
+        (round, load, due) -> {
           StringBuilder line = new StringBuilder();
           for (Entrant entrant : due) {
-            line.append(measure(entrant, load, cases.seconds(load, seconds), round, attempts));
+            line.append(measure(entrant, load, cases.seconds(load, seconds), round));
           }
           say("round %d, %s:%s", round, load, line);
           saver.save(entrants.stream().map(entrant -> result(entrant, null, null)).toList());
@@ -204,13 +204,13 @@ final class CompareRun implements AutoCloseable {
   }
 
   /** Measures a round, and returns it in words. Round 0 does not count. */
-  private String measure(Entrant entrant, LoadCase load, double seconds, int round, int attempts)
+  private String measure(Entrant entrant, LoadCase load, double seconds, int round)
       throws IOException, InterruptedException {
     boolean counts = round > 0;
     try {
       RunningSystem.Measured measured =
           counts
-              ? counted(entrant, load, seconds, round, attempts)
+              ? counted(entrant, load, seconds, round)
               : filledRound(entrant, load, seconds, false);
       RoundResult result = measured.result();
       if (counts) {
@@ -236,8 +236,7 @@ final class CompareRun implements AutoCloseable {
   }
 
   /** Repeats a round by its disturbance alone, so that a system's own slow rounds still count. */
-  private RunningSystem.Measured counted(
-      Entrant entrant, LoadCase load, double seconds, int round, int attempts)
+  private RunningSystem.Measured counted(Entrant entrant, LoadCase load, double seconds, int round)
       throws IOException, InterruptedException {
     StealRetries.Attempt<RunningSystem.Measured> attempt =
         () -> {
@@ -246,7 +245,7 @@ final class CompareRun implements AutoCloseable {
           return one;
         };
     RunningSystem.Measured measured;
-    int left = attempts;
+    int left = plan.attempts();
     do {
       measured = retries.leastStolen(attempt, RunningSystem.Measured::disturbance);
     } while (--left > 0 && measured.disturbance().disturbed());

@@ -81,14 +81,14 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
       names = "--warmup-limit",
       paramLabel = "S",
       description =
-          "The longest warm-up of a system. Default: 180 in the part standard, otherwise 300.")
+          "The longest warm-up of a system. Default: 150 in the part standard, otherwise 300.")
   private @Nullable Integer warmupLimit;
 
   @Option(
       names = "--minutes",
       paramLabel = "N",
       description =
-          "Stop replacing disturbed rounds in time to end after so many minutes. Default: no limit.")
+          "Stop adding rounds in time to end after about so many minutes. Default: no limit.")
   private @Nullable Integer minutes;
 
   @Option(names = "--saved", description = "Measure nothing: write the pages from saved results.")
@@ -270,7 +270,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
             "--rounds=" + Objects.requireNonNullElse(rounds, isPublished ? Figures.MIN_ROUNDS : 3),
             "--seconds=" + Objects.requireNonNullElse(seconds, isPublished ? 3 : 30),
             "--warmup-limit="
-                + Objects.requireNonNullElse(warmupLimit, part == PagePart.STANDARD ? 180 : 300),
+                + Objects.requireNonNullElse(warmupLimit, part == PagePart.STANDARD ? 150 : 300),
             "--steal-retries=" + retries.count());
     List<String> options = new ArrayList<>(part.options(trial, lengths));
     options.addAll(List.of("--out=" + folder, "--dir=" + (dir == null ? folder : dir)));

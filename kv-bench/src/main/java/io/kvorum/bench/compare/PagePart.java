@@ -155,7 +155,7 @@ enum PagePart {
   }
 
   /**
-   * A new command that measures this part. A published comparison adds no round after the limit.
+   * A new command that measures this part. A published comparison adds few rounds after the limit.
    */
   Callable<Integer> command(double limitSeconds) {
     if (this == APPLY) {

@@ -8,8 +8,9 @@ import java.util.List;
  *
  * @param jvmOptions of every process of every system
  * @param firstSeconds of the round with which a warm-up begins
- * @param insists whether rounds are added to replace disturbed ones
- * @param limitSeconds from the start of the run, after which no round is added
+ * @param insists whether a disturbed round is attempted again, and rounds are added to replace it
+ * @param limitSeconds from the start of the run, after which few rounds are added: see {@link
+ *     Schedule}
  */
 record Plan(List<String> jvmOptions, double firstSeconds, boolean insists, double limitSeconds) {
 
@@ -24,6 +25,11 @@ record Plan(List<String> jvmOptions, double firstSeconds, boolean insists, doubl
   static Plan undisturbed(double limitSeconds) {
     return new Plan(
         List.of("-XX:FreqInlineSize=50", "-XX:InlineSmallCode=1000"), 1, true, limitSeconds);
+  }
+
+  /** How often a system may attempt one round. */
+  int attempts() {
+    return insists ? 3 : 1;
   }
 
   /** The number of the last round that may be added to these planned ones. */

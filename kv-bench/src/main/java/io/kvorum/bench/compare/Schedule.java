@@ -13,16 +13,14 @@ import java.util.function.LongSupplier;
  * The order of a run's rounds. In a round each system measures each case. Behind the planned
  * rounds, a case goes on only for the systems that lack clean rounds in common with another one.
  *
- * <p>Only an added round is attempted again when it was disturbed. So one slow case cannot use up
- * the time of the others.
- *
  * @param planned the rounds that every case gets
  * @param nanos a clock
  * @param begin of the run, on that clock
  */
 record Schedule(Plan plan, int planned, LongSupplier nanos, long begin) {
 
-  private static final int ATTEMPTS = 3;
+  /** Added even behind the time limit, so that one unlucky round does not waste a whole case. */
+  private static final int SPARE_ROUNDS = 2;
 
   /** A system in the run. */
   interface Runner {
@@ -34,10 +32,9 @@ record Schedule(Plan plan, int planned, LongSupplier nanos, long begin) {
     List<Sample> samples();
   }
 
-  /** Measures one round of one case on some systems in their order, with so many attempts each. */
+  /** Measures one round of one case on some systems in their order. */
   interface Turn<R> {
-    void run(int round, LoadCase load, List<R> systems, int attempts)
-        throws IOException, InterruptedException;
+    void run(int round, LoadCase load, List<R> systems) throws IOException, InterruptedException;
   }
 
   /** Runs all turns. Returns false if the time limit has ended the added ones. */
@@ -47,15 +44,15 @@ record Schedule(Plan plan, int planned, LongSupplier nanos, long begin) {
     for (int round = 1; round <= plan.lastRound(planned); round++) {
       for (LoadCase load : cases) {
         List<R> able = order.stream().filter(system -> system.takes(load)).toList();
-        boolean isAdded = round > planned;
-        List<R> due = isAdded ? lacking(able, load) : able;
+        List<R> due = round > planned ? lacking(able, load) : able;
         if (due.isEmpty()) {
           continue;
         }
-        if (isAdded && (nanos.getAsLong() - begin) / 1e9 > plan.limitSeconds()) {
+        if (round > planned + SPARE_ROUNDS
+            && (nanos.getAsLong() - begin) / 1e9 > plan.limitSeconds()) {
           return false;
         }
-        turn.run(round, load, due, isAdded ? ATTEMPTS : 1);
+        turn.run(round, load, due);
       }
       Collections.rotate(order, -1);
     }

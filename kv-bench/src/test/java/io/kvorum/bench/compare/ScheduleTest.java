@@ -40,7 +40,7 @@ final class ScheduleTest {
   @Test
   void quietSystemsGetThePlannedRoundsInARotatingOrder() throws Exception {
     assertThat(run(UNLIMITED, quiet("a"), quiet("b"), quiet("c"))).isTrue();
-    assertThat(turns).containsExactly("abc1", "bca1");
+    assertThat(turns).containsExactly("abc", "bca");
   }
 
   @Test
@@ -51,7 +51,7 @@ final class ScheduleTest {
         new Named("b", round -> round == 2),
         quiet("c"));
 
-    assertThat(turns).containsExactly("abc1", "bca1", "cab3", "ab3");
+    assertThat(turns).containsExactly("abc", "bca", "cab", "ab");
   }
 
   @Test
@@ -62,8 +62,8 @@ final class ScheduleTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0.5, 2", "2.5, 3"})
-  void theTimeLimitEndsOnlyTheAddedRounds(double limit, int rounds) throws Exception {
+  @CsvSource({"0.5, 4", "4.5, 5"})
+  void theTimeLimitLeavesThePlannedAndTheSpareRounds(double limit, int rounds) throws Exception {
     assertThat(run(Plan.undisturbed(limit), new Named("a", round -> true))).isFalse();
     assertThat(turns).hasSize(rounds);
   }
@@ -86,7 +86,7 @@ final class ScheduleTest {
         .run(
             List.of(PUTS),
             List.of(systems),
-            (round, load, due, attempts) -> {
+            (round, load, due) -> {
               for (Named system : due) {
                 double compiled = system.isDisturbed().test(round) ? 1 : 0;
                 system
@@ -95,7 +95,7 @@ final class ScheduleTest {
                         new Sample(round, result, Map.of(), new Disturbance(load, 1, compiled, 0)));
                 nanos += 1_000_000_000;
               }
-              turns.add(String.join("", due.stream().map(Named::name).toList()) + attempts);
+              turns.add(String.join("", due.stream().map(Named::name).toList()));
             });
   }
 }
