@@ -6,6 +6,7 @@ import io.kvorum.api.internal.IndexReads;
 import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.Prefetching;
 import io.kvorum.api.internal.RangeSnapshots;
+import io.kvorum.api.internal.Ranges;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -110,6 +111,9 @@ sealed interface RangeReader {
 
   record OfTransaction(Transaction transaction) implements RangeReader {
 
+    /** For a transaction that an application has wrapped: it offers only scans to count by. */
+    private static final int BATCH = 256;
+
     @Override
     public List<KeyValue> getAll(List<byte[]> keys) {
       return transaction.getAll(keys);
@@ -141,12 +145,18 @@ sealed interface RangeReader {
 
     @Override
     public long count(KeyRange range, Predicate<byte[]> filter) {
-      return transaction instanceof Prefetching ahead
-          ? ahead.count(range, filter)
-          : scan(range, false, Integer.MAX_VALUE).stream()
-              .map(KeyValue::key)
-              .filter(filter)
-              .count();
+      if (transaction instanceof Prefetching ahead) {
+        return ahead.count(range, filter);
+      }
+      long count = 0;
+      for (KeyRange rest = range; ; ) {
+        List<KeyValue> batch = scan(rest, false, BATCH);
+        count += batch.stream().map(KeyValue::key).filter(filter).count();
+        if (batch.size() < BATCH) {
+          return count;
+        }
+        rest = Ranges.after(range, batch.get(BATCH - 1).key(), false);
+      }
     }
   }
 }
