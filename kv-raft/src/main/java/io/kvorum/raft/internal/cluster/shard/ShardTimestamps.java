@@ -178,12 +178,14 @@ final class ShardTimestamps implements TimestampSource {
       } else if (now.prepared() == 0) {
         return CompletableFuture.completedFuture(ts);
       }
-      return CompletableFuture.supplyAsync(() -> writers(store), readers)
-          .thenCompose(
-              writers -> {
+      return CompletableFuture.completedFuture(ts)
+          .thenComposeAsync(
+              same -> {
+                Set<TransactionId> writers = writers(store);
                 long last = StateReads.twoPhases(store).lastCommitTs();
                 return last > ts ? CompletableFuture.completedFuture(last) : settle(writers);
-              })
+              },
+              readers)
           .thenCompose(last -> last > ts ? after(last) : CompletableFuture.completedFuture(ts));
     }
 
