@@ -261,7 +261,8 @@ class BucketFaultsTest {
             return Fault.NONE;
           };
       run(task, node, folder);
-      assertThat(server.keys("DELETE", "/unfinished-")).hasSizeGreaterThan(2);
+      // A client repeats a GET that takes long, and may then finish before the prune.
+      until(() -> server.keys("DELETE", "/unfinished-").size() > 2);
     }
   }
 }
