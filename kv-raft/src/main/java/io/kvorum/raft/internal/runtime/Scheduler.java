@@ -11,6 +11,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import org.apache.ratis.thirdparty.io.netty.util.concurrent.FastThreadLocalThread;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -234,6 +235,20 @@ public final class Scheduler implements Ticker, AutoCloseable {
       return delays.schedule(() -> run(task), nanos);
     } catch (RejectedExecutionException e) {
       return null;
+    }
+  }
+
+  /** Whether this thread serves connections, so that it must not wait for a disk. */
+  public static boolean isOnEventLoop() {
+    return Thread.currentThread() instanceof FastThreadLocalThread;
+  }
+
+  /**
+   * Runs a task that may wait for a disk: in this thread, or on the timer if this is an event loop.
+   */
+  public void offEventLoop(Runnable task) {
+    if (!isOnEventLoop() || after(0, task) == null) {
+      task.run();
     }
   }
 

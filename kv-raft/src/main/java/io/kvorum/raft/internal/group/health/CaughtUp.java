@@ -5,7 +5,6 @@ import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -57,7 +56,7 @@ public final class CaughtUp {
   private final Blobs blobs;
   private final Supplier<String> whyNoLeader;
   private final ReplicationLag delay;
-  private final Ticker ticker;
+  private final Scheduler scheduler;
   private final long startNanos;
   private final AtomicBoolean asking = new AtomicBoolean();
   private final AtomicLong goal = new AtomicLong(UNKNOWN);
@@ -74,17 +73,18 @@ public final class CaughtUp {
       BooleanSupplier isAdmitted,
       Blobs blobs,
       Supplier<String> whyNoLeader,
-      Ticker ticker) {
+      Scheduler scheduler) {
     this.server = server;
     this.applied = applied;
     this.readTimestamps = readTimestamps;
     this.isAdmitted = isAdmitted;
     this.blobs = blobs;
     this.whyNoLeader = whyNoLeader;
-    this.ticker = ticker;
-    this.startNanos = ticker.nanos();
+    this.scheduler = scheduler;
+    this.startNanos = scheduler.nanos();
     this.delay =
-        new ReplicationLag(server::highestCommit, () -> applied.applied().index(), ticker::nanos);
+        new ReplicationLag(
+            server::highestCommit, () -> applied.applied().index(), scheduler::nanos);
   }
 
   /** Keeps the answer up to date, until the timer is closed. */
@@ -150,7 +150,7 @@ public final class CaughtUp {
 
   /** The time since the start of the replica; at least 1. */
   long runsMillis() {
-    return Math.max(1, TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - startNanos));
+    return Math.max(1, TimeUnit.NANOSECONDS.toMillis(scheduler.nanos() - startNanos));
   }
 
   /** A remark on the blobs that cannot be fetched; empty if there are none. */
@@ -174,8 +174,8 @@ public final class CaughtUp {
     } else if (goal.get() == UNKNOWN && asking.compareAndSet(false, true)) {
       CompletableFuture<Void> unused =
           readTimestamps
-              .catchUp(ticker.deadline(MAX_DELAY))
-              .thenRun(this::confirm)
+              .catchUp(scheduler.deadline(MAX_DELAY))
+              .thenRunAsync(this::confirm, scheduler::offEventLoop)
               .whenComplete((nothing, error) -> asking.set(false));
     }
   }

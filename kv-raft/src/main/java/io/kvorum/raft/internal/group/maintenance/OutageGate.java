@@ -11,7 +11,7 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
 /**
  * Keeps an outage from ending the sessions, and the outcomes in doubt with them. After a long time
  * without an entry the gate refuses all proposals until a {@link SessionRenewal} is applied; their
- * senders try again. Thread-safe; never blocks.
+ * senders try again. Thread-safe.
  *
  * <p>Such a time is an outage because a working group has none: while a session is open, {@link
  * Maintenance} proposes an entry after half of that time.
@@ -38,7 +38,7 @@ public final class OutageGate {
   private final LongSupplier term;
   private final LongSupplier epochMillis;
   private final Function<ProposalGate, CompletableFuture<Reply>> log;
-  private final Ticker ticker;
+  private final Scheduler scheduler;
   private final AtomicBoolean isRenewing = new AtomicBoolean();
   private volatile Known known = new Known(0, Long.MAX_VALUE);
 
@@ -52,16 +52,17 @@ public final class OutageGate {
       LongSupplier term,
       LongSupplier epochMillis,
       Function<ProposalGate, CompletableFuture<Reply>> log,
-      Ticker ticker) {
+      Scheduler scheduler) {
     this.store = store;
     this.term = term;
     this.epochMillis = epochMillis;
     this.log = log;
-    this.ticker = ticker;
+    this.scheduler = scheduler;
   }
 
   /**
-   * Proposes a command on this replica; every proposal must pass through this method. Never throws.
+   * Proposes a command on this replica; every proposal must pass through this method. May wait for
+   * the disk; never throws.
    */
   public CompletableFuture<Reply> propose(ProposalGate command) {
     return isHeldBack()
@@ -72,9 +73,10 @@ public final class OutageGate {
         : log.apply(command);
   }
 
-  /** Proposes a request whose sender does not mind whether it goes into the log. */
+  /** Proposes a request whose sender does not mind whether it goes into the log. Any thread. */
   public CompletableFuture<Reply> propose(Request request) {
-    return propose(new MaintenanceCommand(Commands.of(request), 0));
+    return CompletableFuture.completedFuture(new MaintenanceCommand(Commands.of(request), 0))
+        .thenComposeAsync(this::propose, scheduler::offEventLoop);
   }
 
   /** Whether a quiet group needs an entry, so that its silence is not taken for an outage. */
@@ -121,7 +123,7 @@ public final class OutageGate {
       ProposalGate command =
           new MaintenanceCommand(Commands.of(renewal.requests()), renewal.clockHint());
       CompletableFuture<Reply> unused =
-          ticker
+          scheduler
               .orTimeout(log.apply(command), PROPOSAL_SECONDS, TimeUnit.SECONDS)
               .whenComplete((reply, error) -> isRenewing.set(false));
     }

@@ -226,6 +226,10 @@ final class ProposalBatcher {
       }
       proposing = true;
     }
+    scheduler.offEventLoop(this::proposeAll);
+  }
+
+  private void proposeAll() {
     try {
       List<Member> batch = next();
       while (!batch.isEmpty()) {

@@ -94,7 +94,7 @@ final class MemberSide {
     this.level =
         new GroupLevel(
             context.id(),
-            () -> FeatureLevel.of(served),
+            new StoredLevel(served),
             limit,
             this::othersAndLearners,
             links,

@@ -20,9 +20,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.netty.channel.DefaultEventLoop;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -61,6 +63,23 @@ class ProposalBatcherTest {
     assertThat(callers.get(0).answers).containsExactly("applied 0");
     for (int i = 2; i < 8; i++) {
       assertThat(callers.get(i).answers).containsExactly("applied " + (200 + i - 2));
+    }
+  }
+
+  @Test
+  void anEventLoopLeavesTheLogToAnotherThreadAndKeepsTheOrder() throws Exception {
+    DefaultEventLoop loop = new DefaultEventLoop();
+    try {
+      List<Caller> first = loop.submit(() -> callers(1)).get();
+      List<Caller> second = callers(1);
+      assertThat(proposed).isEmpty();
+
+      clock.advance(Duration.ofMillis(1));
+      apply(0);
+      assertThat(first.get(0).answers).containsExactly("applied 0");
+      assertThat(second.get(0).answers).containsExactly("applied 1");
+    } finally {
+      var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
   }
 

@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -173,7 +174,7 @@ class PeerLinksTest {
     Queue<Boolean> handledOnLoop = new ConcurrentLinkedQueue<>();
     serve(
         request -> {
-          handledOnLoop.add(ThreadExecutorMap.currentExecutor() != null);
+          handledOnLoop.add(Scheduler.isOnEventLoop());
           return later(request);
         });
     links(Duration.ofSeconds(30));
