@@ -190,6 +190,7 @@ public final class KvListing<T> {
    * @hidden
    */
   public KvPage<T> pageWithin(@Nullable String token, PageLimit limit) {
+    Preconditions.notNull(limit, "limit");
     PageTokens tokens = new PageTokens(keys.scope(), reverse);
     KeyRange rest = tokens.remaining(token).intersection(keys.range());
     Iterator<IndexWalk.Hit> hits = walk(rest).iterator();
