@@ -221,6 +221,14 @@ final class PageTest {
   }
 
   @Test
+  void theRealDocumentsHaveAllMarksAndNoTableOfFiguresByHand() throws IOException {
+    Page.read(results, false).write(Path.of(".."), tree);
+
+    assertThat(tree.resolve(Page.FILE)).content().contains(TPCC_ROW);
+    assertThat(unmarked(tree.resolve(Page.FILE))).doesNotContain("|---");
+  }
+
+  @Test
   void thePageNeedsBothComparisonsButNotApply() throws IOException {
     Files.delete(results.resolve("apply/apply.json"));
     assertThat(write(Page.FILE)).contains(TPCC_ROW, "<!-- measured: apply -->\nold\n");
