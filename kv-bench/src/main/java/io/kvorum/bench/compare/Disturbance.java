@@ -20,7 +20,16 @@ record Disturbance(LoadCase load, double seconds, double compileSeconds, double 
   private static final double STOLEN_SHARE = 0.05;
 
   boolean disturbed() {
-    return !WarmUp.isIdle(compileSeconds, seconds) || stolen();
+    return disturbed(0);
+  }
+
+  /**
+   * Without the share that the case {@linkplain Sample#ownSteal causes itself}, a twentieth at
+   * most.
+   */
+  boolean disturbed(double ownSteal) {
+    return !WarmUp.isIdle(compileSeconds, seconds)
+        || stolenShare() - Math.min(ownSteal, STOLEN_SHARE) >= STOLEN_SHARE;
   }
 
   boolean stolen() {

@@ -71,7 +71,7 @@ record Figures(CompareReport report, boolean isDraft) {
       return attempts.stream().collect(toMap(Sample::round, each -> each, (first, last) -> last));
     }
     boolean isChecked = !load.workload().isTpcc() || system.tpcc() != null;
-    return isChecked && isWarm(system, attempts) ? Sample.clean(attempts, load) : Map.of();
+    return isChecked && isWarm(system, attempts) ? Sample.clean(system.samples(), load) : Map.of();
   }
 
   /*

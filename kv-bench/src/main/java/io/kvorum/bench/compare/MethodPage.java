@@ -4,6 +4,7 @@ package io.kvorum.bench.compare;
 import static java.util.stream.Collectors.joining;
 
 import io.kvorum.bench.delay.Held;
+import io.kvorum.bench.driver.LoadCase;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,6 +17,8 @@ import java.util.stream.Stream;
 record MethodPage(List<PageResults> parts) {
 
   static final String FILE = "docs/design/benchmarking.md";
+
+  private static final double NOTABLE_STEAL = 0.02;
 
   Map<String, String> blocks() {
     return Map.of(
@@ -43,12 +46,38 @@ record MethodPage(List<PageResults> parts) {
                     report.seconds() / Cases.BRIEFER,
                     report.warmupLimit())));
     notes(report.notes()).forEach(note -> facts.add("Note: " + note + "."));
+    report.systems().forEach(system -> facts.addAll(ownSteal(system, report.cases())));
     return String.join(
         "\n\n",
         "### The part `" + part.part() + "`",
         "    " + part.origin().command(),
         facts.stream().map(fact -> "- " + fact).collect(joining("\n")),
         warmth(report).toString());
+  }
+
+  private static List<String> ownSteal(SystemResult system, List<LoadCase> loads) {
+    List<String> facts = new ArrayList<>();
+    for (LoadCase load : loads) {
+      double share = Sample.ownSteal(system.samples(), load);
+      if (share >= NOTABLE_STEAL) {
+        Spread all =
+            Spread.of(
+                system.samples().stream()
+                    .map(Sample::disturbance)
+                    .filter(each -> each.load().equals(load))
+                    .mapToDouble(Disturbance::stolenShare)
+                    .toArray());
+        facts.add(
+            String.format(
+                Locale.ROOT,
+                "Note: %s lost at least %.0f %% of the time to steal in every attempt at \"%s\", and %.0f %% at the median.",
+                system.system(),
+                100 * all.lowest(),
+                load,
+                100 * all.median()));
+      }
+    }
+    return facts;
   }
 
   /** Notes that differ only in their first word, the name of a system, become one. */
@@ -76,7 +105,10 @@ record MethodPage(List<PageResults> parts) {
             "added to an fsync, ms");
     for (SystemResult system : report.systems()) {
       long disturbed =
-          system.samples().stream().filter(each -> each.disturbance().disturbed()).count();
+          system.samples().stream()
+              .map(Sample::disturbance)
+              .filter(each -> each.disturbed(Sample.ownSteal(system.samples(), each.load())))
+              .count();
       table.row(
           system.system(),
           Optional.ofNullable(system.warmUp()).map(it -> Math.round(it.seconds())),

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.jspecify.annotations.Nullable;
@@ -180,6 +181,31 @@ final class PageTest {
     changeKvorum(false, PageTest::addLongCompilation);
 
     assertThat(Page.read(results, false).missing()).containsExactly(PageRow.TPCC);
+  }
+
+  @Test
+  void stealCountsUnlessOneCaseCausesALittleInEveryAttempt() throws IOException {
+    changeKvorum(true, samples -> steal(samples, 0.07, PageRow.TPCC.load()::equals));
+    assertThat(write(Page.FILE)).contains(TPCC_ROW);
+    assertThat(tree.resolve(MethodPage.FILE)).content().contains("lost at least 7 %");
+
+    changeKvorum(true, samples -> steal(samples, 0.11, PageRow.TPCC.load()::equals));
+    assertThat(Page.read(results, false).missing()).containsExactly(PageRow.TPCC);
+
+    changeKvorum(true, samples -> steal(samples, 0.07, load -> true));
+    assertThat(Page.read(results, false).missing()).as("on a busy host").contains(PageRow.TPCC);
+  }
+
+  private static void steal(List<Sample> samples, double share, Predicate<LoadCase> of) {
+    samples.replaceAll(
+        each ->
+            of.test(each.disturbance().load())
+                ? new Sample(
+                    each.round(),
+                    each.result(),
+                    each.costs(),
+                    new Disturbance(each.disturbance().load(), 1, 0.01, share))
+                : each);
   }
 
   private static void addLongCompilation(List<Sample> samples) {
