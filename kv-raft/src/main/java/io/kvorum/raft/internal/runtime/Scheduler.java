@@ -243,13 +243,17 @@ public final class Scheduler implements Ticker, AutoCloseable {
     return Thread.currentThread() instanceof FastThreadLocalThread;
   }
 
-  /**
-   * Runs a task that may wait for a disk: in this thread, or on the timer if this is an event loop.
-   */
+  /** Runs a task that may wait for a disk: in this thread, unless it is an event loop. */
   public void offEventLoop(Runnable task) {
-    if (!isOnEventLoop() || after(0, task) == null) {
-      task.run();
+    if (isOnEventLoop()) {
+      try {
+        upkeep.execute(task);
+        return;
+      } catch (RejectedExecutionException ended) {
+        // The task finds its group closed, and fails its calls.
+      }
     }
+    task.run();
   }
 
   /** Runs a task once the time has passed, unless this scheduler is closed before. */

@@ -14,6 +14,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.EntryTimes;
 import java.io.IOException;
 import java.time.Duration;
@@ -67,18 +68,29 @@ class ProposalBatcherTest {
   }
 
   @Test
-  void anEventLoopLeavesTheLogToAnotherThreadAndKeepsTheOrder() throws Exception {
+  void aLogThatWaitsHoldsUpNoEventLoopAndNoTimer() throws Exception {
+    Scheduler scheduler = clock.scheduler(); // its timer stands still
+    CompletableFuture<Boolean> proposedOnLoop = new CompletableFuture<>();
+    CompletableFuture<Reply> log = new CompletableFuture<>();
+    CompletableFuture<Boolean> room = new CompletableFuture<>();
+    ProposalBatcher waiting =
+        new ProposalBatcher(
+            gate -> {
+              proposedOnLoop.complete(Scheduler.isOnEventLoop());
+              boolean unused = room.join();
+              return log;
+            },
+            scheduler,
+            MAX_BYTES,
+            times::add);
     DefaultEventLoop loop = new DefaultEventLoop();
     try {
-      List<Caller> first = loop.submit(() -> callers(1)).get();
-      List<Caller> second = callers(1);
-      assertThat(proposed).isEmpty();
+      loop.submit(() -> waiting.add(new Caller(1))).get(20, TimeUnit.SECONDS);
 
-      clock.advance(Duration.ofMillis(1));
-      apply(0);
-      assertThat(first.get(0).answers).containsExactly("applied 0");
-      assertThat(second.get(0).answers).containsExactly("applied 1");
+      assertThat(proposedOnLoop.get(20, TimeUnit.SECONDS)).isFalse();
     } finally {
+      room.complete(true);
+      scheduler.close();
       var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
   }
