@@ -59,6 +59,9 @@ import picocli.CommandLine.ParameterException;
     })
 public final class CompareCommand extends BenchCommand implements Callable<Integer> {
 
+  /** The results so far. Scripts take {@link CompareReport#FILE} for the sign of a finished run. */
+  private static final String UNFINISHED = "unfinished.json";
+
   private static final int MAX_WAREHOUSES = 64;
   private static final double MAX_DELAY_MILLIS = 100;
   private static final int MAX_WARMUP_SECONDS = 3_600;
@@ -302,7 +305,10 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
                   device.source(),
                   systems,
                   notes);
-      run.measure(options.rounds(), options.seconds(), soFar -> save(report.apply(soFar), results));
+      run.measure(
+          options.rounds(),
+          options.seconds(),
+          soFar -> save(report.apply(soFar), results.resolve(UNFINISHED)));
       return report.apply(run.results(scale()));
     }
   }
@@ -350,14 +356,15 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   }
 
   /* Renamed into place, so that a run which is killed leaves whole results. */
-  private static void save(CompareReport report, Path results) throws IOException {
-    Path next = results.resolve(CompareReport.FILE + ".new");
+  private static void save(CompareReport report, Path file) throws IOException {
+    Path next = file.resolveSibling(file.getFileName() + ".new");
     Json.write(next, report);
-    Files.move(next, results.resolve(CompareReport.FILE), StandardCopyOption.ATOMIC_MOVE);
+    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
   }
 
   private void report(CompareReport report, Path results) throws IOException {
-    save(report, results);
+    save(report, results.resolve(CompareReport.FILE));
+    Files.deleteIfExists(results.resolve(UNFINISHED));
     Files.writeString(results.resolve("report.html"), new HtmlReport(report).text());
     PrintWriter stdout = spec().commandLine().getOut();
     stdout.println(report.machine());

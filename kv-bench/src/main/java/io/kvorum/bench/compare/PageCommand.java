@@ -287,6 +287,11 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
         .setErr(spec().commandLine().getErr())
         .parseArgs(options(part, folder).toArray(String[]::new));
     command.call();
+    Path file = folder.resolve(part.resultsFile());
+    if (!PagePart.DEFAULT.contains(part)
+        && !part.isComplete(Json.read(Files.readString(file), CompareReport.class))) {
+      throw new BenchmarkFailedException("figures are missing in " + file, null);
+    }
   }
 
   private static String again(List<PagePart> parts) {

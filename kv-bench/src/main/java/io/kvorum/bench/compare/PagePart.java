@@ -149,6 +149,16 @@ enum PagePart {
     };
   }
 
+  /** Whether each system has a result for each of its cases. */
+  boolean isComplete(CompareReport report) {
+    return systems().stream()
+        .allMatch(
+            system ->
+                cases().of(system).stream()
+                    .allMatch(
+                        load -> report.of(system).flatMap(each -> each.of(load)).isPresent()));
+  }
+
   /** The file that the part's command leaves. */
   String resultsFile() {
     return this == APPLY ? "apply.json" : CompareReport.FILE;
