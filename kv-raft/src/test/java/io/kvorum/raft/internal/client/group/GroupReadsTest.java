@@ -34,7 +34,15 @@ final class GroupReadsTest {
   @SuppressWarnings("NullAway") // no stream is opened
   void onlyAGetThatMayWaitForTheDiskGoesToAReader(@TempDir Path dir) {
     try (RocksMvccStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
-      store.applyMutations(List.of(Mutation.put(EARLIER, EARLIER)), List.of(), 0, 1);
+      // The long values keep the key out of the blocks that an open reads.
+      store.applyMutations(
+          List.of(
+              Mutation.put(new byte[] {'d'}, new byte[100_000]),
+              Mutation.put(EARLIER, EARLIER),
+              Mutation.put(new byte[] {'f'}, new byte[100_000])),
+          List.of(),
+          0,
+          1);
     }
     try (RocksMvccStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
       store.applyMutations(List.of(Mutation.put(CACHED, CACHED)), List.of(), 1, 2);
