@@ -118,7 +118,7 @@ final class ClosedTimestamps {
                   + " and raise the level",
               null));
     }
-    return raiseIfPassed().thenApply(raised -> close());
+    return raiseIfPassed().thenApplyAsync(raised -> close(), state.scheduler()::offEventLoop);
   }
 
   /* Concurrent callers share the entry. */

@@ -154,7 +154,7 @@ public final class WriteBarrier {
     return submitter
         .pause(this::passes)
         .thenCompose(quiet -> applied.await(server.lastIndex()))
-        .thenApply(
+        .thenApplyAsync(
             position -> {
               alarm(number, silence);
               // In this order: a transaction that is no longer prepared is below the timestamp.
@@ -162,7 +162,8 @@ public final class WriteBarrier {
               long last = StateReads.twoPhases(store).lastCommitTs();
               return new PeerAnswer.Paused(
                   number, Math.max(last, applied.lastCommitTs()), prepared);
-            });
+            },
+            scheduler::offEventLoop);
   }
 
   private List<TransactionId> prepared() {

@@ -78,7 +78,10 @@ final class WriteSide {
 
   /** Answers those calls as the leader. */
   CompletableFuture<PeerAnswer> answerBarrier(PeerRequest request) {
-    return request instanceof PeerRequest.CloseTimestamp ? closed.answer() : pauses.answer(request);
+    return request instanceof PeerRequest.CloseTimestamp
+        ? CompletableFuture.completedFuture(closed)
+            .thenComposeAsync(ClosedTimestamps::answer, scheduler::offEventLoop)
+        : pauses.answer(request);
   }
 
   /** Ends the write sessions, with a bounded wait. Without a leader they just expire. */
