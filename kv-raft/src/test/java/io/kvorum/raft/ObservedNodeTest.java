@@ -11,6 +11,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.raft.observe.CallOutcome;
 import io.kvorum.raft.observe.EntryTimes;
@@ -175,6 +176,8 @@ class ObservedNodeTest {
 
   @Test
   void statisticsTellWhatIsThere() {
+    // A new node raises its feature level, and that counts as a write in flight.
+    await().until(() -> node.featureLevel() == FeatureLevel.NEWEST);
     node.kv().put(KEY, VALUE);
     node.checkpoint(Duration.ofSeconds(30)).index();
     NodeStatistics now = node.statistics();
