@@ -167,7 +167,7 @@ final class ClosedTimestamps {
   <T> CompletableFuture<T> handOver(Deadline forEntry, Supplier<CompletableFuture<T>> move) {
     handOvers.incrementAndGet();
     return CompletableFuture.completedFuture(forEntry)
-        .thenCompose(this::endCeiling)
+        .thenComposeAsync(this::endCeiling, state.scheduler()::offEventLoop)
         .handle((ended, error) -> move) // after an error the successor waits
         .thenCompose(Supplier::get)
         .whenComplete((moved, error) -> handOvers.decrementAndGet());
