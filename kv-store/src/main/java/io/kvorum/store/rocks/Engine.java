@@ -224,8 +224,9 @@ final class Engine implements AutoCloseable {
 
   // ---- reads ---------------------------------------------------------------------------------
 
+  /** Refuses all that {@link #minRetainedTs} has shown to be gone. */
   void checkReadable(long ts) {
-    long oldest = timestamps.minRetainedTs();
+    long oldest = minRetainedTs();
     if (ts < oldest) {
       throw new ReadTimestampCompactedException(ts, oldest);
     }
