@@ -70,27 +70,25 @@ public record BarChart(String title, String unit, List<String> series, List<Grou
 
   /** The text of the file. */
   public String svg() {
-    StringBuilder svg = new StringBuilder();
+    Svg svg = new Svg();
     Scale scale = Scale.of(values());
     int groupWidth = series.size() * (BAR + BETWEEN_BARS) + BETWEEN_GROUPS;
     int width =
         Math.max(
             LEFT + groups.size() * groupWidth + RIGHT_MARGIN,
             LEFT + (series.size() + 1) * LEGEND_STEP + 200);
-    line(
-        svg,
+    svg.add(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%d\" height=\"%d\""
             + " font-family=\"sans-serif\" font-size=\"13\">",
-        width,
-        HEIGHT);
-    line(svg, "<rect width=\"%d\" height=\"%d\" fill=\"white\"/>", width, HEIGHT);
-    text(svg, width / 2, 24, "middle", title);
+        width, HEIGHT);
+    svg.add("<rect width=\"%d\" height=\"%d\" fill=\"white\"/>", width, HEIGHT);
+    svg.text(width / 2.0, 24, "middle", title);
     axis(svg, scale, width);
     for (int i = 0; i < groups.size(); i++) {
       draw(svg, groups.get(i), scale, LEFT + i * groupWidth + BETWEEN_GROUPS / 2, groupWidth);
     }
     legend(svg, width);
-    return svg.append("</svg>\n").toString();
+    return svg.end();
   }
 
   private DoubleStream values() {
@@ -100,23 +98,17 @@ public record BarChart(String title, String unit, List<String> series, List<Grou
         .mapToDouble(Bar::value);
   }
 
-  private void axis(StringBuilder svg, Scale scale, int width) {
+  private void axis(Svg svg, Scale scale, int width) {
     for (int decade = scale.lowest(); decade <= scale.highest(); decade++) {
       double value = Math.pow(10, decade);
       double y = scale.y(value);
-      line(
-          svg,
-          "<line x1=\"%d\" y1=\"%.1f\" x2=\"%d\" y2=\"%.1f\" stroke=\"#cccccc\"/>",
-          LEFT,
-          y,
-          width - RIGHT_MARGIN,
-          y);
-      text(svg, LEFT - 8, (int) y + 4, "end", number(value));
+      svg.stroke(LEFT, y, width - RIGHT_MARGIN, y, "#cccccc");
+      svg.text(LEFT - 8, y + 4, "end", number(value));
     }
-    text(svg, LEFT - 70, TOP - 22, "start", unit);
+    svg.text(LEFT - 70, TOP - 22, "start", unit);
   }
 
-  private static void draw(StringBuilder svg, Group group, Scale scale, int left, int groupWidth) {
+  private static void draw(Svg svg, Group group, Scale scale, int left, int groupWidth) {
     for (int i = 0; i < group.bars().size(); i++) {
       Bar bar = group.bars().get(i);
       if (bar.isDrawn()) {
@@ -124,61 +116,35 @@ public record BarChart(String title, String unit, List<String> series, List<Grou
       }
     }
     int middle = left + (groupWidth - BETWEEN_GROUPS) / 2;
-    text(svg, middle, BOTTOM + 20, "middle", group.name());
-    text(svg, middle, BOTTOM + 38, "middle", group.note());
+    svg.text(middle, BOTTOM + 20, "middle", group.name());
+    svg.text(middle, BOTTOM + 38, "middle", group.note());
   }
 
-  private static void draw(StringBuilder svg, Bar bar, Scale scale, int x, String colour) {
+  private static void draw(Svg svg, Bar bar, Scale scale, int x, String colour) {
     double top = scale.y(bar.value());
-    line(
-        svg,
+    svg.add(
         "<rect x=\"%d\" y=\"%.1f\" width=\"%d\" height=\"%.1f\" fill=\"%s\"/>",
-        x,
-        top,
-        BAR,
-        BOTTOM - top,
-        colour);
+        x, top, BAR, BOTTOM - top, colour);
     int middle = x + BAR / 2;
     if (!Double.isNaN(bar.error())) {
-      line(
-          svg,
+      svg.add(
           "<line x1=\"%d\" y1=\"%.1f\" x2=\"%d\" y2=\"%.1f\" stroke=\"black\" stroke-width=\"2\"/>",
-          middle,
-          scale.y(bar.value() - bar.error()),
-          middle,
-          scale.y(bar.value() + bar.error()));
+          middle, scale.y(bar.value() - bar.error()), middle, scale.y(bar.value() + bar.error()));
     }
-    text(svg, middle, (int) top - 8, "middle", number(bar.value()));
+    svg.text(middle, top - 8, "middle", number(bar.value()));
   }
 
-  private void legend(StringBuilder svg, int width) {
+  private void legend(Svg svg, int width) {
     for (int i = 0; i < series.size(); i++) {
       int x = width - RIGHT_MARGIN - (series.size() - i) * LEGEND_STEP;
-      line(
-          svg,
-          "<rect x=\"%d\" y=\"36\" width=\"12\" height=\"12\" fill=\"%s\"/>",
-          x,
-          COLOURS.get(i));
-      text(svg, x + 18, 47, "start", series.get(i));
+      svg.add(
+          "<rect x=\"%d\" y=\"36\" width=\"12\" height=\"12\" fill=\"%s\"/>", x, COLOURS.get(i));
+      svg.text(x + 18, 47, "start", series.get(i));
     }
   }
 
   private static String number(double value) {
     return String.format(Locale.ROOT, value < 10 ? "%.2f" : "%,.0f", value);
-  }
-
-  private static void text(StringBuilder svg, int x, int y, String anchor, String text) {
-    line(
-        svg,
-        "<text x=\"%d\" y=\"%d\" text-anchor=\"%s\">%s</text>",
-        x,
-        y,
-        anchor,
-        Html.escape(text));
-  }
-
-  private static void line(StringBuilder svg, String format, Object... arguments) {
-    svg.append(String.format(Locale.ROOT, format, arguments)).append('\n');
   }
 
   /** The scale up the side, in powers of ten. */

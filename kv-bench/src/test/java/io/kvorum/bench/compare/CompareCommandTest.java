@@ -103,6 +103,7 @@ final class CompareCommandTest {
         assertThat(result.get("rounds").size()).isEqualTo(2);
       }
     }
+    assertThat(results.resolve("unfinished.json")).doesNotExist();
     assertThat(results.resolve("report.html")).isNotEmptyFile();
     try (var left = Files.list(folder)) {
       assertThat(left).containsExactly(results);

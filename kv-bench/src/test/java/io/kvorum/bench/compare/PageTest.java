@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.delay.Held;
+import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
@@ -141,6 +142,21 @@ final class PageTest {
 
     assertThat(rectangles.getLength()).as("with the background").isEqualTo(1 + 17);
     assertThat(left(rectangles, 17)).isLessThan(left(rectangles, 1));
+  }
+
+  @Test
+  void aPartIsCompleteOnlyIfEachSystemHasEachOfItsCases() {
+    PagePart part = PagePart.RECORDS;
+    SystemResult otherCases = result(PagePart.TABLES, PeerSystem.POSTGRES);
+
+    assertThat(part.isComplete(report(part, system -> system))).isTrue();
+    assertThat(
+            part.isComplete(
+                report(
+                    part,
+                    system -> system.system().equals(otherCases.system()) ? otherCases : system)))
+        .isFalse();
+    assertThat(part.isComplete(report(part, system -> result(part, PeerSystem.KVORUM)))).isFalse();
   }
 
   private static double left(NodeList rectangles, int index) {
@@ -393,7 +409,10 @@ final class PageTest {
     return new SystemResult(
         system,
         Map.of("version", system + " 1"),
-        List.of(),
+        samples.stream()
+            .filter(each -> each.round() == 1)
+            .map(each -> CaseResult.of(each.disturbance().load(), List.of(each.result())))
+            .toList(),
         List.of(),
         new MeasuredDelays(Delays.NONE, List.of(new Probed(1, 1)), Held.NOTHING, Held.NOTHING),
         new WarmUp(first.disturbance().load(), 1, first.result(), 84, 150, warm),
