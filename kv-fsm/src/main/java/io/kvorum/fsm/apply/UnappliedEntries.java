@@ -74,13 +74,13 @@ public final class UnappliedEntries {
   /**
    * @param time at or above the time from which the next entry of this term goes on
    */
-  private record Applied(LogPosition position, long time, long quietBefore) {}
+  private record Applied(LogPosition position, long lastCommitTs, long time, long quietBefore) {}
 
   private final CheckpointableStore store;
   private final AtomicReferenceArray<@Nullable Noted> slots = new AtomicReferenceArray<>(SLOTS);
   private final AtomicReference<LogPosition> newest = new AtomicReference<>(LogPosition.NONE);
   private final Map<TransactionId, Footprint> prepared = new ConcurrentHashMap<>();
-  private volatile Applied applied = new Applied(LogPosition.NONE, 0, 0);
+  private volatile Applied applied = new Applied(LogPosition.NONE, 0, 0, 0);
 
   // Of the thread that applies. A bound that the time has reached is looked up again.
   private long preparedBytes;
@@ -100,8 +100,8 @@ public final class UnappliedEntries {
   }
 
   /**
-   * Whether a read would see the same now as after the entries up to an index. Ask the store for
-   * its timestamp afterwards.
+   * Whether a read would see the same now as after the entries up to an index, and its timestamp
+   * stays readable. Ask the store for its timestamp afterwards.
    *
    * @param term of a leader whose log reaches that index
    * @param isRead whether the read covers some of the keys of a footprint
@@ -130,6 +130,9 @@ public final class UnappliedEntries {
       Footprint footprint = entry.footprint();
       time = footprint.timeAfter(time);
       if (time >= from.quietBefore() || isRead.test(footprint)) {
+        return false;
+      }
+      if (footprint.watermark() > from.lastCommitTs()) { // it might overtake the read
         return false;
       }
       for (TransactionId id : footprint.commits()) {
@@ -220,7 +223,7 @@ public final class UnappliedEntries {
     }
     long first = Math.max(applied.position().index(), position.index() - SLOTS) + 1;
     applied =
-        new Applied(position, Math.max(now, aboveCeiling), Math.min(nextExpiry, nextLeaseEnd));
+        new Applied(position, now, Math.max(now, aboveCeiling), Math.min(nextExpiry, nextLeaseEnd));
     for (long index = first; index <= position.index(); index++) {
       Noted entry = slots.get(slotOf(index));
       if (entry != null && entry.position.index() <= position.index()) {

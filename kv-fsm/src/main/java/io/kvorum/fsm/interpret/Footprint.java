@@ -34,6 +34,7 @@ public final class Footprint {
   private final List<TransactionId> commits = new ArrayList<>();
   private long time;
   private int steps;
+  private long watermark;
 
   private Footprint(KeyRange range) {
     ranges.add(range);
@@ -74,6 +75,8 @@ public final class Footprint {
       keys.add(finish.key());
     } else if (request instanceof Request.Clock clock) {
       time = Math.max(time, clock.atLeast());
+    } else if (request instanceof Request.Watermark raise) {
+      watermark = Math.max(watermark, raise.minRetainedTs());
     } else if (request instanceof Request.Lease lease) {
       return !lease.batch().ends() && isOfLocks(lease);
     } else {
@@ -190,6 +193,11 @@ public final class Footprint {
   /** The prepared transactions that the command may commit. It does not name their keys. */
   public List<TransactionId> commits() {
     return commits;
+  }
+
+  /** The command may make the timestamps below this one unreadable. */
+  public long watermark() {
+    return watermark;
   }
 
   /** A bound on the time of the log after the command, from a bound on the time before it. */

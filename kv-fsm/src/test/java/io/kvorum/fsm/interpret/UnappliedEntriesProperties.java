@@ -145,6 +145,19 @@ final class UnappliedEntriesProperties {
   }
 
   @Example
+  void aWatermarkAboveTheLastCommitHoldsUpTheRead() {
+    try (Follower follower = new Follower()) {
+      follower.apply(at(0), command(START, new Request.Clock(0)));
+      long last = follower.store.lastCommitTs();
+      follower.note(at(1), command(START + 50, new Request.Clock(0), new Request.Watermark(last)));
+      follower.note(at(2), command(START + 60, new Request.Watermark(last + 1)));
+
+      assertThat(follower.readsAtOnce(at(1), KeyRange.only(A))).isTrue();
+      assertThat(follower.readsAtOnce(at(2), KeyRange.only(A))).isFalse();
+    }
+  }
+
+  @Example
   void aCommitHoldsUpOnlyTheKeysOfItsPrepare() {
     try (Follower follower = new Follower()) {
       TransactionId id = new TransactionId(1, 1);

@@ -9,7 +9,6 @@ import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
-import io.kvorum.api.internal.CachedReader;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
@@ -224,9 +223,13 @@ final class Engine implements AutoCloseable {
 
   // ---- reads ---------------------------------------------------------------------------------
 
-  /** Refuses all that {@link #minRetainedTs} has shown to be gone. */
+  /**
+   * Refuses all that {@link #minRetainedTs} has shown to be gone. The last commit stays readable
+   * until a write shows a later one, because a reader has no other timestamp to choose.
+   */
   void checkReadable(long ts) {
-    long oldest = minRetainedTs();
+    Timestamps shown = timestamps;
+    long oldest = ts < shown.lastCommitTs() ? minRetainedTs() : shown.minRetainedTs();
     if (ts < oldest) {
       throw new ReadTimestampCompactedException(ts, oldest);
     }
@@ -248,9 +251,7 @@ final class Engine implements AutoCloseable {
     List<PrefixDelete> deletes = standing.deletes();
     byte[] version = versionAt(from, key, newestFor(from, key, ts, fillsCache), ts);
     if (!prefixDeletes.haveStood(standing)) {
-      if (from != db) {
-        throw new CachedReader.Miss();
-      }
+      from.checkMayWait();
       try (View view = view()) {
         version = versionAt(view, key, stored(view, key), ts);
         deletes = view.prefixDeletes();

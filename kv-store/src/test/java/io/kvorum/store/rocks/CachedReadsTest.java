@@ -9,6 +9,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.RaftBatch;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.SyncMode;
@@ -103,6 +104,19 @@ class CachedReadsTest {
                     .hasCauseInstanceOf(Miss.class));
   }
 
+  @Test
+  @SuppressWarnings("deprecation")
+  void theReleasedCallGivesNullForAMiss() {
+    store.applyMutations(
+        List.of(Mutation.put(bytes(1), bytes(10)), Mutation.put(bytes(2), new byte[10_000])),
+        List.of(),
+        0,
+        1);
+
+    assertThat(store.cachedAt(bytes(1), 1)).isEqualTo(bytes(10));
+    assertThat(store.cachedAt(bytes(2), 1)).isNull();
+  }
+
   /* The older file is cached, and the newer one is not: RocksDB must not answer from the older. */
   @Test
   void aReadThatNeedsAFileMissesUntilItsBlockIsCached() {
@@ -180,6 +194,51 @@ class CachedReadsTest {
   @Test
   void aWriteThatReplacesVersionsAtTheirTimestampIsNotSeenInHalves() {
     readBesideWrites(write -> 1, () -> 1);
+  }
+
+  /* A write that deletes records shows its watermark before it has ended. */
+  @Test
+  void aReadBelowTheShownWatermarkIsRefusedDuringAWriteToo() {
+    CompletableFuture<Void> writer = raiseWatermarks(1);
+    do {
+      long shown = store.minRetainedTs();
+      if (shown > 1) {
+        assertThatThrownBy(() -> store.getAt(bytes(0), shown - 1))
+            .isInstanceOf(ReadTimestampCompactedException.class);
+      }
+    } while (!writer.isDone());
+    writer.join();
+    assertThat(store.minRetainedTs()).isEqualTo(WRITES - 1);
+  }
+
+  /* As in a replica that has missed more than the retention. */
+  @Test
+  void theLastCommitIsReadableDuringAWriteWhoseWatermarkPassesIt() {
+    CompletableFuture<Void> writer = raiseWatermarks(0);
+    do {
+      long last = store.lastCommitTs();
+      try {
+        assertThat(store.getAt(bytes(0), last)).isNull();
+      } catch (ReadTimestampCompactedException e) {
+        assertThat(store.lastCommitTs()).isGreaterThan(last);
+      }
+    } while (!writer.isDone());
+    writer.join();
+  }
+
+  private CompletableFuture<Void> raiseWatermarks(int belowCommit) {
+    return CompletableFuture.runAsync(
+        () -> IntStream.rangeClosed(2, WRITES).forEach(ts -> raiseWatermark(ts, ts - belowCommit)));
+  }
+
+  private void raiseWatermark(int ts, int watermark) {
+    commit(
+        batch -> {
+          batch.deleteRecords(KeyRange.all());
+          IntStream.range(0, KEYS).forEach(key -> batch.putRecord(bytes(key), bytes(ts)));
+          batch.advanceTo(ts);
+          batch.setMinRetainedTs(watermark);
+        });
   }
 
   /* Each write gives all keys its number. So no read may find a lower one than the read before. */

@@ -47,6 +47,11 @@ record CachedRecords(RocksDB db, ReadOptions options, FailStop failStop) impleme
   }
 
   @Override
+  public void checkMayWait() {
+    throw new CachedReader.Miss();
+  }
+
+  @Override
   public StoreFailedException damaged(String what) {
     return failStop.damaged(what);
   }

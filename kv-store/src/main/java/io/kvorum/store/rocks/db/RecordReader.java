@@ -12,6 +12,9 @@ public interface RecordReader {
   /** The records {@code from <= key < to}. */
   RecordIterator records(byte[] from, byte[] to);
 
+  /** Throws a miss if this reader serves a thread that must not wait. */
+  default void checkMayWait() {}
+
   /** Stops the store because its records contradict each other; returns the exception to throw. */
   StoreFailedException damaged(String what);
 }
