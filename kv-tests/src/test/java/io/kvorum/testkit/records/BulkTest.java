@@ -16,6 +16,7 @@ import io.kvorum.api.internal.PageLimit;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.Table;
 import io.kvorum.testkit.simulation.Simulated;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -81,6 +82,41 @@ class BulkTest {
               assertThatThrownBy(() -> table.in(tx).insertAll(twins))
                   .isInstanceOf(DuplicateKeyException.class));
       assertThat(table.getAll(List.of(900, 901, 902))).containsOnlyKeys(900);
+    }
+  }
+
+  record Line(int id, List<String> cells) {}
+
+  @ParameterizedTest
+  @CsvSource({"25, 1", "350, 2"})
+  void aLargeLazyCollectionMayReuseThePartsOfItsRows(int size, int passes) {
+    AtomicInteger taken = new AtomicInteger();
+    List<String> cells = new ArrayList<>(List.of(""));
+    List<Line> lazy =
+        new AbstractList<>() {
+          @Override
+          public Line get(int i) {
+            taken.incrementAndGet();
+            cells.set(0, i % 25 + "x".repeat(100_000));
+            return new Line(i % 25, cells);
+          }
+
+          @Override
+          public int size() {
+            return size;
+          }
+        };
+    try (Instances instances = new Instances(Instances.Setup.CLIENTS)) {
+      Table<Integer, Line> table =
+          Table.builder("lines", Line.class, "id", Integer.class).open(instances.kv(0));
+
+      table.putAll(lazy);
+
+      assertThat(taken).hasValue(passes * size);
+      lazy.subList(0, 25)
+          .forEach(
+              line ->
+                  assertThat(line.equals(table.get(line.id()))).as("row %d", line.id()).isTrue());
     }
   }
 
