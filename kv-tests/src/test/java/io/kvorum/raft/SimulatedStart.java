@@ -26,6 +26,11 @@ public final class SimulatedStart {
     return new NodeBuilder().simulated(scheduler, environment).freeBytes(freeBytes);
   }
 
+  /** Puts a node with this host's clock and threads on another environment. */
+  public static void runOn(KvNode.Builder node, Environment environment) {
+    var unused = ((NodeBuilder) node).simulated(Scheduler.SYSTEM, environment);
+  }
+
   public static KvorumClient.Builder client(Scheduler scheduler, Network network) {
     return KvorumClient.builder().simulated(scheduler, network);
   }

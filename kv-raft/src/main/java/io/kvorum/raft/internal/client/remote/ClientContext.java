@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param contact the address of a node that is asked for everything as long as it answers, because
  *     the others may be out of reach; null: the leader is asked
  * @param millis the clock that the logs go by, roughly
- * @param marksLeased whether cursors show {@link io.kvorum.fsm.interpret.AnnouncedKeys#WITH_LEASE}
+ * @param marksLeased whether ascending cursors show {@link
+ *     io.kvorum.fsm.interpret.AnnouncedKeys#WITH_LEASE}
  */
 public record ClientContext(
     String id,

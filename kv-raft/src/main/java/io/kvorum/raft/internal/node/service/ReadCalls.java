@@ -95,14 +95,15 @@ public final class ReadCalls implements AutoCloseable {
     dispatcher.onCall(
         KindCase.SCAN,
         (call, caller) ->
-            read(caller, call.getScan(), null, (seen, read, ts) -> scan(seen, caller, read, ts)));
+            readLong(caller, call.getScan(), (seen, read, ts) -> scan(seen, caller, read, ts)));
     dispatcher.onCall(
         KindCase.RECORD, (call, caller) -> read(caller, call.getRecord(), null, ReadCalls::record));
     dispatcher.onCall(
         KindCase.RECORDS,
         (call, caller) -> read(caller, call.getRecords(), null, ReadCalls::records));
     dispatcher.onCall(
-        KindCase.EVENTS, (call, caller) -> read(caller, call.getEvents(), null, this::events));
+        KindCase.EVENTS,
+        (call, caller) -> readLong(caller, call.getEvents(), (seen, read, ts) -> events(read)));
     dispatcher.onCall(
         KindCase.TIME,
         (call, caller) ->
@@ -139,13 +140,6 @@ public final class ReadCalls implements AutoCloseable {
     feeds.close();
   }
 
-  /* A long read would hold up the network's thread, even from memory. */
-  private void checkMayWait(StoreReader seen) {
-    if (seen != store) {
-      throw new CachedReader.Miss();
-    }
-  }
-
   private static ResultProto.Builder at(long ts) {
     return ResultProto.newBuilder().setTimestamp(ts);
   }
@@ -158,24 +152,27 @@ public final class ReadCalls implements AutoCloseable {
   private CompletableFuture<ResultProto> read(
       Caller caller, ReadProto read, byte @Nullable [] key, Reading reading) {
     return find(read, key)
-        .thenCompose(
-            ts -> {
-              Deadline deadline =
-                  Dispatcher.deadline(
-                      Math.max(read.getTimeoutMillis(), MAX_WAIT_MILLIS), scheduler);
-              return caller.read(
-                  threads,
-                  store,
-                  seen -> {
-                    if (deadline.hasPassed()) { // the client has asked another member by now
-                      throw new UnavailableException(
-                          "the read timed out: it was queued for too long behind other"
-                              + " reads from the same client",
-                          null);
-                    }
-                    return reading.from(seen, read, ts).build();
-                  });
-            });
+        .thenCompose(ts -> caller.read(threads, store, inTime(read, ts, reading)));
+  }
+
+  /* A long read would hold up the network's thread, even from memory. */
+  private CompletableFuture<ResultProto> readLong(Caller caller, ReadProto read, Reading reading) {
+    return find(read, null)
+        .thenApply(ts -> inTime(read, ts, reading))
+        .thenCompose(work -> caller.read(threads, () -> work.apply(store)));
+  }
+
+  private Function<StoreReader, ResultProto> inTime(ReadProto read, long ts, Reading reading) {
+    Deadline deadline =
+        Dispatcher.deadline(Math.max(read.getTimeoutMillis(), MAX_WAIT_MILLIS), scheduler);
+    return seen -> {
+      if (deadline.hasPassed()) { // the client has asked another member by now
+        throw new UnavailableException(
+            "the read timed out: it was queued for too long behind other reads from the same client",
+            null);
+      }
+      return reading.from(seen, read, ts).build();
+    };
   }
 
   /* The target is chosen first, so that the timestamp is found for all keys that are read. */
@@ -183,7 +180,7 @@ public final class ReadCalls implements AutoCloseable {
     return caller
         .read(threads, store, seen -> get(seen, read, applied.lastCommitTs()).build())
         .handle((guess, error) -> error == null ? withTarget(read, guess) : read)
-        .thenCompose(longer -> read(caller, longer, null, this::getAll)); // reports a failure
+        .thenCompose(longer -> getAll(caller, longer)); // reports a failure
   }
 
   private static ReadProto withTarget(ReadProto read, ResultProto guess) {
@@ -202,7 +199,13 @@ public final class ReadCalls implements AutoCloseable {
     }
     return read.getKeyListCount() == 0
         ? read(caller, read, read.getKey().toByteArray(), ReadCalls::get)
-        : read(caller, read, null, this::getAll);
+        : getAll(caller, read);
+  }
+
+  private CompletableFuture<ResultProto> getAll(Caller caller, ReadProto read) {
+    return read.getKeyListCount() > MAX_KEYS_AT_ONCE
+        ? readLong(caller, read, ReadCalls::entries)
+        : read(caller, read, null, ReadCalls::entries);
   }
 
   private CompletableFuture<Long> find(ReadProto read, byte @Nullable [] key) {
@@ -263,10 +266,7 @@ public final class ReadCalls implements AutoCloseable {
     }
   }
 
-  private ResultProto.Builder getAll(StoreReader seen, ReadProto read, long ts) {
-    if (read.getKeyListCount() > MAX_KEYS_AT_ONCE) {
-      checkMayWait(seen);
-    }
+  private static ResultProto.Builder entries(StoreReader seen, ReadProto read, long ts) {
     ResultProto.Builder page = at(ts);
     int keys = 0;
     for (long bytes = 0; keys < read.getKeyListCount() && bytes < PAGE_BYTES; keys++) {
@@ -340,13 +340,12 @@ public final class ReadCalls implements AutoCloseable {
 
   /* A client can go on without a handle, unless it has asked for nothing else. */
   private ResultProto.Builder scan(StoreReader seen, Caller caller, ReadProto read, long ts) {
-    checkMayWait(seen);
     KeyRange range = Protos.range(read.getKeys());
-    Pages pages = new Pages(store.openCursor(range, ts, read.getReverse()));
+    Pages pages = new Pages(seen.openCursor(range, ts, read.getReverse()));
     boolean isKept = false;
     try {
-      boolean marks = read.getMarkLeased() && !read.getReverse(); // no command needs both
-      pages.leased = marks ? new AnnouncedKeys(store, range) : null;
+      boolean marks = read.getMarkLeased() && !read.getReverse();
+      pages.leased = marks ? new AnnouncedKeys(seen, range) : null;
       ResultProto.Builder page =
           pages.next(Math.min(read.getLimit(), PAGE_ENTRIES)).setTimestamp(ts);
       if (read.getPin() && (read.getLimit() == 0 || page.getMore())) {
@@ -411,8 +410,7 @@ public final class ReadCalls implements AutoCloseable {
   }
 
   /* An event that would make a page too long begins the next page. */
-  private ResultProto.Builder events(StoreReader seen, ReadProto read, long ts) {
-    checkMayWait(seen);
+  private ResultProto.Builder events(ReadProto read) {
     CommitReader reader =
         commits.open(
             Protos.range(read.getKeys()),
