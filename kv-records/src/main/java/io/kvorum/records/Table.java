@@ -16,7 +16,6 @@ import io.kvorum.api.TransactionMap;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JarVersions;
-import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Binder;
 import io.kvorum.records.internal.schema.Binding;
 import io.kvorum.records.internal.schema.DeclaredIndex;
@@ -25,6 +24,7 @@ import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
 import io.kvorum.records.internal.schema.Shape;
 import io.kvorum.records.internal.table.IndexBuilder;
+import io.kvorum.records.internal.table.KeptRows;
 import io.kvorum.records.internal.table.PrimaryKey;
 import io.kvorum.records.internal.table.RowStore;
 import java.time.Duration;
@@ -33,7 +33,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,12 +78,6 @@ public final class Table<K, R extends Record> {
 
   /** Bulk calls ask for at most this many rows ahead. A transaction bounds their bytes. */
   private static final int PREFETCHED_ROWS = 500;
-
-  /** A bulk write keeps its rows encoded up to this size, the most that a group commits at once. */
-  private static final int KEPT_BYTES = 32 << 20;
-
-  /** A larger one encodes them again, this much at a time. */
-  private static final int PART_BYTES = 1 << 20;
 
   /** Everything that depends on the stored schema. */
   private record Opened<K, R>(
@@ -226,7 +219,7 @@ public final class Table<K, R extends Record> {
 
   /**
    * Inserts rows in their order, in one transaction. A client checks hundreds of them in one round
-   * trip. A collection of more than about 32 MiB is iterated more than once.
+   * trip.
    *
    * @throws DuplicateKeyException as {@link #insert(Record)} does, also for two of these rows. If
    *     the body of a transaction catches it, the rows before the duplicate stay inserted
@@ -351,56 +344,31 @@ public final class Table<K, R extends Record> {
   }
 
   private void writeAll(Collection<? extends R> all, RowStore.Expiry expiry, boolean mayReplace) {
-    Iterator<? extends R> rows = Arguments.notNull(all, "rows").iterator();
-    List<RowStore.Encoded> kept = encodeSome(rows, KEPT_BYTES);
-    boolean areAll = !rows.hasNext();
-    while (rows.hasNext()) {
-      kept.clear();
-      var unused = encodeSome(rows, PART_BYTES); // refuses a bad row before any is written
+    List<RowStore.Encoded> encoded = new ArrayList<>();
+    KeptRows<R> kept = new KeptRows<>(opened().codec);
+    for (R row : Arguments.notNull(all, "rows")) { // refuses a bad row before any is written
+      encoded.add(new RowStore.Encoded(opened().keys.ofRow(row), kept.add(row)));
     }
     transact(
         tx -> {
-          if (areAll) {
-            writeEncoded(tx, kept, expiry, mayReplace);
-          } else {
-            for (Iterator<? extends R> again = all.iterator(); again.hasNext(); ) {
-              writeEncoded(tx, encodeSome(again, PART_BYTES), expiry, mayReplace);
+          int window = PREFETCHED_ROWS;
+          int fetched = 0;
+          for (int i = 0; i < encoded.size(); i++) {
+            if (i == fetched) {
+              int end = Math.min(i + window, encoded.size());
+              fetched += opened().store.prefetchWrites(tx, encoded.subList(i, end));
+              window = Math.min(PREFETCHED_ROWS, 4 * (fetched - i)); // few, if the rows are large
             }
+            RowStore.Encoded row = encoded.get(i);
+            RowStore.Row stored = opened().store.read(tx, row.primaryKey());
+            if (stored.exists() && !mayReplace) {
+              throw new DuplicateKeyException(
+                  opened().store.name, opened().keys.show(row.primaryKey()));
+            }
+            stored.write(opened().codec, row.tree().get(), expiry);
           }
           return null;
         });
-  }
-
-  /* A row is encoded before the next one is taken: a lazy collection may reuse its parts. */
-  private List<RowStore.Encoded> encodeSome(Iterator<? extends R> rows, long maxBytes) {
-    List<RowStore.Encoded> encoded = new ArrayList<>();
-    for (long bytes = 0; bytes < maxBytes && rows.hasNext(); ) {
-      R row = rows.next();
-      byte[] primaryKey = opened().keys.ofRow(row);
-      Map<String, Object> tree = opened().codec.tree(row);
-      encoded.add(new RowStore.Encoded(primaryKey, tree));
-      bytes += rows.hasNext() ? Json.heapOf(tree) : 0;
-    }
-    return encoded;
-  }
-
-  private void writeEncoded(
-      Transaction tx, List<RowStore.Encoded> rows, RowStore.Expiry expiry, boolean mayReplace) {
-    int window = PREFETCHED_ROWS;
-    int fetched = 0;
-    for (int i = 0; i < rows.size(); i++) {
-      if (i == fetched) {
-        int end = Math.min(i + window, rows.size());
-        fetched += opened().store.prefetchWrites(tx, rows.subList(i, end));
-        window = Math.min(PREFETCHED_ROWS, 4 * (fetched - i)); // few, if the rows are large
-      }
-      RowStore.Encoded row = rows.get(i);
-      RowStore.Row stored = opened().store.read(tx, row.primaryKey());
-      if (stored.exists() && !mayReplace) {
-        throw new DuplicateKeyException(opened().store.name, opened().keys.show(row.primaryKey()));
-      }
-      stored.write(opened().codec, row.tree(), expiry);
-    }
   }
 
   private TransactionMap<K, R> reading(Transaction tx, Collection<? extends K> wanted) {

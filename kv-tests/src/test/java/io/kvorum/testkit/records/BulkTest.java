@@ -16,13 +16,16 @@ import io.kvorum.api.internal.PageLimit;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.Table;
 import io.kvorum.testkit.simulation.Simulated;
-import java.util.AbstractList;
+import java.util.AbstractCollection;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -35,6 +38,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Simulated
 @Tag("slow")
 class BulkTest {
+
+  private static final int LINES = 25;
+
   record User(int id, String email, String phone) {}
 
   private static Table<Integer, User> open(ReplicatedKv kv) {
@@ -87,36 +93,74 @@ class BulkTest {
 
   record Line(int id, List<String> cells) {}
 
-  @ParameterizedTest
-  @CsvSource({"25, 1", "350, 2"})
-  void aLargeLazyCollectionMayReuseThePartsOfItsRows(int size, int passes) {
-    AtomicInteger taken = new AtomicInteger();
-    List<String> cells = new ArrayList<>(List.of(""));
-    List<Line> lazy =
-        new AbstractList<>() {
+  private static Table<Integer, Line> lines(Instances instances) {
+    return Table.builder("lines", Line.class, "id", Integer.class).open(instances.kv(0));
+  }
+
+  private static Line line(int number, List<String> cells) {
+    cells.clear();
+    cells.add(number + "x".repeat(100_000));
+    return new Line(number % LINES, cells);
+  }
+
+  /* It can be iterated only once. */
+  private static Collection<Line> lazy(int size, Supplier<List<String>> cells) {
+    Iterator<Integer> numbers = IntStream.range(0, size).iterator();
+    return new AbstractCollection<>() {
+      @Override
+      public Iterator<Line> iterator() {
+        return new Iterator<>() {
           @Override
-          public Line get(int i) {
-            taken.incrementAndGet();
-            cells.set(0, i % 25 + "x".repeat(100_000));
-            return new Line(i % 25, cells);
+          public boolean hasNext() {
+            return numbers.hasNext();
           }
 
           @Override
-          public int size() {
-            return size;
+          public Line next() {
+            return line(numbers.next(), cells.get());
           }
         };
+      }
+
+      @Override
+      public int size() {
+        return size;
+      }
+    };
+  }
+
+  private static void assertLastLines(Table<Integer, Line> table, int size) {
+    for (int number = size - LINES; number < size; number++) {
+      Line line = line(number, new ArrayList<>());
+      assertThat(line.equals(table.get(line.id()))).as("line %d", number).isTrue();
+    }
+  }
+
+  @Test
+  void aLazyCollectionIsIteratedOnceAndMayReuseThePartsOfItsRows() {
     try (Instances instances = new Instances(Instances.Setup.CLIENTS)) {
-      Table<Integer, Line> table =
-          Table.builder("lines", Line.class, "id", Integer.class).open(instances.kv(0));
+      Table<Integer, Line> table = lines(instances);
+      List<String> shared = new ArrayList<>();
 
-      table.putAll(lazy);
+      table.insertAll(lazy(LINES, () -> shared));
 
-      assertThat(taken).hasValue(passes * size);
-      lazy.subList(0, 25)
-          .forEach(
-              line ->
-                  assertThat(line.equals(table.get(line.id()))).as("row %d", line.id()).isTrue());
+      assertLastLines(table, LINES);
+    }
+  }
+
+  @Test
+  void rowsBeyondTheLargestCommitAreRefusedOnlyIfTheyChange() {
+    int size = 15 * LINES;
+    try (Instances instances = new Instances(Instances.Setup.CLIENTS)) {
+      Table<Integer, Line> table = lines(instances);
+      List<String> shared = new ArrayList<>();
+
+      assertThatThrownBy(() -> table.putAll(lazy(size, () -> shared)))
+          .isInstanceOf(InvalidArgumentException.class);
+      assertThat(table.entries().first()).isNull();
+
+      table.putAll(lazy(size, ArrayList::new));
+      assertLastLines(table, size);
     }
   }
 

@@ -74,7 +74,7 @@ public final class RowStore {
   }
 
   /** A row to write, with only the fields that its writer knows. */
-  public record Encoded(byte[] primaryKey, Map<String, Object> tree) {}
+  public record Encoded(byte[] primaryKey, Supplier<Map<String, Object>> tree) {}
 
   public final ReplicatedKv kv;
   public final String name;
@@ -180,7 +180,7 @@ public final class RowStore {
           Stream.Builder<byte[]> keys = Stream.builder();
           for (Encoded row : rows) {
             keys.add(rowKey(row.primaryKey()));
-            exclusiveKeys(row.primaryKey(), row::tree).forEach(keys);
+            exclusiveKeys(row.primaryKey(), row.tree()).forEach(keys);
           }
           return keys.build();
         });
