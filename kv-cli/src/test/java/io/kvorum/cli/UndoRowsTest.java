@@ -259,6 +259,52 @@ final class UndoRowsTest extends OneNodeFixture {
   }
 
   @Test
+  void aJobThatWasCancelledAfterTheMistakeComesBackOnlyWithOverwrite() {
+    WorkQueue<User> queue = WorkQueue.builder("cancels", User.class).open(kv);
+    String good = queue.enqueue(user(1));
+    String undo = undoToNow("cancels");
+    queue.enqueue(user(2));
+    undo += untilNow();
+    assertThat(queue.cancel(good)).isTrue();
+
+    run(2, undo);
+    assertThat(queue.find(good)).isEmpty();
+
+    run(0, undo + " --overwrite");
+    assertThat(queue.find(good)).isPresent();
+  }
+
+  @Test
+  void aRecurringJobThatWasRemovedAfterTheMistakeStaysRemoved() {
+    WorkQueue<User> queue = WorkQueue.builder("bills", User.class).open(kv);
+    queue.putRecurring("daily", Schedule.every(Duration.ofDays(1)), user(1));
+    String job = queue.enqueue(user(2));
+    String undo = undoToNow("bills");
+    assertThat(queue.cancel(job)).isTrue();
+    undo += untilNow();
+    assertThat(queue.removeRecurring("daily")).isTrue();
+
+    run(0, undo);
+
+    assertThat(queue.find(job)).isPresent();
+    assertThat(queue.removeRecurring("daily")).isFalse();
+  }
+
+  @Test
+  void aDeletedQueueComesBackThoughUntilLiesBeforeTheEndOfItsDelete() {
+    WorkQueue<User> queue = WorkQueue.builder("halves", User.class).open(kv);
+    String job = queue.enqueue(user(1));
+    String undo = undoToNow("halves");
+    kv.deletePrefix(bytes("halves/count/"));
+    undo += untilNow();
+    kv.deletePrefix(bytes("halves/job/"));
+
+    run(0, undo);
+
+    assertThat(queue.find(job)).isPresent();
+  }
+
+  @Test
   void aScriptConfirmsWithItsNextLine() {
     Table<Long, User> table = first(kv, "script");
     table.insert(user(1));

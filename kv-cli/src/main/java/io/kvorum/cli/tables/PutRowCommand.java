@@ -60,6 +60,7 @@ final class PutRowCommand implements Callable<Integer> {
   private int put(RunningMember cluster, Rows table, Map<String, Object> fields) {
     byte[] key = table.keyOf(fields);
     Rows.Row draft = table.draft(fields, table.getAll(List.of(key)).get(0));
+    boolean othersExpire = TableOptions.hasExpiringRows(cluster, table);
     boolean[] isNew = {false};
     Optional<Commit> commit =
         AuditedWrites.audited(
@@ -89,7 +90,7 @@ final class PutRowCommand implements Callable<Integer> {
             (isNew[0] ? "added the row " : "changed the row ")
                 + draft.keyText()
                 + (isNew[0] ? lacking(table, fields) : "")));
-    if (isNew[0] && TableOptions.hasExpiringRows(cluster, table)) {
+    if (isNew[0] && othersExpire) {
       terminal.say("rows of this table expire, but the new row will never expire");
     }
     return 0;

@@ -107,7 +107,7 @@ record Comparison(
       verdict = wanted == null && old != null ? Verdict.EXPIRED : Verdict.UNCHANGED;
     } else if (after != null && !isWhole && areSame(wanted, wrong, clock)) {
       verdict = Verdict.UNCHANGED;
-    } else if (!overwrites && !areSame(wrong, current, clock) && !(isWhole && current == null)) {
+    } else if (!overwrites && !areSame(wrong, current, clock)) {
       verdict = Verdict.KEEP_NEWER;
     } else {
       verdict =

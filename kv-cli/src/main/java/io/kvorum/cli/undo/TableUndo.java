@@ -105,8 +105,20 @@ final class TableUndo {
     if (reversal.mismatch().isPresent() || (rows.isEmpty() && states.overwrites())) {
       comparison = states.twoWay();
     } else {
-      comparison = rows.isPresent() ? states : states.asWhole();
+      comparison = rows.isPresent() ? states : ofQueue(states);
     }
+  }
+
+  /* A queue that has only lost keys gets them back, whenever it lost them. Any other must be as the mistake has left it. */
+  private Comparison ofQueue(Comparison states) throws IOException {
+    if (states.after() == null) {
+      return states;
+    }
+    boolean[] hasNewer = {false};
+    for (KeyRange range : reversal.content()) {
+      states.twoWay().walk(range, finding -> hasNewer[0] |= isNewerData(finding));
+    }
+    return hasNewer[0] ? states.asWhole() : states.twoWay();
   }
 
   private static byte @Nullable [] value(@Nullable Version version) {
