@@ -34,6 +34,9 @@ import org.springframework.session.Session;
 @Timeout(300)
 class RollbackTest {
 
+  /** Never collected: unloading their Netty would unregister the native methods of ours. */
+  private static final List<ClassLoader> OLDER_LOADERS = new ArrayList<>();
+
   @TempDir Path dir;
 
   @Test
@@ -63,6 +66,7 @@ class RollbackTest {
 
     ClassLoader own = Thread.currentThread().getContextClassLoader();
     try (URLClassLoader older = inFrontOfOurs(jars)) {
+      OLDER_LOADERS.add(older);
       Thread.currentThread().setContextClassLoader(older);
       var service =
           (Function<List<String>, Integer>)
