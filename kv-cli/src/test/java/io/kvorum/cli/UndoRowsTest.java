@@ -291,6 +291,25 @@ final class UndoRowsTest extends OneNodeFixture {
   }
 
   @Test
+  void aMistakeInRecurringJobsIsRevertedUpToUntil() {
+    WorkQueue<User> queue = WorkQueue.builder("plans", User.class).open(kv);
+    Schedule daily = Schedule.every(Duration.ofDays(1));
+    queue.putRecurring("lost", daily, user(1));
+    queue.putRecurring("ended", daily, user(2));
+    String undo = undoToNow("plans");
+    assertThat(queue.removeRecurring("lost")).isTrue();
+    queue.putRecurring("wrong", daily, user(3));
+    undo += untilNow();
+    assertThat(queue.removeRecurring("ended")).isTrue();
+
+    run(0, undo);
+
+    assertThat(queue.removeRecurring("lost")).isTrue();
+    assertThat(queue.removeRecurring("wrong")).isFalse();
+    assertThat(queue.removeRecurring("ended")).isFalse();
+  }
+
+  @Test
   void aDeletedQueueComesBackThoughUntilLiesBeforeTheEndOfItsDelete() {
     WorkQueue<User> queue = WorkQueue.builder("halves", User.class).open(kv);
     String job = queue.enqueue(user(1));

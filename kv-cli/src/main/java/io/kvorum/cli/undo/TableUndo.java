@@ -109,16 +109,27 @@ final class TableUndo {
     }
   }
 
-  /* A queue that has only lost keys gets them back, whenever it lost them. Any other must be as the mistake has left it. */
+  /*
+   * A queue that has only lost jobs gets them back, whenever it lost them. Any other must be as the
+   * mistake has left it.
+   */
   private Comparison ofQueue(Comparison states) throws IOException {
     if (states.after() == null) {
       return states;
     }
     boolean[] hasNewer = {false};
+    boolean[] lacksJobs = {false};
     for (KeyRange range : reversal.content()) {
-      states.twoWay().walk(range, finding -> hasNewer[0] |= isNewerData(finding));
+      states
+          .twoWay()
+          .walk(
+              range,
+              finding -> {
+                hasNewer[0] |= isNewerData(finding);
+                lacksJobs[0] |= finding.verdict().writes() && !reversal.isSchedule(finding.key());
+              });
     }
-    return hasNewer[0] ? states.asWhole() : states.twoWay();
+    return lacksJobs[0] && !hasNewer[0] ? states.twoWay() : states.asWhole();
   }
 
   private static byte @Nullable [] value(@Nullable Version version) {
