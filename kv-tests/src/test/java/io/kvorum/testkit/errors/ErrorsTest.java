@@ -62,6 +62,12 @@ final class ErrorsTest {
     strike(dir, Injector.class, 20, List.of(seed, "caller-put" + Injector.APPENDS));
   }
 
+  @Test
+  void aFollowerWhoseAppendIsInterruptedStops(@TempDir Path dir) throws Exception {
+    String seed = Long.toString(Seeds.of(ErrorsTest.class));
+    strike(dir, Injector.class, 6, List.of(seed, Injector.HEARS));
+  }
+
   private static void strike(
       Path dir, Class<?> main, int rounds, List<String> further, String... more) throws Exception {
     Path journal = Files.createFile(dir.resolve("rounds"));

@@ -38,9 +38,17 @@ public final class Injector extends URLClassLoader {
   /** Likewise: those where it has handed an entry to the log's writer, and not yet counted it. */
   static final String APPENDS = " appends";
 
+  /** Likewise: those where a follower counts the end of an append or a heartbeat. */
+  static final String HEARS = " hears";
+
   private static final Map<String, String> NAMED_POINTS =
       Map.of(
-          "AutoCloseableLock.close", UNLOCKS, "SegmentedRaftLogWorker$WriteLog.getFuture", APPENDS);
+          "RaftServerImpl.lambda$null$41",
+          HEARS,
+          "AutoCloseableLock.close",
+          UNLOCKS,
+          "SegmentedRaftLogWorker$WriteLog.getFuture",
+          APPENDS);
 
   private static volatile @Nullable Plan plan;
   static volatile long @Nullable [] tooLong;

@@ -177,6 +177,11 @@ public final class StruckCluster {
           }
           return Injector.hasStruck();
         });
+    if (victim
+        .thread()
+        .equals(Injector.HEARS)) { // an append that never ends would keep it from standing
+      until("the follower stops", () -> !stopped().isEmpty());
+    }
     return victim.thread();
   }
 

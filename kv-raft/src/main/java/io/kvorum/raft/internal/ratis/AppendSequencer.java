@@ -133,6 +133,9 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
   private static final int MAX_QUEUED = 2 * Pacing.MOST;
   private static final int SHORT_BYTES = 1 << 20;
 
+  /** Counted in polls, so a pause of the process uses up only one of them. */
+  static final int MAX_IDLE_POLLS = 10;
+
   private final long maxWaitMillis;
   private final Map<ByteString, Turn> turns = new ConcurrentHashMap<>();
 
@@ -165,6 +168,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
     final ReentrantLock lock = new ReentrantLock(true);
     final Parts parts;
     volatile @Nullable Log log;
+    int idlePolls; // guarded by lock; in a row, with an append that has nothing to wait for
     long longUpTo = -1; // guarded by lock; the last entry of the last append that was not short
     CompletableFuture<?> truncation = CompletableFuture.completedFuture(null); // guarded by lock
 
@@ -198,6 +202,31 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
     } finally {
       turn.lock.unlock();
     }
+  }
+
+  /**
+   * Whether an append has counted as under way for many polls, with nothing left to do. Ratis drops
+   * the error that interrupts a heartbeat, and the follower would never stand for election again.
+   */
+  boolean pollForLostEnd() {
+    boolean isLost = false;
+    for (Turn turn : turns.values()) {
+      Log log = turn.log;
+      if (log != null && turn.lock.tryLock()) {
+        try {
+          if (log.appendsUnderWay() == 0) {
+            turn.idlePolls = 0;
+          } else if (log.fsyncedIndex() >= log.lastIndex()) {
+            isLost |= ++turn.idlePolls >= MAX_IDLE_POLLS;
+          }
+        } catch (IllegalStateException closed) {
+          turn.idlePolls = 0;
+        } finally {
+          turn.lock.unlock();
+        }
+      }
+    }
+    return isLost;
   }
 
   private static boolean isQuick(AppendEntriesRequestProto append, Turn turn) {

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.net.rpc.RpcServer;
+import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.List;
 import java.util.Map;
@@ -9,12 +10,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
+import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.netty.util.concurrent.EventExecutor;
 import org.apache.ratis.thirdparty.io.netty.util.internal.ThreadExecutorMap;
 
@@ -65,6 +68,11 @@ final class NetworkErrors extends ServerTransportFilter implements ServerInterce
     }
   }
 
+  /** Whether a poll has found that the heap ran short, however long ago. */
+  boolean heapWasShort() {
+    return heapWasShort;
+  }
+
   private void probe(EventExecutor loop) {
     AtomicInteger polls = silentPolls.computeIfAbsent(loop, unused -> new AtomicInteger());
     if (polls.get() < MAX_SILENT_POLLS) {
@@ -80,11 +88,11 @@ final class NetworkErrors extends ServerTransportFilter implements ServerInterce
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    ServerCall.Listener<Q> listener = next.startCall(call, headers);
     if (RpcServer.SERVICE.equals(call.getMethodDescriptor().getServiceName())) {
-      return listener; // as for a local caller, the paths of writes and reads report by themselves
+      // As for a local caller, the paths of writes and reads report by themselves.
+      return next.startCall(call, headers);
     }
-    return new SimpleForwardingServerCallListener<>(listener) {
+    return new SimpleForwardingServerCallListener<>(next.startCall(reporting(call), headers)) {
       @Override
       public void onMessage(Q message) {
         reporting(() -> super.onMessage(message));
@@ -93,6 +101,20 @@ final class NetworkErrors extends ServerTransportFilter implements ServerInterce
       @Override
       public void onHalfClose() {
         reporting(super::onHalfClose);
+      }
+    };
+  }
+
+  /* An error in a stage of Ratis's futures is not thrown: it only ends the call. */
+  private <Q, A> ServerCall<Q, A> reporting(ServerCall<Q, A> call) {
+    return new SimpleForwardingServerCall<>(call) {
+      @Override
+      public void close(Status status, Metadata trailers) {
+        Throwable cause = status.getCause();
+        if (cause != null && CompletionCause.of(cause) instanceof Error error) {
+          scheduler.fail(error);
+        }
+        super.close(status, trailers);
       }
     };
   }

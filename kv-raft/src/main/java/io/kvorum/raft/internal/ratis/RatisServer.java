@@ -202,6 +202,12 @@ final class RatisServer implements Environment.Raft {
             () -> {
               if (!threads.isShutdown()) {
                 errors.poll();
+                if (errors.heapWasShort() && appends.pollForLostEnd()) {
+                  node.scheduler()
+                      .fail(
+                          new IllegalStateException(
+                              "an append has never ended, probably because of an earlier OutOfMemoryError"));
+                }
               }
             });
     node.scheduler().every(Keepalive.PERIOD_NANOS, () -> connections.poll(peers()));

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** An append counts as lost only if it stays under way while the log has nothing to do. */
+final class LostAppendTest implements AppendSequencer.Log {
+
+  private final AppendSequencer sequencer = new AppendSequencer(1_000);
+  private int underWay = 1;
+  private long fsynced = lastIndex();
+
+  @BeforeEach
+  void connect() {
+    RaftGroupId group = RaftGroupId.randomId();
+    sequencer.add(group, (copy, bytes, last) -> {});
+    sequencer.connect(group, this);
+  }
+
+  private boolean isLostAfter(int polls) {
+    boolean isLost = false;
+    for (int i = 0; i < polls; i++) {
+      isLost |= sequencer.pollForLostEnd();
+    }
+    return isLost;
+  }
+
+  @Test
+  void anAppendThatOutlastsItsFsyncIsLost() {
+    assertThat(isLostAfter(AppendSequencer.MAX_IDLE_POLLS - 1)).isFalse();
+    assertThat(isLostAfter(1)).isTrue();
+  }
+
+  @Test
+  void anAppendMayWaitForASlowDisk() {
+    fsynced--;
+    assertThat(isLostAfter(100)).isFalse();
+  }
+
+  @Test
+  void appendsThatEndDoNotAddUp() {
+    for (int i = 0; i < 3; i++) {
+      underWay = 1;
+      assertThat(isLostAfter(AppendSequencer.MAX_IDLE_POLLS - 1)).isFalse();
+      underWay = 0;
+      assertThat(isLostAfter(1)).isFalse();
+    }
+  }
+
+  @Override
+  public int appendsUnderWay() {
+    return underWay;
+  }
+
+  @Override
+  public long fsyncedIndex() {
+    return fsynced;
+  }
+
+  @Override
+  public long lastIndex() {
+    return 7;
+  }
+
+  @Override
+  public long term() {
+    return 1;
+  }
+
+  @Override
+  public boolean holds(TermIndex entry) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public void commit(long index) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public CompletableFuture<?> truncateConflict(InstallSnapshotRequestProto part) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public void append(long first, Runnable append) {
+    throw new UnsupportedOperationException();
+  }
+}
