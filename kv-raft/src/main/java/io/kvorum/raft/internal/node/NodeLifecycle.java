@@ -24,7 +24,6 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.IOException;
-import java.net.BindException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -257,7 +256,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       if (t instanceof KvException known) {
         return known;
       }
-      if (t instanceof BindException) {
+      if (ListenAddress.isBindFailure(t)) {
         return ListenAddress.taken(settings.node().bound(), t);
       }
     }

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node.resources;
 
 import io.kvorum.api.AddressInUseException;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -26,6 +27,13 @@ public final class ListenAddress {
     } catch (IOException e) {
       throw taken(member, e);
     }
+  }
+
+  /** Netty's native transport throws no BindException, so only gRPC's words around it tell. */
+  public static boolean isBindFailure(Throwable failure) {
+    return failure instanceof BindException
+        || (failure instanceof IOException
+            && String.valueOf(failure.getMessage()).startsWith("Failed to bind"));
   }
 
   public static AddressInUseException taken(Member member, Throwable cause) {
