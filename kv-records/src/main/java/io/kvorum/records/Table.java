@@ -345,9 +345,9 @@ public final class Table<K, R extends Record> {
 
   private void writeAll(Collection<? extends R> all, RowStore.Expiry expiry, boolean mayReplace) {
     List<RowStore.Encoded> encoded = new ArrayList<>();
-    KeptRows<R> kept = new KeptRows<>(opened().codec);
+    KeptRows kept = new KeptRows();
     for (R row : Arguments.notNull(all, "rows")) { // refuses a bad row before any is written
-      encoded.add(new RowStore.Encoded(opened().keys.ofRow(row), kept.add(row)));
+      encoded.add(new RowStore.Encoded(opened().keys.ofRow(row), kept.add(opened().codec, row)));
     }
     transact(
         tx -> {

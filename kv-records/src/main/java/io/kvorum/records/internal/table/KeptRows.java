@@ -16,22 +16,17 @@ import org.jspecify.annotations.Nullable;
  * <p>The first rows stay trees, and further ones stay JSON. Rows beyond what a group can commit are
  * encoded again, and must not have changed.
  */
-public final class KeptRows<R> {
+public final class KeptRows {
 
   private static final int TREE_BYTES = 1 << 20;
   private static final int JSON_BYTES = 32 << 20;
 
-  private final RowCodec<R> codec;
   private @Nullable Map<String, Object> newest; // measured only if another row follows
   private long treeBytes;
   private long jsonBytes;
 
-  public KeptRows(RowCodec<R> codec) {
-    this.codec = codec;
-  }
-
   /** Encodes a row now, and returns the source of its tree. */
-  public Supplier<Map<String, Object>> add(R row) {
+  public <R> Supplier<Map<String, Object>> add(RowCodec<R> codec, R row) {
     Map<String, Object> tree = codec.tree(row);
     treeBytes += newest == null ? 0 : Json.heapOf(newest);
     newest = treeBytes > TREE_BYTES ? null : tree;
