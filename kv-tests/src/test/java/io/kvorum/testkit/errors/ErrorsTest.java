@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** After an Error on any thread, a node goes on or stops with the true reason. */
 @Tag("slow")
@@ -66,6 +68,15 @@ final class ErrorsTest {
   void aFollowerWhoseAppendIsInterruptedStops(@TempDir Path dir) throws Exception {
     String seed = Long.toString(Seeds.of(ErrorsTest.class));
     strike(dir, Injector.class, 6, List.of(seed, Injector.HEARS));
+  }
+
+  /** Netty's native transport leaves the port open and deaf, and the JDK's transport closes it. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNodeWhosePortAcceptsNothingMoreStops(boolean noNative, @TempDir Path dir) throws Exception {
+    String seed = Long.toString(Seeds.of(ErrorsTest.class));
+    String transport = "-Dorg.apache.ratis.thirdparty.io.netty.transport.noNative=" + noNative;
+    strike(dir, Injector.class, 1, List.of(seed, Injector.ACCEPTS), transport);
   }
 
   private static void strike(

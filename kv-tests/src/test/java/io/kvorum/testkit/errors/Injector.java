@@ -24,7 +24,8 @@ public final class Injector extends URLClassLoader {
 
   private static final Pattern REWRITTEN =
       Pattern.compile(
-          "io.kvorum.(raft|fsm|store).*|org.apache.ratis.(server|grpc|util|.*SingleThreadEventExecutor).*");
+          "io.kvorum.(raft|fsm|store).*|org.apache.ratis.(server|grpc|util"
+              + "|.*(SingleThreadEventExecutor|AbstractScheduledEventExecutor|ServerSocketChannel)).*");
 
   /** One error, after so many points in threads with this in their name. */
   private record Plan(String thread, AtomicInteger points) {}
@@ -41,14 +42,25 @@ public final class Injector extends URLClassLoader {
   /** Likewise: those where a follower counts the end of an append or a heartbeat. */
   static final String HEARS = " hears";
 
+  /** Likewise: those where Netty accepts a connection. Its recovery then fails, too. */
+  static final String ACCEPTS = " accepts";
+
+  private static final String SCHEDULES = " schedules";
+
   private static final Map<String, String> NAMED_POINTS =
       Map.of(
-          "RaftServerImpl.lambda$null$41",
+          "RaftServerImpl.lambda$null$41", // the last stage of appendEntriesAsync in Ratis 3.3.0
           HEARS,
           "AutoCloseableLock.close",
           UNLOCKS,
           "SegmentedRaftLogWorker$WriteLog.getFuture",
-          APPENDS);
+          APPENDS,
+          "EpollServerSocketChannel.newChildChannel",
+          ACCEPTS,
+          "NioServerSocketChannel.doReadMessages",
+          ACCEPTS,
+          "AbstractScheduledEventExecutor.schedule",
+          SCHEDULES);
 
   private static volatile @Nullable Plan plan;
   static volatile long @Nullable [] tooLong;
@@ -88,6 +100,9 @@ public final class Injector extends URLClassLoader {
   /** Called instead of {@link #enter} at a point that has a name. */
   public static void enterNamed(String point) {
     if (plan != null && isDue(Thread.currentThread().getName().concat(point))) {
+      if (point.equals(ACCEPTS)) {
+        arm(Thread.currentThread().getName().concat(SCHEDULES), 1);
+      }
       tooLong = new long[1 << 30];
     }
   }

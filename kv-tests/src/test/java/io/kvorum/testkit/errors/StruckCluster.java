@@ -6,6 +6,9 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -175,14 +178,24 @@ public final class StruckCluster {
             asRequest(() -> node.transferLeadership(node.id(), CALL));
             asRequest(() -> node.checkpoint(CALL));
           }
+          if (victim.thread().equals(Injector.ACCEPTS)) {
+            cluster.ports().forEach(StruckCluster::connect);
+          }
           return Injector.hasStruck();
         });
-    if (victim
-        .thread()
-        .equals(Injector.HEARS)) { // an append that never ends would keep it from standing
-      until("the follower stops", () -> !stopped().isEmpty());
+    // Such a node serves until the next election, or until another node must connect again.
+    if (List.of(Injector.HEARS, Injector.ACCEPTS).contains(victim.thread())) {
+      until("the struck node stops", () -> !stopped().isEmpty());
     }
     return victim.thread();
+  }
+
+  private static void connect(int port) {
+    try {
+      new Socket(InetAddress.getLoopbackAddress(), port).close();
+    } catch (IOException e) {
+      // the error has closed the port
+    }
   }
 
   private void load(String name, Consumer<ReplicatedKv> call) {

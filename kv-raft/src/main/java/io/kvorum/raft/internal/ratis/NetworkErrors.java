@@ -25,7 +25,9 @@ import org.apache.ratis.thirdparty.io.netty.util.internal.ThreadExecutorMap;
  * Stops the node after an error on a thread of gRPC. gRPC would only end the call, and leave an
  * append or a vote half done. And Netty does not replace an event loop that an error has ended, so
  * a part of all later connections would fail. The same holds for a loop that waits for a lock which
- * an error has left locked, perhaps in another node of the process. Thread-safe.
+ * an error has left locked, perhaps in another node of the process. An error that is dropped
+ * without a trace shows only in its effects: a port that accepts nothing, or an append that never
+ * ends. Thread-safe.
  */
 final class NetworkErrors extends ServerTransportFilter implements ServerInterceptor {
 
@@ -34,13 +36,21 @@ final class NetworkErrors extends ServerTransportFilter implements ServerInterce
 
   private final Scheduler scheduler;
   private final BooleanSupplier heapRanOut;
+  private final PortProbe port;
+  private final BooleanSupplier isAppendLost;
   private final Map<EventExecutor, AtomicInteger> silentPolls = new ConcurrentHashMap<>();
   private volatile Iterable<EventExecutor> loops = List.of();
   private volatile boolean heapWasShort;
 
-  NetworkErrors(Scheduler scheduler, BooleanSupplier heapRanOut) {
+  NetworkErrors(
+      Scheduler scheduler,
+      BooleanSupplier heapRanOut,
+      PortProbe port,
+      BooleanSupplier isAppendLost) {
     this.scheduler = scheduler;
     this.heapRanOut = heapRanOut;
+    this.port = port;
+    this.isAppendLost = isAppendLost;
   }
 
   /* Runs on one of the event loops that all connections of the process share. */
@@ -54,23 +64,24 @@ final class NetworkErrors extends ServerTransportFilter implements ServerInterce
   }
 
   /**
-   * Checks the event loops. gRPC keeps them as long as the port is open. A loop may meet a lock
+   * Runs all checks. gRPC keeps the event loops as long as the port is open. A loop may meet a lock
    * long after the error, so the probes never end once the heap has run short.
    */
   void poll() {
-    heapWasShort = heapWasShort || heapRanOut.getAsBoolean();
+    boolean ranOut = heapRanOut.getAsBoolean();
+    heapWasShort = heapWasShort || ranOut;
     for (EventExecutor loop : loops) {
       if (loop.isShuttingDown()) {
-        scheduler.fail(new IllegalStateException("an error has ended a network thread of gRPC"));
+        stop("an error has ended a network thread of gRPC");
       } else if (heapWasShort) {
         probe(loop);
       }
     }
-  }
-
-  /** Whether a poll has found that the heap ran short, however long ago. */
-  boolean heapWasShort() {
-    return heapWasShort;
+    if (port.findsDeaf(ranOut)) {
+      stop("the port accepts no connections, probably because of an earlier OutOfMemoryError");
+    } else if (heapWasShort && isAppendLost.getAsBoolean()) {
+      stop("an append has never ended, probably because of an earlier OutOfMemoryError");
+    }
   }
 
   private void probe(EventExecutor loop) {
@@ -79,10 +90,12 @@ final class NetworkErrors extends ServerTransportFilter implements ServerInterce
       polls.incrementAndGet();
       loop.execute(() -> polls.set(0));
     } else {
-      scheduler.fail(
-          new IllegalStateException(
-              "a network thread of gRPC is blocked, probably by an earlier OutOfMemoryError"));
+      stop("a network thread of gRPC is blocked, probably by an earlier OutOfMemoryError");
     }
+  }
+
+  private void stop(String reason) {
+    scheduler.fail(new IllegalStateException(reason));
   }
 
   @Override

@@ -71,7 +71,12 @@ final class RatisServer implements Environment.Raft {
     this.connections = new RaftConnections(node.id(), dialling);
     this.threads = node.scheduler().onDemand("kvorum-" + node.id() + "-raft");
     this.inbox = inbox;
-    this.errors = new NetworkErrors(node.scheduler(), new HeapSensor());
+    this.errors =
+        new NetworkErrors(
+            node.scheduler(),
+            new HeapSensor(),
+            new PortProbe(node.settings().bound(), PortProbe.TIMEOUT, threads),
+            appends::pollForLostEnd);
     this.guard = new PortGuard(RpcServer.SERVICE, inbox.gates());
     this.heartbeats =
         new Heartbeats(
@@ -202,12 +207,6 @@ final class RatisServer implements Environment.Raft {
             () -> {
               if (!threads.isShutdown()) {
                 errors.poll();
-                if (errors.heapWasShort() && appends.pollForLostEnd()) {
-                  node.scheduler()
-                      .fail(
-                          new IllegalStateException(
-                              "an append has never ended, probably because of an earlier OutOfMemoryError"));
-                }
               }
             });
     node.scheduler().every(Keepalive.PERIOD_NANOS, () -> connections.poll(peers()));

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Watchdog;
@@ -23,7 +24,11 @@ final class NetworkErrorsTest {
   private final Scheduler scheduler = new ManualClock().scheduler().open("n1");
   private final Watchdog watchdog = scheduler.watchdog();
   private final AtomicBoolean ranOut = new AtomicBoolean();
-  private final NetworkErrors errors = new NetworkErrors(scheduler, () -> ranOut.getAndSet(false));
+  private final AtomicBoolean isAppendLost = new AtomicBoolean();
+  private final PortProbe idle =
+      new PortProbe(new Member("n1", "127.0.0.1", 0), PortProbe.TIMEOUT, attempt -> {});
+  private final NetworkErrors errors =
+      new NetworkErrors(scheduler, () -> ranOut.getAndSet(false), idle, isAppendLost::get);
   private final EventExecutorGroup loops = new DefaultEventLoopGroup(2);
   private final EventExecutor sound = loops.next();
   private final EventExecutor victim = loops.next();
@@ -72,6 +77,16 @@ final class NetworkErrorsTest {
     victim.execute(lock::acquireUninterruptibly);
     poll(100);
     assertThat(scheduler.hasFailed()).isFalse();
+  }
+
+  @Test
+  void anAppendCountsAsLostOnlyAfterAShortage() throws Exception {
+    isAppendLost.set(true);
+    poll(100);
+    assertThat(scheduler.hasFailed()).isFalse();
+    ranOut.set(true);
+    poll(1);
+    assertThat(scheduler.hasFailed()).isTrue();
   }
 
   private void poll(int times) throws Exception {
