@@ -216,7 +216,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
         try {
           if (log.appendsUnderWay() == 0) {
             turn.idlePolls = 0;
-          } else if (log.fsyncedIndex() >= log.lastIndex()) {
+          } else if (log.fsyncedIndex() == log.lastIndex()) { // it is greater during a cut
             isLost |= ++turn.idlePolls >= MAX_IDLE_POLLS;
           }
         } catch (IllegalStateException closed) {

@@ -45,6 +45,12 @@ final class LostAppendTest implements AppendSequencer.Log {
   }
 
   @Test
+  void anAppendMayWaitForASlowCut() {
+    fsynced++;
+    assertThat(isLostAfter(100)).isFalse();
+  }
+
+  @Test
   void appendsThatEndDoNotAddUp() {
     for (int i = 0; i < 3; i++) {
       underWay = 1;
