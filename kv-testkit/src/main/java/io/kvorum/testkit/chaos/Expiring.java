@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.internal.Timestamps;
 import io.kvorum.testkit.history.BasicKv;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,7 +56,8 @@ final class Expiring implements Client {
     }
     byte[] key = (prefix + count++).getBytes(UTF_8);
     long end = System.currentTimeMillis() + MIN_MILLIS + random.nextInt(MORE_MILLIS);
-    var unused = replicas.kv().write(List.of(Mutation.put(key, key, end << 16)));
+    var unused =
+        replicas.kv().write(List.of(Mutation.put(key, key, end << Timestamps.LOGICAL_BITS)));
     written.add(new Value(key, end));
     return true;
   }

@@ -4,6 +4,7 @@ package io.kvorum.testkit.chaos;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Mutation;
+import io.kvorum.api.internal.Timestamps;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.testkit.process.ProcessCluster;
 import java.nio.file.Path;
@@ -67,7 +68,7 @@ final class KeptBackups implements Client {
   void prune() {
     List<Path> unused = BackupFolder.prune(folder(), 1, KEPT);
     Instant oldest = Instant.now().minus(KEPT);
-    marks.removeIf(mark -> Instant.ofEpochMilli(mark >>> 16).isBefore(oldest));
+    marks.removeIf(mark -> Instant.ofEpochMilli(mark >>> Timestamps.LOGICAL_BITS).isBefore(oldest));
   }
 
   /** The timestamps that must be restorable. */

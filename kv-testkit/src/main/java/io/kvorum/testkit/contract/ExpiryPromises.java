@@ -13,6 +13,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.Timestamps;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,7 +74,7 @@ final class ExpiryPromises {
    * The value can be read up to the last timestamp before its expiry, and at no later timestamp.
    */
   private static void check(List<ReplicatedKv> replicas, String key, Commit commit) {
-    long end = commit.timestamp() + (SHORT.toMillis() << 16);
+    long end = commit.timestamp() + (SHORT.toMillis() << Timestamps.LOGICAL_BITS);
     for (ReplicatedKv kv : replicas) {
       long begun = System.nanoTime();
       while (kv.exists(bytes(key))) {

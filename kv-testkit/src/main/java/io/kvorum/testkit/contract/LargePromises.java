@@ -16,6 +16,7 @@ import io.kvorum.api.LargeValueException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.Timestamps;
 import io.kvorum.testkit.GeneratedValue;
 import java.io.IOException;
 import java.io.InputStream;
@@ -190,10 +191,10 @@ final class LargePromises {
   private static void expiry(List<ReplicatedKv> replicas, String prefix) {
     ReplicatedKv kv = replicas.get(0);
     GeneratedValue value = new GeneratedValue(5, MIB + 9);
-    long hour = 3_600_000L << 16;
+    long hour = 3_600_000L << Timestamps.LOGICAL_BITS;
     long now = kv.put(bytes(prefix + "now"), bytes("")).timestamp();
     Commit lives = kv.putStream(bytes(prefix + "lives"), value.stream(), now + hour);
-    long soon = lives.timestamp() + (2_000L << 16);
+    long soon = lives.timestamp() + (2_000L << Timestamps.LOGICAL_BITS);
     kv.putStream(bytes(prefix + "goes"), value.stream(), soon);
     for (ReplicatedKv reader : replicas) {
       long end = System.nanoTime() + MAX_NANOS;

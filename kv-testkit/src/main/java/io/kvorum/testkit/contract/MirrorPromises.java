@@ -17,6 +17,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.Timestamps;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -154,7 +155,7 @@ final class MirrorPromises {
         equal(3L, mirror.get("renewed"), "it has no expiry any more");
         until(
             "it was there to the end of its life", // the entry goes first
-            () -> mirror.timestamp() >= loaded.timestamp() + (2_000L << 16));
+            () -> mirror.timestamp() >= loaded.timestamp() + (2_000L << Timestamps.LOGICAL_BITS));
         until("the listener", () -> told.contains("loaded 1 null"));
         until("the listener", () -> told.contains("followed 2 null"));
       }

@@ -21,6 +21,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Sequence;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
+import io.kvorum.api.internal.Timestamps;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.time.Instant;
@@ -218,7 +219,7 @@ final class UpdatePromises {
     equal(false, map.expireAfter("k", HOUR), "no value");
     equal(Optional.empty(), map.expiryOf("k"), "no value");
     Commit put = map.put("k", 1L, HOUR);
-    Instant end = Instant.ofEpochMilli(put.timestamp() >>> 16).plus(HOUR);
+    Instant end = Instant.ofEpochMilli(put.timestamp() >>> Timestamps.LOGICAL_BITS).plus(HOUR);
     List<Runnable> keeping =
         List.of(
             () -> map.merge("k", 1L, Long::sum),
@@ -233,7 +234,7 @@ final class UpdatePromises {
       equal(Optional.of(end), replicas.get(0).expiryOf(bytes(prefix + "k")), "after step " + i);
     }
     long inTransaction = kv.transact(tx -> tx.expireAt(bytes(prefix + "k")));
-    equal(end.toEpochMilli(), inTransaction >>> 16, "in a transaction");
+    equal(end.toEpochMilli(), inTransaction >>> Timestamps.LOGICAL_BITS, "in a transaction");
     List<Consumer<Duration>> setting =
         List.of(
             life -> map.expireAfter("k", life),

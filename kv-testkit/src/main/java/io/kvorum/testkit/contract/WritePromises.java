@@ -13,6 +13,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.Timestamps;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 final class WritePromises {
 
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
-  private static final long MILLISECOND = 1L << 16;
+  private static final long MILLISECOND = 1L << Timestamps.LOGICAL_BITS;
 
   private WritePromises() {}
 
