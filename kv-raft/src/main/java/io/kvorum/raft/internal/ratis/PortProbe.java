@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Finds out that the node's port accepts no connections after a heap shortage. After an error in
@@ -32,7 +33,7 @@ final class PortProbe {
   private final Executor threads;
   private boolean isDue;
   private volatile boolean isRunning;
-  private volatile int failures;
+  private final AtomicInteger failures = new AtomicInteger();
 
   PortProbe(Member bound, Duration timeout, Executor threads) {
     // Resolved now, as the server does: later the name may stand for another host.
@@ -53,18 +54,23 @@ final class PortProbe {
   boolean findsDeaf(boolean heapRanOut) {
     if (heapRanOut) {
       isDue = true;
-    } else if (!isRunning && (isDue || failures > 0)) {
+      failures.set(0); // a process that is short of memory answers late
+    } else if (!isRunning && (isDue || failures.get() > 0)) {
       isDue = false;
       isRunning = true;
       threads.execute(this::attempt);
     }
-    return failures >= MAX_FAILURES;
+    return failures.get() >= MAX_FAILURES;
   }
 
   private void attempt() {
-    int before = failures;
+
     try {
-      failures = isDeaf() ? before + 1 : 0;
+      if (isDeaf()) {
+        failures.incrementAndGet();
+      } else {
+        failures.set(0);
+      }
     } finally {
       isRunning = false;
     }

@@ -33,6 +33,17 @@ final class PortProbeTest {
   }
 
   @Test
+  void theFailuresOfSeveralShortagesDoNotAddUp() throws IOException {
+    try (ServerSocket port = listen()) {
+      PortProbe probe = probe("127.0.0.1", port.getLocalPort(), SHORT);
+      for (int i = 0; i < 3; i++) {
+        assertThat(probe.findsDeaf(true)).isFalse();
+        assertThat(poll(probe, PortProbe.MAX_FAILURES - 1)).isFalse();
+      }
+    }
+  }
+
+  @Test
   void thePortIsProbedOnlyWhenAShortageHasPassed() throws IOException {
     try (ServerSocket port = listen()) {
       PortProbe probe = probe("127.0.0.1", port.getLocalPort(), SHORT);
