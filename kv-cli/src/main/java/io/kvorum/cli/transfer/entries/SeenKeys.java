@@ -12,6 +12,9 @@ import java.util.Arrays;
  * Notices keys that a file repeats. It remembers 64 bits of the hash of each key, up to a limit. A
  * key above all earlier ones is new without that, so a sorted file is judged at any length. One
  * thread.
+ *
+ * <p>No {@link HashFile}: an import of plain entries needs no temporary folder, and has no limit on
+ * its keys.
  */
 public final class SeenKeys {
 
