@@ -64,7 +64,6 @@ final class PortProbe {
   }
 
   private void attempt() {
-
     try {
       if (isDeaf()) {
         failures.incrementAndGet();
