@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.OrderedCodec;
+import io.kvorum.api.internal.codec.OrderedCodec;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.KeyText;
+import io.kvorum.api.internal.text.KeyText;
 
 /**
  * The codec of a {@link KvMap} cannot decode a stored key or value. Another program, or another

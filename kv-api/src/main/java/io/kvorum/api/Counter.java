@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.CallSteps;
+import io.kvorum.api.internal.call.AsyncCall;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.CallCursor;
-import io.kvorum.api.internal.FetchingCursor;
 import io.kvorum.api.internal.RangeSnapshots;
-import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.api.internal.range.FetchingCursor;
+import io.kvorum.api.internal.range.Ranges;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

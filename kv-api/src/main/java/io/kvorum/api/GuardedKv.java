@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.CallSteps;
 import io.kvorum.api.internal.StoreLifeCycle;
+import io.kvorum.api.internal.call.AsyncCall;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.Collection;

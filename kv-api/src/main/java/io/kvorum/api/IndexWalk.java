@@ -3,7 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.RangeSnapshots;
-import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.range.Ranges;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

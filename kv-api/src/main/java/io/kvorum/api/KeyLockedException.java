@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.KeyText;
+import io.kvorum.api.internal.text.KeyText;
 
 /**
  * A prepared transaction, which may still commit, locks a key of the write, or an older transaction

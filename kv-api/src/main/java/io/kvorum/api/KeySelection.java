@@ -2,7 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.ListingIndex;
-import io.kvorum.api.internal.OrderedCodec;
+import io.kvorum.api.internal.codec.OrderedCodec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.PageLimit;
-import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.api.internal.range.Ranges;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

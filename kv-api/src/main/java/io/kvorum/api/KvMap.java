@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.AsyncCall;
-import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.RetryLoop;
+import io.kvorum.api.internal.call.AsyncCall;
+import io.kvorum.api.internal.call.DefaultRead;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

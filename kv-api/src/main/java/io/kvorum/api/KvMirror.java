@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.ApplicationCode;
-import io.kvorum.api.internal.CallCursor;
-import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.internal.StoreLifeCycle;
+import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.StackReserve;
+import io.kvorum.api.internal.range.CallCursor;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;

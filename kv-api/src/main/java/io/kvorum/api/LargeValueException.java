@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.KeyText;
+import io.kvorum.api.internal.text.KeyText;
 
 /**
  * The value was written as a stream and is not loaded into an array. Read it with {@link

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.KeyText;
+import io.kvorum.api.internal.text.KeyText;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

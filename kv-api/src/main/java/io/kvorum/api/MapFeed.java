@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.RetryLoop;
+import io.kvorum.api.internal.range.CallCursor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.call.DefaultRead;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.CallCursor;
 import io.kvorum.api.internal.IndexReads;
 import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.Prefetching;
 import io.kvorum.api.internal.RangeSnapshots;
-import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.api.internal.range.Ranges;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;

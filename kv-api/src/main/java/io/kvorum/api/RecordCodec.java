@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.OrderedCodec;
-import io.kvorum.api.internal.RecordEncoder;
+import io.kvorum.api.internal.codec.OrderedCodec;
+import io.kvorum.api.internal.codec.RecordEncoder;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InaccessibleObjectException;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
-import io.kvorum.api.internal.CallCursor;
-import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.api.internal.range.CallCursor;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.DefaultRead;
 import io.kvorum.api.internal.IndexReads;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.Prefetching;
+import io.kvorum.api.internal.call.DefaultRead;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiPredicate;

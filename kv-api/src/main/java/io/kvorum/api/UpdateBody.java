@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.AsyncCall;
 import io.kvorum.api.internal.DeferredUpdates;
+import io.kvorum.api.internal.call.AsyncCall;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ package io.kvorum.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.internal.CallSteps;
-import io.kvorum.api.internal.FetchingCursor;
+import io.kvorum.api.internal.range.FetchingCursor;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;

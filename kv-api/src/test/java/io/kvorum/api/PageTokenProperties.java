@@ -4,7 +4,7 @@ package io.kvorum.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.range.Ranges;
 import java.util.Arrays;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.interpret.LogTime;

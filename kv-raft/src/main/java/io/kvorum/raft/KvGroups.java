@@ -14,7 +14,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
 import io.kvorum.raft.internal.cluster.shard.Sharding;

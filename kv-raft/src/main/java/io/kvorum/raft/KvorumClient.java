@@ -4,7 +4,7 @@ package io.kvorum.raft;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.internal.cluster.admin.ClientSettings;
 import io.kvorum.raft.internal.cluster.admin.RemoteCluster;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;

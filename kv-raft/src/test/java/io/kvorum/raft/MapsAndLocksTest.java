@@ -17,7 +17,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.internal.group.watch.Watches;

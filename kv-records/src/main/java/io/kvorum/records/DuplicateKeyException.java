@@ -2,7 +2,7 @@
 package io.kvorum.records;
 
 import io.kvorum.api.KvException;
-import io.kvorum.api.internal.CommandText;
+import io.kvorum.api.internal.text.CommandText;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

@@ -7,7 +7,7 @@ import io.kvorum.api.LockLostException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.ObservedHandler;
 import io.kvorum.records.internal.queue.Attempt;

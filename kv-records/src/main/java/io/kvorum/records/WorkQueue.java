@@ -11,7 +11,7 @@ import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JarVersions;
 import io.kvorum.records.internal.JobEntry;

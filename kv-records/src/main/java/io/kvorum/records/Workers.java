@@ -3,9 +3,9 @@ package io.kvorum.records;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.api.internal.ApplicationCode;
-import io.kvorum.api.internal.StackReserve;
 import io.kvorum.api.internal.StoreLifeCycle;
+import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.queue.Attempt;
 import io.kvorum.records.internal.queue.Backlog;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.s3;
 
-import io.kvorum.api.internal.Hashes;
+import io.kvorum.api.internal.codec.Hashes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -2,7 +2,7 @@
 package io.kvorum.s3;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.internal.net.tls.Authorities;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.net.URI;

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.LeaseLog;
+import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.lock.Lease;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

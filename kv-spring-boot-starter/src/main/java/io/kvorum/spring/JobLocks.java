@@ -5,7 +5,7 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.lock.Lease;
 import java.time.Duration;
 import java.util.List;

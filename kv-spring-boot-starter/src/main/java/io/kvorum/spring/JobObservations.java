@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.records.Job;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.internal.ObservedHandler;

@@ -4,7 +4,7 @@ package io.kvorum.spring;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.spring.JobLocks.Run;
 import java.time.Duration;

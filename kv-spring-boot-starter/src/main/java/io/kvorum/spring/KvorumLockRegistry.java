@@ -5,7 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LockBusyException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import java.time.Duration;

@@ -13,7 +13,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
-import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.LeaseLog;
+import io.kvorum.api.internal.lock.LeaseLog;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

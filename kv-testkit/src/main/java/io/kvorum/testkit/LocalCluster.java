@@ -4,7 +4,7 @@ package io.kvorum.testkit;
 import io.kvorum.api.AddressInUseException;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.KvNode;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@
 package io.kvorum.testkit;
 
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.SkippedTime;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
+import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.group.clock.MovableClock;
 import io.kvorum.raft.internal.node.resources.ManualRemovals;

@@ -183,7 +183,7 @@ final class ModuleRules {
           // What maps and guards ask of Kvorum's own stores names types of the API, and is not
           // promised.
           .ignoreDependency(
-              resideInAPackage("io.kvorum.api"), resideInAPackage("io.kvorum.api.internal"));
+              resideInAPackage("io.kvorum.api"), resideInAPackage("io.kvorum.api.internal.."));
 
   @ArchTest
   static final ArchRule NAMES_SAY_WHAT_A_CLASS_IS =

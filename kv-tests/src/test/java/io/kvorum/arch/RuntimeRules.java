@@ -93,7 +93,7 @@ final class RuntimeRules {
           Map.entry("api.lock.LeaseRenewer", BOTH),
           Map.entry("api.lock.Lease", THREAD),
           // Future.get with a timeout, over several steps.
-          Map.entry("api.internal.AsyncCall", CLOCK),
+          Map.entry("api.internal.call.AsyncCall", CLOCK),
           // A store opens without a node, and these wait for RocksDB.
           Map.entry("store.rocks.FlushAlarms", BOTH),
           Map.entry("store.rocks.Flusher", BOTH),

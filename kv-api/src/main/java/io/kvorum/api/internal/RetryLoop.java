@@ -3,6 +3,8 @@ package io.kvorum.api.internal;
 
 import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.StackReserve;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

@@ -3,8 +3,8 @@ package io.kvorum.api.lock;
 
 import io.kvorum.api.Guard;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.internal.LeaseStep;
-import io.kvorum.api.internal.StepResult;
+import io.kvorum.api.internal.lock.LeaseStep;
+import io.kvorum.api.internal.lock.StepResult;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

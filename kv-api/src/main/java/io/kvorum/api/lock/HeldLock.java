@@ -6,10 +6,10 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.ApplicationCode;
-import io.kvorum.api.internal.LockKeys.Seat;
-import io.kvorum.api.internal.LockKeys.SeatKey;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.StackReserve;
+import io.kvorum.api.internal.lock.LockKeys.Seat;
+import io.kvorum.api.internal.lock.LockKeys.SeatKey;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -4,7 +4,7 @@ package io.kvorum.bench.age;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.TryLaterException;
-import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.raft.internal.group.clock.MovableClock;
 import io.kvorum.testkit.LocalCluster;
 import java.io.IOException;

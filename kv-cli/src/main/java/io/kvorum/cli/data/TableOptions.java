@@ -9,7 +9,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.api.internal.CommandText;
+import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;

@@ -3,7 +3,7 @@ package io.kvorum.cli.data;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kvorum.api.internal.CommandText;
+import io.kvorum.api.internal.text.CommandText;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;

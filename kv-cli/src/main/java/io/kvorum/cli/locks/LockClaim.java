@@ -3,10 +3,10 @@ package io.kvorum.cli.locks;
 
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
-import io.kvorum.api.internal.LockKeys.Seat;
-import io.kvorum.api.internal.LockKeys.SeatKey;
-import io.kvorum.api.internal.LockKeys.Ticket;
-import io.kvorum.api.internal.LockKeys.Waiter;
+import io.kvorum.api.internal.lock.LockKeys.Seat;
+import io.kvorum.api.internal.lock.LockKeys.SeatKey;
+import io.kvorum.api.internal.lock.LockKeys.Ticket;
+import io.kvorum.api.internal.lock.LockKeys.Waiter;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.fsm.interpret.LogTime;

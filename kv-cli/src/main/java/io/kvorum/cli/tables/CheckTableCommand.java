@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.tables;
 
-import io.kvorum.api.internal.CommandText;
+import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.text.Shown;

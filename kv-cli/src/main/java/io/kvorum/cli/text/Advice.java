@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.text;
 
-import io.kvorum.api.internal.CommandText;
+import io.kvorum.api.internal.text.CommandText;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

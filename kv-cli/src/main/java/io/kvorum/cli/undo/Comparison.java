@@ -4,7 +4,7 @@ package io.kvorum.cli.undo;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.cli.data.Expiries;
 import java.io.IOException;
 import java.util.Arrays;

@@ -5,7 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.Hashes;
+import io.kvorum.api.internal.codec.Hashes;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

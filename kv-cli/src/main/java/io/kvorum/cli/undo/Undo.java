@@ -2,7 +2,7 @@
 package io.kvorum.cli.undo;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.internal.CommandText;
+import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.cli.data.UndoRequest;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;

@@ -6,7 +6,7 @@ import io.kvorum.api.CancelledException;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.internal.Hashes;
+import io.kvorum.api.internal.codec.Hashes;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.internal.Hashes;
+import io.kvorum.api.internal.codec.Hashes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ package io.kvorum.fsm.interpret;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
-import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.lock.LockKeys;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
-import io.kvorum.api.internal.StepResult;
+import io.kvorum.api.internal.lock.StepResult;
 import io.kvorum.fsm.wire.LeaseState;
 import io.kvorum.fsm.wire.LeaseState.Notice;
 import java.util.LinkedHashMap;

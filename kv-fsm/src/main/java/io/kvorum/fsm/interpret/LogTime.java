@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
-import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
 /** Time as the log makes it: timestamps of 48 bits of milliseconds and 16 logical bits. */
 public final class LogTime {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.wire;
 
-import io.kvorum.api.internal.StepResult;
+import io.kvorum.api.internal.lock.StepResult;
 import io.kvorum.fsm.wire.WireProto.LeaseRecordProto;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.wire;
 
-import io.kvorum.api.internal.LeaseBatch;
-import io.kvorum.api.internal.LeaseReply;
-import io.kvorum.api.internal.LeaseStep;
-import io.kvorum.api.internal.StepResult;
+import io.kvorum.api.internal.lock.LeaseBatch;
+import io.kvorum.api.internal.lock.LeaseReply;
+import io.kvorum.api.internal.lock.LeaseStep;
+import io.kvorum.api.internal.lock.StepResult;
 import io.kvorum.fsm.wire.WireProto.LeaseProto;
 import io.kvorum.fsm.wire.WireProto.LeaseReplyProto;
 import io.kvorum.fsm.wire.WireProto.LeaseStepProto;

@@ -3,7 +3,7 @@ package io.kvorum.fsm.wire;
 
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.internal.LeaseReply;
+import io.kvorum.api.internal.lock.LeaseReply;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;

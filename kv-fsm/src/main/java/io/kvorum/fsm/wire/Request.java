@@ -4,7 +4,7 @@ package io.kvorum.fsm.wire;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
-import io.kvorum.api.internal.LeaseBatch;
+import io.kvorum.api.internal.lock.LeaseBatch;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
-import io.kvorum.api.internal.LeaseStep;
-import io.kvorum.api.internal.LockKeys.SeatKey;
+import io.kvorum.api.internal.lock.LeaseStep;
+import io.kvorum.api.internal.lock.LockKeys.SeatKey;
 import io.kvorum.fsm.StoreKind;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;

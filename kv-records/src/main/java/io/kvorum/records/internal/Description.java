@@ -4,7 +4,7 @@ package io.kvorum.records.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.internal.CommandText;
+import io.kvorum.api.internal.text.CommandText;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

@@ -8,7 +8,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.WriteConflictException;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.ConflictCounters;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
-import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.rocks.db.BatchRecords;
 import io.kvorum.store.rocks.db.RecordIterator;

@@ -3,8 +3,8 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
-import io.kvorum.api.internal.Ranges;
 import io.kvorum.api.internal.RecordPage;
+import io.kvorum.api.internal.range.Ranges;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

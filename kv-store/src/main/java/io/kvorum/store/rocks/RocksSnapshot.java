@@ -3,7 +3,7 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccSnapshot;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.VersionBytes;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.api.internal.Timestamps;
+import io.kvorum.api.internal.time.Timestamps;
 import io.kvorum.testkit.history.BasicKv;
 import java.util.ArrayList;
 import java.util.HashMap;

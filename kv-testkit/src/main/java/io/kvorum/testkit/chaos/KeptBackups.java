@@ -4,7 +4,7 @@ package io.kvorum.testkit.chaos;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Mutation;
-import io.kvorum.api.internal.Timestamps;
+import io.kvorum.api.internal.time.Timestamps;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.testkit.process.ProcessCluster;
 import java.nio.file.Path;

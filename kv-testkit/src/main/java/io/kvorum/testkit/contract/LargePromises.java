@@ -16,7 +16,7 @@ import io.kvorum.api.LargeValueException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.Timestamps;
+import io.kvorum.api.internal.time.Timestamps;
 import io.kvorum.testkit.GeneratedValue;
 import java.io.IOException;
 import java.io.InputStream;

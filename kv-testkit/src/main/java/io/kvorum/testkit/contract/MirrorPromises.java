@@ -17,7 +17,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.Timestamps;
+import io.kvorum.api.internal.time.Timestamps;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.ArrayList;

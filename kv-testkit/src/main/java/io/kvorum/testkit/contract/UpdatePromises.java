@@ -21,7 +21,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Sequence;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
-import io.kvorum.api.internal.Timestamps;
+import io.kvorum.api.internal.time.Timestamps;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.time.Instant;

@@ -13,7 +13,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.Timestamps;
+import io.kvorum.api.internal.time.Timestamps;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.observe.TimeObserver;
 import java.lang.reflect.Method;

@@ -32,7 +32,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
 import io.kvorum.api.Update;
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.lock.Announcement;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;

@@ -12,7 +12,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvorumClient;

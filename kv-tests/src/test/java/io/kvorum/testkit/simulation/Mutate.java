@@ -43,6 +43,10 @@ public final class Mutate {
       List.of(
           "kvorum.api",
           "api.internal",
+          "internal.call",
+          "internal.codec",
+          "internal.lock",
+          "internal.range",
           "api.lock",
           "kvorum.fsm",
           "fsm.apply",

@@ -8,7 +8,7 @@ import io.kvorum.api.KvListing;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.testkit.history.Latin;
 import java.util.ArrayList;
 import java.util.HashSet;

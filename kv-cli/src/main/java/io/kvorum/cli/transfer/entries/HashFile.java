@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.entries;
 
-import io.kvorum.api.internal.Hashes;
+import io.kvorum.api.internal.codec.Hashes;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.transfer.format.Source;
 import java.io.Closeable;

@@ -7,7 +7,7 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
-import io.kvorum.api.internal.CommandText;
+import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.EntryVisitor;

@@ -3,7 +3,7 @@ package io.kvorum.cli.transfer.entries;
 
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
-import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;

@@ -3,7 +3,7 @@ package io.kvorum.cli.transfer.format;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccStore;
-import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.cli.text.Progress;
 import java.io.BufferedReader;
 import java.io.IOException;

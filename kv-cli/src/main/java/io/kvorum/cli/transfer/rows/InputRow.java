@@ -3,7 +3,7 @@ package io.kvorum.cli.transfer.rows;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kvorum.api.internal.KeyText;
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.records.internal.tools.FieldException;

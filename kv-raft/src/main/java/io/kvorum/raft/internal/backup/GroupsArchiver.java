@@ -7,7 +7,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.folder.FolderOwner;

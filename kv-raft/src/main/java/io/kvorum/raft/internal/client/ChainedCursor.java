@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.MvccCursor;
-import io.kvorum.api.internal.FetchingCursor;
+import io.kvorum.api.internal.range.FetchingCursor;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

@@ -2,13 +2,13 @@
 package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.internal.LeaseBatch;
-import io.kvorum.api.internal.LeaseLog;
-import io.kvorum.api.internal.LeaseLog.Loss;
-import io.kvorum.api.internal.LeaseReply;
-import io.kvorum.api.internal.SkippedTime;
-import io.kvorum.api.internal.StackReserve;
-import io.kvorum.api.internal.StepResult;
+import io.kvorum.api.internal.call.StackReserve;
+import io.kvorum.api.internal.lock.LeaseBatch;
+import io.kvorum.api.internal.lock.LeaseLog;
+import io.kvorum.api.internal.lock.LeaseLog.Loss;
+import io.kvorum.api.internal.lock.LeaseReply;
+import io.kvorum.api.internal.lock.StepResult;
+import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.raft.internal.client.txn.CurrentTransaction;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.store.ArgumentChecks;

@@ -5,7 +5,7 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.raft.internal.client.group.LoadedValue;
 import io.kvorum.raft.internal.client.txn.CurrentTransaction;
 import io.kvorum.raft.internal.client.txn.TransactionAttempt;

@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.AsyncCall;
+import io.kvorum.api.internal.call.AsyncCall;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

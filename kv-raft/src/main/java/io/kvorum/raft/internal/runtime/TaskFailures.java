@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.queue;
 
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.records.Workers;
 import io.kvorum.records.internal.queue.QueueStore.Claimed;
 import org.slf4j.Logger;

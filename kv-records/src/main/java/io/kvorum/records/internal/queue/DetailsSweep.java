@@ -7,7 +7,7 @@ import static io.kvorum.records.internal.queue.QueueStore.JOB;
 
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvPage;
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Schema;

@@ -3,7 +3,7 @@ package io.kvorum.records.internal.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;

@@ -18,7 +18,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.records.JobState;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JobEntry;

@@ -6,7 +6,7 @@ import static io.kvorum.records.internal.queue.QueueStore.JOB;
 
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.records.internal.queue.JobReader.Located;
 import java.util.ArrayList;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.records.Schedule;
 import io.kvorum.records.internal.CommitTimes;
 import io.kvorum.records.internal.Json;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.internal.RecordEncoder;
+import io.kvorum.api.internal.codec.RecordEncoder;
 import io.kvorum.records.internal.Json;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;

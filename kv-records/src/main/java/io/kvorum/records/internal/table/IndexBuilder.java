@@ -17,7 +17,7 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
-import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Json;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.internal.KeyText;
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.schema.Binding;
 import io.kvorum.records.internal.schema.Scalar;

@@ -16,7 +16,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.Prefetching;
-import io.kvorum.api.internal.StaleSnapshotException;
+import io.kvorum.api.internal.call.StaleSnapshotException;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Arguments;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.tools;
 
-import io.kvorum.api.internal.CommandText;
+import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.records.JobState;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.JobEntry;

@@ -2,7 +2,7 @@
 package io.kvorum.records.internal.tools;
 
 import io.kvorum.api.Codec;
-import io.kvorum.api.internal.Hashes;
+import io.kvorum.api.internal.codec.Hashes;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.UUID;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.tools;
 
-import static io.kvorum.api.internal.Timestamps.LOGICAL_BITS;
+import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
@@ -13,7 +13,7 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.Schema;

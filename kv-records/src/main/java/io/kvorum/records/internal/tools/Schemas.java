@@ -9,7 +9,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.CallCursor;
+import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.CommitTimes;
 import io.kvorum.records.internal.Description;

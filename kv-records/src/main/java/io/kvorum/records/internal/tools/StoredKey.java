@@ -4,8 +4,8 @@ package io.kvorum.records.internal.tools;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.Codec;
-import io.kvorum.api.internal.KeyText;
-import io.kvorum.api.internal.RecordEncoder;
+import io.kvorum.api.internal.codec.RecordEncoder;
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Scalar;
 import io.kvorum.records.internal.schema.Shape;

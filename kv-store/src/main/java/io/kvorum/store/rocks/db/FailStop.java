@@ -4,7 +4,7 @@ package io.kvorum.store.rocks.db;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;

@@ -12,7 +12,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.Hashes;
+import io.kvorum.api.internal.codec.Hashes;
 import io.kvorum.fsm.checkpoint.CheckpointCheck;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.Lineage;

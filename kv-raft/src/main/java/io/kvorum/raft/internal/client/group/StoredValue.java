@@ -5,7 +5,7 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.TryLaterException;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.fsm.interpret.UploadChecksum;
 import io.kvorum.fsm.wire.UploadState;
 import io.kvorum.raft.internal.group.blob.BlobReaders;

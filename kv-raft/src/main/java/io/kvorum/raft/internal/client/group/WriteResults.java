@@ -10,7 +10,7 @@ import io.kvorum.api.OverloadedException;
 import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
-import io.kvorum.api.internal.KeyText;
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import java.time.Duration;

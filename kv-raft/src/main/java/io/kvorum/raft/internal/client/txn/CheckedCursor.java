@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.MvccCursor;
-import io.kvorum.api.internal.FetchingCursor;
+import io.kvorum.api.internal.range.FetchingCursor;
 
 /** A cursor that a body has opened through the store, see {@link StoreReads}. */
 record CheckedCursor(MvccCursor cursor, StoreReads.Scan scan, ScanProgress progress)

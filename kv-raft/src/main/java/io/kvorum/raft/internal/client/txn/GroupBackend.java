@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.client.txn;
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.WriteConflictException;
-import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Priority;

@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.client.txn;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
-import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.range.Ranges;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;

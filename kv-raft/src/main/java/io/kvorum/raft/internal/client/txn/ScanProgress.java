@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.internal.Ranges;
+import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import java.util.ArrayList;
 import java.util.List;

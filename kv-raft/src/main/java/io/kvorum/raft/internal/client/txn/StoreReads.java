@@ -5,7 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.call.DefaultRead;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;

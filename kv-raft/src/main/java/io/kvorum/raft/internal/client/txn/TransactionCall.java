@@ -7,7 +7,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
-import io.kvorum.api.internal.StaleSnapshotException;
+import io.kvorum.api.internal.call.StaleSnapshotException;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.group.health.Counts;

@@ -7,7 +7,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.group.WriteLimits;

@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.CallCursor;
-import io.kvorum.api.internal.CommandText;
-import io.kvorum.api.internal.KeyText;
-import io.kvorum.api.internal.LockKeys;
-import io.kvorum.api.internal.LockKeys.Seat;
-import io.kvorum.api.internal.LockKeys.Ticket;
+import io.kvorum.api.internal.lock.LockKeys;
+import io.kvorum.api.internal.lock.LockKeys.Seat;
+import io.kvorum.api.internal.lock.LockKeys.Ticket;
+import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.api.internal.text.CommandText;
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
 import io.kvorum.raft.internal.runtime.Deadline;

@@ -5,7 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.DefaultRead;
+import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.txn.Committer;
 import io.kvorum.raft.internal.client.txn.DistributedTransaction;

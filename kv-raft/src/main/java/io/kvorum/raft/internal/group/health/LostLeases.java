@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.health;
 
-import io.kvorum.api.internal.LeaseLog.Loss;
+import io.kvorum.api.internal.lock.LeaseLog.Loss;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import java.util.Collections;
 import java.util.EnumMap;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.health;
 
-import io.kvorum.api.internal.ApplicationCode;
-import io.kvorum.api.internal.StackReserve;
+import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.raft.observe.CallOutcome;

@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.group.maintenance;
 
 import io.kvorum.api.CheckpointableStore;
-import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.clock.ClockQuestions;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.member;
 
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.raft.internal.net.rpc.HostNames;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.HashMap;

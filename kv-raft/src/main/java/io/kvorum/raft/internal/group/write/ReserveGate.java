@@ -5,7 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
-import io.kvorum.api.internal.LeaseStep;
+import io.kvorum.api.internal.lock.LeaseStep;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;

@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.net.tls;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.internal.ApplicationCode;
+import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.node.replica;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccSnapshot;
-import io.kvorum.api.internal.Hashes;
+import io.kvorum.api.internal.codec.Hashes;
 import java.io.OutputStream;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;

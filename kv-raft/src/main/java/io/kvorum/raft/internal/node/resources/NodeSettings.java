@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.node.resources;
 
 import io.kvorum.api.StoreOptions;
-import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.client.group.WriteLimits;

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.group.clock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.Scheduler;

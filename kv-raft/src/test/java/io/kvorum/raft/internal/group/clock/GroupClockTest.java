@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.group.clock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.api.internal.time.SkippedTime;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import net.jqwik.api.ForAll;

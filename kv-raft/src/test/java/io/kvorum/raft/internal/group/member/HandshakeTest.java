@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.group.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.raft.internal.group.clock.GroupClock;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;

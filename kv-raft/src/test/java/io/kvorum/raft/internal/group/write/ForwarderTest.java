@@ -10,7 +10,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.LeaseBatch;
+import io.kvorum.api.internal.lock.LeaseBatch;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;

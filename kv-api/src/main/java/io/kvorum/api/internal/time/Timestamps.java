@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api.internal;
+package io.kvorum.api.internal.time;
 
 /** The layout of a commit timestamp: 48 bits of milliseconds since 1970, then a counter. */
 public final class Timestamps {

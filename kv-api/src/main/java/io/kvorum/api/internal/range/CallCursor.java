@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api.internal;
+package io.kvorum.api.internal.range;
 
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api.internal;
+package io.kvorum.api.internal.codec;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;

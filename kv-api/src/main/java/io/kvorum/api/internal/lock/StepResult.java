@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api.internal;
+package io.kvorum.api.internal.lock;
 
 import java.util.UUID;
 

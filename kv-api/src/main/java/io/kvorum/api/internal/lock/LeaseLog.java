@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api.internal;
+package io.kvorum.api.internal.lock;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.internal.time.SkippedTime;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
