@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.time.HostTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
@@ -47,11 +48,16 @@ public interface Ticker {
         }
       };
 
-  /** Monotonic time; only differences have a meaning. */
+  /** Monotonic time; only differences have a meaning. It omits a suspend of the host. */
   long nanos();
 
   /** Milliseconds since 1970; may jump. */
   long epochMillis();
+
+  /** Both clocks, for a promise that ends after some time. */
+  default HostTime hostTime() {
+    return new HostTime(nanos(), epochMillis());
+  }
 
   /** The epoch time as an instant. */
   default Instant now() {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
+import io.kvorum.api.internal.time.HostTime;
 import java.time.Duration;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A bound on the staleness of this replica's state: every write that was acknowledged anywhere
@@ -10,28 +12,27 @@ import java.util.function.LongSupplier;
  */
 final class Freshness {
 
-  private final LongSupplier nanoTime;
-  private final long start;
+  private final Supplier<HostTime> clock;
 
-  // Nanoseconds after the start; -1: nothing is known yet.
-  private long known = -1;
+  private @Nullable HostTime known;
 
-  Freshness(LongSupplier nanoTime) {
-    this.nanoTime = nanoTime;
-    this.start = nanoTime.getAsLong();
+  Freshness(Supplier<HostTime> clock) {
+    this.clock = clock;
   }
 
   /** A read that began at that moment has just been caught up with. */
-  synchronized void caughtUp(long beganNanos) {
-    known = Math.max(known, beganNanos - start);
+  synchronized void caughtUp(HostTime began) {
+    if (known == null || began.isAfter(known)) {
+      known = began;
+    }
   }
 
   /** Whether no write older than the given age is missing. */
   synchronized boolean isWithin(Duration maxAge) {
-    if (known < 0) {
+    if (known == null) {
       return false;
     }
-    Duration age = Duration.ofNanos(nanoTime.getAsLong() - start - known);
+    Duration age = Duration.ofNanos(clock.get().maxNanosSince(known));
     return age.compareTo(maxAge) <= 0;
   }
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.raft.internal.group.raft.Voters;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * The time until which no other replica can be elected, as this leader knows from the promises of
@@ -16,38 +17,40 @@ final class LeaderLease {
   private static final double RELIED_ON = 0.75;
 
   private final long blockNanos;
-  private final LongSupplier nanoTime;
+  private final Supplier<HostTime> clock;
 
   /* Replaced as a whole, under this; every read by lease reads this field, and takes no lock. */
   private volatile State state;
 
-  private record State(long term, Voters voters, long untilNanos, long blockedUntilNanos) {}
+  private record State(long term, Voters voters, HostTime until, HostTime blockedUntil) {}
 
   /**
    * @param blockNanos how long leadership that is being handed over may take to move
    */
-  LeaderLease(long blockNanos, LongSupplier nanoTime) {
+  LeaderLease(long blockNanos, Supplier<HostTime> clock) {
     this.blockNanos = blockNanos;
-    this.nanoTime = nanoTime;
-    this.state = new State(-1, new Voters(Set.of(), Set.of()), 0, nanoTime.getAsLong());
+    this.clock = clock;
+    HostTime now = clock.get();
+    this.state = new State(-1, new Voters(Set.of(), Set.of()), now, now);
   }
 
   /**
    * A round that began at that moment confirmed the term, and a majority promised to support no
    * other leader for the given time afterwards.
    */
-  synchronized void grant(long confirmedTerm, Voters voters, long beganNanos, long promisedMillis) {
-    long until = beganNanos + (long) (TimeUnit.MILLISECONDS.toNanos(promisedMillis) * RELIED_ON);
+  synchronized void grant(long confirmedTerm, Voters voters, HostTime began, long promisedMillis) {
+    HostTime until =
+        began.plusNanos((long) (TimeUnit.MILLISECONDS.toNanos(promisedMillis) * RELIED_ON));
     State now = state;
-    boolean replaces = !voters.equals(now.voters) || until - now.untilNanos > 0;
+    boolean replaces = !voters.equals(now.voters) || !until.isCertainlyBefore(now.until);
     if (confirmedTerm > now.term || (confirmedTerm == now.term && replaces)) {
-      state = new State(confirmedTerm, voters, until, now.blockedUntilNanos);
+      state = new State(confirmedTerm, voters, until, now.blockedUntil);
     }
   }
 
   /** Leadership is being handed over: its receiver asks for votes without waiting for anything. */
   synchronized void block() {
-    state = new State(-1, state.voters, state.untilNanos, nanoTime.getAsLong() + blockNanos);
+    state = new State(-1, state.voters, state.until, clock.get().plusNanos(blockNanos));
   }
 
   /**
@@ -56,10 +59,10 @@ final class LeaderLease {
    */
   boolean holds(long leaderTerm, Voters voters) {
     State held = state;
-    long now = nanoTime.getAsLong();
+    HostTime now = clock.get();
     return held.term == leaderTerm
         && held.voters.equals(voters)
-        && now - held.untilNanos < 0
-        && now - held.blockedUntilNanos >= 0;
+        && now.isCertainlyBefore(held.until)
+        && !held.blockedUntil.isAfter(now);
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
@@ -50,7 +51,7 @@ final class QuorumRounds {
   }
 
   private CompletableFuture<Long> round() {
-    long began = scheduler.nanos();
+    HostTime began = scheduler.hostTime();
     long term = server.term();
     if (!server.isReadyLeader()) {
       return CompletableFuture.failedFuture(
@@ -63,9 +64,9 @@ final class QuorumRounds {
     return round.verdict().thenApply(confirmation -> granted(confirmation, voters, began));
   }
 
-  private long granted(Round.Confirmation confirmation, Voters voters, long beganNanos) {
+  private long granted(Round.Confirmation confirmation, Voters voters, HostTime began) {
     lastMajority = confirmation.majority();
-    lease.grant(confirmation.term(), voters, beganNanos, confirmation.promiseMillis());
+    lease.grant(confirmation.term(), voters, began, confirmation.promiseMillis());
     return confirmation.term();
   }
 }

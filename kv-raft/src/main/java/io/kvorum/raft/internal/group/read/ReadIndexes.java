@@ -64,7 +64,7 @@ public final class ReadIndexes {
     this.roundNanos = TimeUnit.MILLISECONDS.toNanos(server.electionMinMillis());
     this.lease =
         new LeaderLease(
-            2 * TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()), scheduler::nanos);
+            2 * TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()), scheduler::hostTime);
     this.rounds = new QuorumRounds(server, peers, scheduler, lease, roundNanos);
     this.strictQuestions = SharedRounds.overlapping(scheduler, () -> askLeader(false));
     this.leaseQuestions = SharedRounds.overlapping(scheduler, () -> askLeader(true));

@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.fsm.apply.UnappliedEntries;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
@@ -31,10 +32,7 @@ public final class ReadLease {
 
   private static final long IDLE_NANOS = SECONDS.toNanos(10);
 
-  /**
-   * @param untilMillis by the wall clock, which goes on while a host is suspended
-   */
-  private record Held(long term, long floor, long untilNanos, long untilMillis) {}
+  private record Held(long term, long floor, HostTime until) {}
 
   /** The leader's last word on this replica's lapses. */
   private record Lapses(int count, long toldNanos) {}
@@ -110,8 +108,7 @@ public final class ReadLease {
   }
 
   private boolean lasts(Held lease) {
-    return scheduler.nanos() - lease.untilNanos() < 0
-        && scheduler.epochMillis() < lease.untilMillis();
+    return scheduler.hostTime().isCertainlyBefore(lease.until());
   }
 
   private void renew() {
@@ -144,8 +141,7 @@ public final class ReadLease {
 
   /* The lease counts from before the request. */
   private void ask(String leader) {
-    long untilNanos = scheduler.nanos() + NANOS;
-    long untilMillis = scheduler.epochMillis() + NANOSECONDS.toMillis(NANOS);
+    HostTime until = scheduler.hostTime().plusNanos(NANOS);
     long asked;
     synchronized (this) {
       if (isClosed) {
@@ -164,8 +160,7 @@ public final class ReadLease {
                                 take(
                                     answer,
                                     asked,
-                                    new Held(
-                                        answer.term(), answer.floor(), untilNanos, untilMillis))));
+                                    new Held(answer.term(), answer.floor(), until))));
   }
 
   private void take(PeerAnswer.ReadLease answer, long asked, Held lease) {
@@ -177,7 +172,7 @@ public final class ReadLease {
     } else if (answer.verdict() == PeerAnswer.ReadLease.Verdict.GRANTED) {
       synchronized (this) {
         Held before = held;
-        if (asked > returned && (before == null || lease.untilNanos() - before.untilNanos() > 0)) {
+        if (asked > returned && (before == null || lease.until().isAfter(before.until()))) {
           held = lease;
         }
       }

@@ -9,6 +9,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.lock.LockKeys;
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.fsm.apply.UnappliedEntries;
 import io.kvorum.fsm.interpret.Footprint;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
@@ -69,7 +70,7 @@ public final class ReadTimestamps implements TimestampSource {
     this.readers = readers;
     this.scheduler = scheduler;
     this.closed = closed;
-    this.freshness = new Freshness(scheduler::nanos);
+    this.freshness = new Freshness(scheduler::hostTime);
   }
 
   @Override
@@ -147,7 +148,7 @@ public final class ReadTimestamps implements TimestampSource {
     boolean asksForLease = options instanceof ReadOptions.Lease;
     boolean mayBeLocal = asksForLease || (DefaultRead.is(options) && !isOfLocks);
     boolean byLease = (mayBeLocal && lease.want()) || asksForLease;
-    long began = scheduler.nanos(); // before any index is taken
+    HostTime began = scheduler.hostTime(); // before any index is taken
     ReadIndex known = byLease ? knownHere() : null;
     if (known != null && known.index() <= applied.applied().index()) {
       counts.read(ReadCounts.Way.LOCAL);
@@ -226,7 +227,7 @@ public final class ReadTimestamps implements TimestampSource {
                 + applied.lastCommitTs());
   }
 
-  private CompletableFuture<Long> reach(ReadIndex found, long began, Deadline deadline) {
+  private CompletableFuture<Long> reach(ReadIndex found, HostTime began, Deadline deadline) {
     return applied(found.index(), deadline)
         .thenApply(
             position -> {
@@ -239,7 +240,7 @@ public final class ReadTimestamps implements TimestampSource {
     if (freshness.isWithin(maxAge)) {
       return CompletableFuture.completedFuture(applied.lastCommitTs());
     }
-    long began = scheduler.nanos();
+    HostTime began = scheduler.hostTime();
     return indexes.find(deadline, true, false).thenCompose(found -> reach(found, began, deadline));
   }
 

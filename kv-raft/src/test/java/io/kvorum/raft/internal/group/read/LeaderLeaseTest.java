@@ -4,17 +4,17 @@ package io.kvorum.raft.internal.group.read;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.raft.internal.group.raft.Voters;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class LeaderLeaseTest {
 
   private static final Voters THREE = new Voters(Set.of("a", "b", "c"), Set.of());
 
-  private final AtomicLong clock = new AtomicLong(Long.MAX_VALUE - 5); // overflows in the tests
-  private final LeaderLease lease = new LeaderLease(MILLISECONDS.toNanos(2_000), clock::get);
+  private HostTime now = new HostTime(Long.MAX_VALUE - 5, 0); // overflows in the tests
+  private final LeaderLease lease = new LeaderLease(MILLISECONDS.toNanos(2_000), () -> now);
 
   @Test
   void nothingHoldsBeforeTheFirstRound() {
@@ -24,7 +24,7 @@ class LeaderLeaseTest {
 
   @Test
   void holdsForThreeQuartersOfThePromiseFromTheBeginningOfTheRound() {
-    long began = clock.get();
+    HostTime began = now;
     pass(100);
     lease.grant(3, THREE, began, 1_000);
     assertThat(lease.holds(3, THREE)).isTrue();
@@ -36,23 +36,23 @@ class LeaderLeaseTest {
 
   @Test
   void belongsToOneTermAndNeverFallsBack() {
-    lease.grant(3, THREE, clock.get(), 1_000);
+    lease.grant(3, THREE, now, 1_000);
     assertThat(lease.holds(4, THREE)).isFalse();
-    lease.grant(4, THREE, clock.get(), 400);
+    lease.grant(4, THREE, now, 400);
     assertThat(lease.holds(3, THREE)).isFalse();
-    lease.grant(3, THREE, clock.get(), 1_000); // a late answer
+    lease.grant(3, THREE, now, 1_000); // a late answer
     assertThat(lease.holds(4, THREE)).isTrue();
-    lease.grant(4, THREE, clock.get(), 100); // shorter than what was promised already
+    lease.grant(4, THREE, now, 100); // shorter than what was promised already
     pass(200);
     assertThat(lease.holds(4, THREE)).isTrue();
   }
 
   @Test
   void aHandOverEndsItAndKeepsItAwayForAWhile() {
-    lease.grant(3, THREE, clock.get(), 1_000);
+    lease.grant(3, THREE, now, 1_000);
     lease.block();
     assertThat(lease.holds(3, THREE)).isFalse();
-    lease.grant(3, THREE, clock.get(), 10_000);
+    lease.grant(3, THREE, now, 10_000);
     pass(1_999);
     assertThat(lease.holds(3, THREE)).isFalse();
     pass(1);
@@ -62,9 +62,9 @@ class LeaderLeaseTest {
   @Test
   void promisesCountOnlyAmongTheVotersThatGaveThem() {
     Voters five = new Voters(Set.of("a", "b", "c", "d", "e"), Set.of());
-    lease.grant(3, THREE, clock.get(), 1_000);
+    lease.grant(3, THREE, now, 1_000);
     assertThat(lease.holds(3, five)).isFalse();
-    lease.grant(3, five, clock.get(), 400);
+    lease.grant(3, five, now, 400);
     assertThat(lease.holds(3, five)).isTrue();
     pass(300);
     assertThat(lease.holds(3, five)).isFalse();
@@ -74,11 +74,37 @@ class LeaderLeaseTest {
   void theRoundOfALoneVoterLeavesNoLease() {
     Voters alone = new Voters(Set.of("a"), Set.of());
     Round.Confirmation confirmed = new Round(3, "a", alone).verdict().join();
-    lease.grant(3, alone, clock.get(), confirmed.promiseMillis());
+    lease.grant(3, alone, now, confirmed.promiseMillis());
     assertThat(lease.holds(3, alone)).isFalse();
   }
 
+  @Test
+  void aSuspendEndsItAndTheNextRoundBringsItBack() {
+    lease.grant(3, THREE, now, 1_000);
+    now = new HostTime(now.nanos(), 800);
+    assertThat(lease.holds(3, THREE)).isFalse();
+    lease.grant(3, THREE, now, 400);
+    assertThat(lease.holds(3, THREE)).isTrue();
+  }
+
+  @Test
+  void aWallClockThatIsSetBackDoesNotProlongIt() {
+    lease.grant(3, THREE, now, 1_000);
+    now = new HostTime(now.nanos(), -60_000);
+    assertThat(lease.holds(3, THREE)).isTrue();
+    pass(750);
+    assertThat(lease.holds(3, THREE)).isFalse();
+  }
+
+  @Test
+  void aWallClockThatIsSetAheadDoesNotShortenAHandOver() {
+    lease.block();
+    now = new HostTime(now.nanos(), 60_000);
+    lease.grant(3, THREE, now, 1_000);
+    assertThat(lease.holds(3, THREE)).isFalse();
+  }
+
   private void pass(long millis) {
-    clock.addAndGet(MILLISECONDS.toNanos(millis));
+    now = now.plusNanos(MILLISECONDS.toNanos(millis));
   }
 }
