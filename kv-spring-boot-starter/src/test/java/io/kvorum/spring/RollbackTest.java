@@ -42,11 +42,11 @@ class RollbackTest {
   @Test
   @Tag("gate")
   void thePreviousReleaseStartsAndKeepsALogin() throws Exception {
-    theOlderReleaseStartsAndKeepsALogin("0.6.0");
+    theOlderReleaseStartsAndKeepsALogin("0.7.0");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.3.0", "0.4.0", "0.5.0"})
+  @ValueSource(strings = {"0.3.0", "0.4.0", "0.5.0", "0.6.0"})
   @SuppressWarnings("unchecked") // Service, of another class loader
   void theOlderReleaseStartsAndKeepsALogin(String version) throws Exception {
     String released = System.getProperty("kvorum.released", "");

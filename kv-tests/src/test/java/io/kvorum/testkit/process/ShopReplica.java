@@ -106,7 +106,7 @@ public final class ShopReplica {
             .seeds(arguments[2])
             .replicas(3)
             .dataDir(folder.resolve(arguments[0]))
-            .holdFeatureLevel(4)
+            .holdFeatureLevel(5)
             .requestTimeout(PATIENCE)
             .tls(
                 TlsOptions.pem(
