@@ -14,7 +14,7 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
-import io.kvorum.raft.internal.cluster.shard.PieceUnderWay;
+import io.kvorum.raft.internal.cluster.shard.routes.PieceUnderWay;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;

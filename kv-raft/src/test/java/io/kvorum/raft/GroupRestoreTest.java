@@ -12,7 +12,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.fsm.ReplicaListener;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.LogTime;
-import io.kvorum.raft.internal.cluster.shard.GroupForks;
+import io.kvorum.raft.internal.cluster.shard.routes.GroupForks;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -12,7 +12,7 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.cluster.shard.PieceUnderWay;
+import io.kvorum.raft.internal.cluster.shard.routes.PieceUnderWay;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.runtime.Scheduler;

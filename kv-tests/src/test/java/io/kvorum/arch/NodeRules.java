@@ -62,6 +62,9 @@ final class NodeRules {
           "node",
           "ratis",
           "cluster.placement",
+          "cluster.shard.routes",
+          "cluster.shard.commits",
+          "cluster.shard.reads cluster.shard.moves",
           "cluster.shard",
           "cluster cluster.admin",
           "cluster.diagnosis cluster.restore",
@@ -214,7 +217,7 @@ final class NodeRules {
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
-            INTERNAL + "cluster.shard",
+            INTERNAL + "cluster.shard..",
             INTERNAL + "cluster.placement",
             INTERNAL + "cluster",
             INTERNAL + "backup..",

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.SyncMode;
-import io.kvorum.raft.internal.cluster.shard.RouteCopyChild;
+import io.kvorum.raft.internal.cluster.shard.routes.RouteCopyChild;
 import io.kvorum.testkit.powerloss.CrashState;
 import io.kvorum.testkit.powerloss.DirectoryModel;
 import io.kvorum.testkit.powerloss.RecordedRun;

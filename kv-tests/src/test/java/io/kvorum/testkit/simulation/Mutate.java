@@ -58,7 +58,11 @@ public final class Mutate {
           "client.group",
           "client.remote",
           "client.txn",
-          "cluster.shard");
+          "cluster.shard",
+          "shard.routes",
+          "shard.commits",
+          "shard.reads",
+          "shard.moves");
 
   /** A mutant is found when its seed costs so many times the costliest seed without a mutant. */
   private static final int SLOWDOWN = 3;

@@ -22,7 +22,7 @@ import org.objectweb.asm.MethodVisitor;
 /**
  * All methods of one name in a class of the product. It is written {@code Class.method}, with
  * {@code Outer$Inner} for a nested class. A class whose name is not unique needs the end of its
- * package, as in {@code shard.Catalog.read}.
+ * package, as in {@code routes.Catalog.read}.
  *
  * @param owner the internal name of the class
  */

@@ -6,7 +6,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.client.group.GroupClient;
-import io.kvorum.raft.internal.cluster.shard.RangeSample;
+import io.kvorum.raft.internal.cluster.shard.moves.RangeSample;
 import io.kvorum.raft.internal.net.protocol.NodeProto.SizeProto;
 import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Deadline;

@@ -16,12 +16,16 @@ import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.Routing;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
+import io.kvorum.raft.internal.cluster.shard.reads.WatchedShards;
+import io.kvorum.raft.internal.cluster.shard.routes.Catalog;
+import io.kvorum.raft.internal.cluster.shard.routes.GroupIds;
+import io.kvorum.raft.internal.cluster.shard.routes.NewerRoutes;
+import io.kvorum.raft.internal.cluster.shard.routes.OwnedRanges;
+import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
 import io.kvorum.raft.internal.group.watch.ShardingWatch;
 import io.kvorum.raft.internal.group.watch.Subscriptions;
 import io.kvorum.raft.internal.group.watch.WatchedGroups;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
-import io.kvorum.raft.internal.net.protocol.WrongShardException;
-import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
@@ -31,7 +35,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -45,7 +48,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
 
-  private static final Backoff BACKOFF = Backoff.ofMillis(1, 50);
   private static final Duration BACKGROUND = Duration.ofSeconds(5);
 
   private final Shards shards;
@@ -207,7 +209,7 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
     if (used instanceof TableRouting routing) {
       return isLock
           ? CompletableFuture.failedFuture(refusal)
-          : newer(routing.table(), retries, deadline, refusal);
+          : NewerRoutes.find(shards, routing.table(), retries, deadline, refusal);
     }
     return learnOfSharding(deadline)
         .exceptionallyCompose(error -> CompletableFuture.failedFuture(isLock ? refusal : error))
@@ -233,42 +235,6 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
                 isSharded
                     ? catalog.above(0, deadline).thenApply(Optional::isPresent)
                     : CompletableFuture.completedFuture(false));
-  }
-
-  /** The current routes; after a pause if they are unchanged. */
-  CompletableFuture<RouteTable> newer(RouteTable than, int retries, Deadline deadline) {
-    return newer(than, retries, deadline, WrongShardException.forCaller());
-  }
-
-  private CompletableFuture<RouteTable> newer(
-      RouteTable than, int retries, Deadline deadline, Throwable why) {
-    long pause = shards.scheduler().backoffNanos(BACKOFF, retries);
-    if (deadline.remainingNanos() <= pause) {
-      return late(why);
-    }
-    return catalog
-        .above(than.version(), deadline)
-        .thenApply(Optional::orElseThrow)
-        .thenCompose(
-            table -> {
-              if (table.version() > than.version()) {
-                return CompletableFuture.completedFuture(table);
-              }
-              CompletableFuture<RouteTable> passed = new CompletableFuture<>();
-              return shards.scheduler().after(pause, () -> passed.complete(table)) == null
-                  ? late(why)
-                  : shards // a scheduler that closes drops the pause, but not a timeout
-                      .scheduler()
-                      .completeOnTimeout(
-                          passed, table, deadline.remainingNanos(), TimeUnit.NANOSECONDS);
-            });
-  }
-
-  private static CompletableFuture<RouteTable> late(Throwable why) {
-    return CompletableFuture.failedFuture(
-        new UnavailableException(
-            "the deadline passed while the keys were being moved to another group; try again",
-            why));
   }
 
   /** Reads the catalog in the background, if this process knows an older version than this one. */
@@ -358,6 +324,6 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
   @Override
   public WatchedGroups groups(KeyRange range) {
     RouteTable unused = awaitTable(shards.scheduler().deadline(BACKGROUND));
-    return new WatchedShards(shards, range);
+    return new WatchedShards(shards, shards.pushes(), shards.watches(), range);
   }
 }

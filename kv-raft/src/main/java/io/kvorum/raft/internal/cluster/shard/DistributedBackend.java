@@ -12,6 +12,12 @@ import io.kvorum.raft.internal.client.txn.DistributedTransaction;
 import io.kvorum.raft.internal.client.txn.KeySet;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
 import io.kvorum.raft.internal.client.txn.TransactionBackend;
+import io.kvorum.raft.internal.cluster.shard.commits.Contender;
+import io.kvorum.raft.internal.cluster.shard.commits.SettledBatches;
+import io.kvorum.raft.internal.cluster.shard.reads.Snapshots;
+import io.kvorum.raft.internal.cluster.shard.routes.NewerRoutes;
+import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
+import io.kvorum.raft.internal.cluster.shard.routes.Shard;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -274,9 +280,7 @@ final class DistributedBackend
 
   /* Some keys are on their way: the body runs again where they are, or nearly so. */
   private CompletableFuture<Optional<Start>> moved(Start start, Deadline deadline) {
-    return shards
-        .routes()
-        .newer(start.table(), start.moves(), deadline)
+    return NewerRoutes.find(shards, start.table(), start.moves(), deadline)
         .thenCompose(
             table ->
                 start.cut() == 0
@@ -311,6 +315,6 @@ final class DistributedBackend
 
   @Override
   public Committer<DistributedTransaction> committer() {
-    return new Contender(shards, settled);
+    return new Contender(shards, shards.openCommits(), settled);
   }
 }

@@ -22,6 +22,19 @@ import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
 import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
+import io.kvorum.raft.internal.cluster.shard.commits.TransactionRecovery;
+import io.kvorum.raft.internal.cluster.shard.moves.Balancing;
+import io.kvorum.raft.internal.cluster.shard.moves.MigrationScheduler;
+import io.kvorum.raft.internal.cluster.shard.moves.RangeTasks;
+import io.kvorum.raft.internal.cluster.shard.moves.Retirement;
+import io.kvorum.raft.internal.cluster.shard.moves.StrayKeys;
+import io.kvorum.raft.internal.cluster.shard.routes.Catalog;
+import io.kvorum.raft.internal.cluster.shard.routes.GroupForks;
+import io.kvorum.raft.internal.cluster.shard.routes.GroupNotes;
+import io.kvorum.raft.internal.cluster.shard.routes.RouteCopy;
+import io.kvorum.raft.internal.cluster.shard.routes.RouteFormat;
+import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
+import io.kvorum.raft.internal.cluster.shard.routes.Shard;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
@@ -413,13 +426,8 @@ public final class Sharding {
   /** Refuses the name of a retired group. */
   public void checkNotRetired(String group) {
     if (isRetired(group)) {
-      throw retired(group);
+      throw Retirement.nameIsTaken(group);
     }
-  }
-
-  static InvalidArgumentException retired(String group) {
-    return new InvalidArgumentException(
-        "group " + group + " was retired, and its name cannot be reused; choose another name");
   }
 
   /** See {@link io.kvorum.raft.KvGroups#split}. */

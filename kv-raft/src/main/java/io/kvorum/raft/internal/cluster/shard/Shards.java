@@ -8,6 +8,19 @@ import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
+import io.kvorum.raft.internal.cluster.shard.commits.LockResolver;
+import io.kvorum.raft.internal.cluster.shard.commits.OpenCommits;
+import io.kvorum.raft.internal.cluster.shard.commits.TransactionRecovery;
+import io.kvorum.raft.internal.cluster.shard.reads.GlobalTimestamps;
+import io.kvorum.raft.internal.cluster.shard.reads.ShardTimestamps;
+import io.kvorum.raft.internal.cluster.shard.reads.Snapshots;
+import io.kvorum.raft.internal.cluster.shard.reads.TimestampPush;
+import io.kvorum.raft.internal.cluster.shard.reads.WaitingWatches;
+import io.kvorum.raft.internal.cluster.shard.routes.Catalog;
+import io.kvorum.raft.internal.cluster.shard.routes.OwnedRanges;
+import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
+import io.kvorum.raft.internal.cluster.shard.routes.Shard;
+import io.kvorum.raft.internal.cluster.shard.routes.ShardDirectory;
 import io.kvorum.raft.internal.group.health.Counts;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.Subscriptions;
@@ -29,7 +42,7 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The groups that hold the keys together, as this node reaches them. Thread-safe. */
-final class Shards implements AutoCloseable {
+final class Shards implements ShardDirectory, AutoCloseable {
 
   /** A group that takes longer to report its newest timestamp may be lost. */
   private static final long SILENT_MILLIS = 250;
@@ -91,6 +104,7 @@ final class Shards implements AutoCloseable {
     this.snapshots =
         new Snapshots(
             this,
+            pushes,
             first.group() instanceof RemoteGroup nodes
                 ? nodes.reads(ReadProto.Scope.ALL_SHARDS, (options, deadline) -> {}).timestamps()
                 : null);
@@ -132,12 +146,8 @@ final class Shards implements AutoCloseable {
     }
   }
 
-  /**
-   * Which group holds which keys, as far as this node knows.
-   *
-   * @throws UnavailableException if no routes are defined
-   */
-  RouteTable table() {
+  @Override
+  public RouteTable table() {
     return catalog
         .known()
         .orElseThrow(
@@ -146,12 +156,13 @@ final class Shards implements AutoCloseable {
                     "no routes are defined: no group holds the keys yet", null));
   }
 
-  /** The group that holds the catalog. */
-  GroupClient first() {
+  @Override
+  public GroupClient first() {
     return first.group();
   }
 
-  Catalog catalog() {
+  @Override
+  public Catalog catalog() {
     return catalog;
   }
 
@@ -159,8 +170,8 @@ final class Shards implements AutoCloseable {
     return catalog.newest(deadline).thenApply(table -> table.orElseThrow().groups().size());
   }
 
-  /** One of the groups. A replica that has failed may have been started again since. */
-  Shard get(String name) {
+  @Override
+  public Shard get(String name) {
     GroupClient access = access(name);
     Shard shard = known.get(name);
     if (shard == null || !shard.access().equals(access)) {
@@ -241,7 +252,8 @@ final class Shards implements AutoCloseable {
         : catalog.newest(deadline).thenApplyAsync(newest -> get(ordinal), threads.background());
   }
 
-  List<Shard> all() {
+  @Override
+  public List<Shard> all() {
     return table().groups().stream().map(this::get).toList();
   }
 
@@ -335,11 +347,13 @@ final class Shards implements AutoCloseable {
     return openCommits;
   }
 
-  Scheduler scheduler() {
+  @Override
+  public Scheduler scheduler() {
     return scheduler;
   }
 
-  CallThreads threads() {
+  @Override
+  public CallThreads threads() {
     return threads;
   }
 
