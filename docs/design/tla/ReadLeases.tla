@@ -52,7 +52,7 @@ Write ==
   /\ last < MaxIndex /\ last' = last + 1
   /\ UNCHANGED <<term, committed, named, alone, leader, holder, asks, messages>>
 
-(* R3. The holder notes an entry before it confirms it. *)
+(* H3. The holder notes an entry before it confirms it. *)
 Receive ==
   /\ holder.has < last /\ holder.term = term
   /\ holder' = [holder EXCEPT !.has = @ + 1,
@@ -69,7 +69,7 @@ Confirm ==
   /\ leader' = [leader EXCEPT ![term].confirmed = holder.has, ![term].wait = 0]
   /\ UNCHANGED <<term, last, committed, named, alone, holder, asks, messages>>
 
-(* R1 and R4. A replaced leader may still commit what a majority had confirmed to it. *)
+(* H1 and H4. A replaced leader may still commit what a majority had confirmed to it. *)
 Commit(t) ==
   LET own == leader[t] IN
   /\ t <= term /\ committed < last /\ committed < own.end
@@ -167,7 +167,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-(* R2. *)
+(* H2. *)
 ReadsLocally ==
   /\ holder.lease.left > 0 /\ holder.lease.term = holder.term
   /\ holder.applied >= holder.lease.floor \/ Wrong = "ignores the floor"

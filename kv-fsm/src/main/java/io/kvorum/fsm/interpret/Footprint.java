@@ -112,7 +112,7 @@ public final class Footprint {
         || request instanceof Request.Watermark
         || request instanceof Request.Abort
         || request instanceof Request.Settled
-        || request instanceof Request.LeaseHolders
+        || request instanceof Request.ReadLeaseHolders
         || request instanceof Request.Upload
         || request instanceof Request.UploadParts
         || request instanceof Request.AbortUpload;

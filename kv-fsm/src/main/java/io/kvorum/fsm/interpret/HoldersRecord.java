@@ -23,7 +23,7 @@ public final class HoldersRecord {
     return record == null ? List.of() : List.of(new String(record, UTF_8).split(SEPARATOR, -1));
   }
 
-  static Outcome replace(RaftBatch batch, Request.LeaseHolders request, long term, long now) {
+  static Outcome replace(RaftBatch batch, Request.ReadLeaseHolders request, long term, long now) {
     if (request.term() != term) {
       return new Outcome.Invalid("the leader of term " + request.term() + " was replaced");
     } else if (request.replicas().isEmpty()) {

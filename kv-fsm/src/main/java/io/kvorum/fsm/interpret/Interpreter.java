@@ -210,7 +210,7 @@ public final class Interpreter {
       } else if (request instanceof Request.Staged staged) {
         Request inner = uploads.take(staged, now);
         return inner == null ? new Outcome.UploadUnknown() : carryOut(position, inner, now);
-      } else if (request instanceof Request.LeaseHolders holders) {
+      } else if (request instanceof Request.ReadLeaseHolders holders) {
         return HoldersRecord.replace(batch, holders, position.term(), now);
       } else if (request instanceof Request.Fence) {
         return new Outcome.Fenced(); // as the outcome of its sequence it does what it is for

@@ -211,8 +211,8 @@
  * and carries the request out at its own place in the log. The outcome is UploadUnknown if the
  * upload is gone, and Invalid if the chunks are not such a request of the given length.
  *
- * <p><b>Read leases.</b> {@code LeaseHolders} replaces the names of the replicas that may hold a
- * read lease. It is {@code Invalid} in an entry of another term than it names.
+ * <p><b>Read leases.</b> {@code ReadLeaseHolders} replaces the names of the replicas that may hold
+ * a read lease. It is {@code Invalid} in an entry of another term than it names.
  *
  * <p><b>Histories.</b> {@code BeginHistory} appends to the {@link io.kvorum.fsm.interpret.Lineage}.
  * A group reaches level 3 by this request, so from that level on its history has an id.

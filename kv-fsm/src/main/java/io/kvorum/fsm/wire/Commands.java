@@ -208,8 +208,8 @@ public final class Commands {
   }
 
   /**
-   * The replicas that a command names, if it begins with {@link Request.LeaseHolders}; else null.
-   * Reads only the head of any other command.
+   * The replicas that a command names, if it begins with {@link Request.ReadLeaseHolders}; else
+   * null. Reads only the head of any other command.
    */
   public static @Nullable List<String> leaseHolders(ByteString bytes) {
     CodedInputStream in = bytes.substring(0, Math.min(bytes.size(), HEAD_BYTES)).newCodedInput();

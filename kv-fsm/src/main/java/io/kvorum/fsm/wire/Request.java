@@ -637,8 +637,8 @@ public sealed interface Request {
    *
    * @param term of the leader that grants the leases; the request is refused in any other
    */
-  record LeaseHolders(long term, List<String> replicas) implements Request {
-    public LeaseHolders {
+  record ReadLeaseHolders(long term, List<String> replicas) implements Request {
+    public ReadLeaseHolders {
       replicas = List.copyOf(replicas);
     }
 

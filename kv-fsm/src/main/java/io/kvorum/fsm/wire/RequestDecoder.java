@@ -165,7 +165,7 @@ final class RequestDecoder {
       }
       case LEASE_HOLDERS -> {
         checkKnown(request.getLeaseHolders(), "list of lease holders");
-        yield new Request.LeaseHolders(
+        yield new Request.ReadLeaseHolders(
             request.getLeaseHolders().getTerm(), request.getLeaseHolders().getReplicasList());
       }
       case STAGED -> {

@@ -104,7 +104,7 @@ final class RequestEncoder {
               .setIdLow(begin.id().getLeastSignificantBits())
               .setForkAt(begin.forkAt())
               .setFoundedAt(begin.foundedAt()));
-    } else if (inner instanceof Request.LeaseHolders holders) {
+    } else if (inner instanceof Request.ReadLeaseHolders holders) {
       proto.setLeaseHolders(
           LeaseHoldersProto.newBuilder()
               .setTerm(holders.term())

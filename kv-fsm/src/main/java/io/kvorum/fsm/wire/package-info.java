@@ -32,7 +32,7 @@
  *                | Staged { upload, length, ofMove }         since version 3
  *                | Lease { lease, sequence, acknowledged, millis, owner, step..., ends }
  *                                                           since version 3
- *                | LeaseHolders { term, replica... }        since version 5
+ *                | ReadLeaseHolders { term, replica... }        since version 5
  *                | Settled { id... }                        since version 2; several: version 3
  *                | Decide { id, before }                    since version 2
  *                | Routes { replaced, content }             since version 2
@@ -108,7 +108,7 @@
  *   <li>3 adds the kind of a Clock, BeginHistory, Lease, Staged, updates, assumed writes and the
  *       catalog of placement.
  *   <li>4 adds no request. Its level begins the checksum of the applied entries.
- *   <li>5 adds LeaseHolders.
+ *   <li>5 adds ReadLeaseHolders.
  * </ul>
  */
 @NullMarked

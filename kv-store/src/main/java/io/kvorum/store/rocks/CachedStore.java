@@ -27,7 +27,7 @@ final class CachedStore extends CachedReader {
   }
 
   private <T extends @Nullable Object> T read(Function<Engine, T> reading) {
-    if (!live.leases().tryEnter()) {
+    if (!live.users().tryEnter()) {
       throw new Miss();
     }
     try {

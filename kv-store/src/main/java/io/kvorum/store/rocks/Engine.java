@@ -35,7 +35,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 /**
- * Reads and writes of one generation. Reads may come from any thread that holds a lease, writes
+ * Reads and writes of one generation. Reads may come from any thread that counts as a user, writes
  * from the one thread that holds the write mutex as well.
  */
 final class Engine implements AutoCloseable {

@@ -11,20 +11,20 @@ import java.util.function.Supplier;
  * The generation in force of an open store: which calls may use it concurrently, how it is
  * replaced, and how it ends (R5, R6, R7).
  *
- * <p>Lock order: write mutex, replacement, leases. The engine changes under all three.
+ * <p>Lock order: write mutex, replacement, users. The engine changes under all three.
  */
 final class LiveEngine implements AutoCloseable {
 
   // Immutable after construction.
   private final Generations generations;
-  private final Leases leases;
+  private final DatabaseUsers users;
   private final WriteMutex mutex;
   private final TombstoneWriter tombstones;
 
   /** Held while the content is being replaced: a close waits for that. */
   private final ReentrantLock replacement = new ReentrantLock();
 
-  /** Replaced under the write mutex, with no lease out. */
+  /** Replaced under the write mutex, while the database has no user. */
   private volatile Engine engine;
 
   private volatile Consumer<StoreFailedException> failureListener = failure -> {};
@@ -37,12 +37,12 @@ final class LiveEngine implements AutoCloseable {
   LiveEngine(Path directory, Generations generations, Engine engine, TombstoneWriter.Pace pace) {
     this.generations = generations;
     this.engine = engine;
-    this.leases = new Leases("the store in " + directory);
-    this.mutex = new WriteMutex(leases);
+    this.users = new DatabaseUsers("the store in " + directory);
+    this.mutex = new WriteMutex(users);
     this.tombstones = new TombstoneWriter(this, String.valueOf(directory.getFileName()), pace);
   }
 
-  /** To be used under a lease. */
+  /** Only for a user of the database. */
   Engine get() {
     return engine;
   }
@@ -51,34 +51,34 @@ final class LiveEngine implements AutoCloseable {
     return tombstones;
   }
 
-  Leases leases() {
-    return leases;
+  DatabaseUsers users() {
+    return users;
   }
 
-  /** Takes a lease on a store that works. */
+  /** Becomes a user of a store that works. */
   void enter() {
-    leases.enter();
+    users.enter();
     try {
       engine.checkWorking();
     } catch (RuntimeException e) {
-      leases.exit();
+      users.exit();
       throw e;
     }
   }
 
   void exit() {
-    leases.exit();
+    users.exit();
   }
 
-  /** Throws what {@link #enter} would, and takes no lease. */
+  /** Throws what {@link #enter} would, without becoming a user. */
   void checkUsable() {
-    if (leases.isClosed()) {
-      throw leases.closedException();
+    if (users.isClosed()) {
+      throw users.closedException();
     }
     engine.checkWorking();
   }
 
-  /** Runs under a lease. */
+  /** Runs as a user of the database. */
   <T> T reading(Supplier<T> action) {
     enter();
     try {
@@ -88,9 +88,9 @@ final class LiveEngine implements AutoCloseable {
     }
   }
 
-  /** Runs under a lease, on a store that may have failed. */
+  /** Runs as a user of the database, on a store that may have failed. */
   <T> T looking(Supplier<T> action) {
-    leases.enter();
+    users.enter();
     try {
       return action.get();
     } finally {
@@ -98,7 +98,7 @@ final class LiveEngine implements AutoCloseable {
     }
   }
 
-  /** Runs under a lease, as the only writer. */
+  /** Runs as a user of the database, as the only writer. */
   <T> T writing(Supplier<T> action) {
     mutex.lock();
     try {
@@ -138,7 +138,7 @@ final class LiveEngine implements AutoCloseable {
    * generations.
    */
   void onFailure(Consumer<StoreFailedException> listener) {
-    leases.enter(); // not enter(): a store that has failed is what this is about
+    users.enter(); // not enter(): a store that has failed is what this is about
     try {
       failureListener = listener;
       engine.onFailure(listener);
@@ -155,13 +155,13 @@ final class LiveEngine implements AutoCloseable {
     mutex.lock();
     replacement.lock();
     try {
-      if (leases.isClosed()) {
-        throw leases.closedException();
+      if (users.isClosed()) {
+        throw users.closedException();
       }
       engine.checkWorking();
       Engine next = build.get();
       engine.database().closing();
-      leases.exclusively(
+      users.exclusively(
           () -> {
             Engine old = engine;
             engine = next;
@@ -181,13 +181,13 @@ final class LiveEngine implements AutoCloseable {
     return replacement.isHeldByCurrentThread();
   }
 
-  /** Waits for all leases and a replacement; idempotent. */
+  /** Waits for all users and a replacement; idempotent. */
   @Override
   public void close() {
     replacement.lock(); // not the write mutex: an unended raft batch may hold that
     try {
       engine.database().closing();
-      leases.close(
+      users.close(
           () -> {
             try {
               engine.close();

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * Walks the newest records of a range, and looks for older versions only of a key whose newest
  * version is above the read timestamp.
  */
-final class RocksCursor implements MvccCursor, Leases.Pinned {
+final class RocksCursor implements MvccCursor, DatabaseUsers.Pinned {
 
-  private final Leases leases;
+  private final DatabaseUsers users;
   private final View view;
   private final NewestRecords newest;
   private final long readTs;
@@ -25,19 +25,19 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
   /** The dead range that was skipped right before the current record. */
   private DeadRanges.@Nullable Range passed;
 
-  /** Under a lease. */
-  RocksCursor(Leases leases, View view, KeyRange range, long readTs, boolean reverse) {
-    this.leases = leases;
+  /** For a user of the database. */
+  RocksCursor(DatabaseUsers users, View view, KeyRange range, long readTs, boolean reverse) {
+    this.users = users;
     this.view = view;
     this.readTs = readTs;
     this.reverse = reverse;
     this.newest = view.newest(range, readTs, reverse, dead -> passed = dead);
-    leases.register(this);
+    users.register(this);
   }
 
   @Override
   public boolean next() {
-    leases.enter();
+    users.enter();
     try {
       if (released) {
         throw new IllegalStateException(
@@ -46,7 +46,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
       }
       return advance();
     } finally {
-      leases.exit();
+      users.exit();
     }
   }
 
@@ -163,6 +163,6 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
 
   @Override
   public void close() {
-    leases.release(this);
+    users.release(this);
   }
 }

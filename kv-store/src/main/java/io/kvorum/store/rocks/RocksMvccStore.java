@@ -326,7 +326,7 @@ public final class RocksMvccStore implements CheckpointableStore {
     return live.reading(() -> plain.cursor(range, ts, () -> cursor(range, ts, reverse)));
   }
 
-  /** Under a lease. */
+  /** For a user of the database. */
   private MvccCursor cursor(KeyRange range, long ts, boolean reverse) {
     live.get().checkReadable(ts);
     View view = live.get().view();
@@ -334,7 +334,7 @@ public final class RocksMvccStore implements CheckpointableStore {
       live.get().checkReadable(ts); // the watermark may have risen before the view was pinned
       // RocksDB wants ordered bounds; an inverted range is as empty as this one.
       KeyRange bounds = range.isEmpty() ? EMPTY : range;
-      return new RocksCursor(live.leases(), view, bounds, ts, reverse);
+      return new RocksCursor(live.users(), view, bounds, ts, reverse);
     } catch (RuntimeException e) {
       view.close();
       throw e;
@@ -398,7 +398,7 @@ public final class RocksMvccStore implements CheckpointableStore {
     return live.reading(
         () ->
             new RocksRecordCursor(
-                live.leases(), live.get().view(), range.isEmpty() ? EMPTY : range));
+                live.users(), live.get().view(), range.isEmpty() ? EMPTY : range));
   }
 
   @Override
@@ -623,7 +623,7 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   @Override
   public MvccSnapshot snapshot() {
-    return live.writing(endingSeries(() -> new RocksSnapshot(live.leases(), live.get())));
+    return live.writing(endingSeries(() -> new RocksSnapshot(live.users(), live.get())));
   }
 
   @Override

@@ -267,7 +267,7 @@ final class RocksRaftBatch implements RaftBatch {
         });
   }
 
-  /** Enough for a call that does not reach the database, and so needs no lease. */
+  /** Enough for a call that does not reach the database, and so is no user of it. */
   private void checkUsable() {
     checkNotEnded();
     live.checkUsable();

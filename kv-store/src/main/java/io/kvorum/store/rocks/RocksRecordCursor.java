@@ -7,25 +7,25 @@ import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.rocks.db.RecordIterator;
 
 /** Walks the state records of a range in a pinned view. */
-final class RocksRecordCursor implements RecordCursor, Leases.Pinned {
+final class RocksRecordCursor implements RecordCursor, DatabaseUsers.Pinned {
 
-  private final Leases leases;
+  private final DatabaseUsers users;
   private final View view;
   private final RecordIterator records;
   private boolean started;
   private volatile boolean released;
 
-  /** Under a lease; the view is the cursor's from here on. */
-  RocksRecordCursor(Leases leases, View view, KeyRange range) {
-    this.leases = leases;
+  /** For a user of the database; the view is the cursor's from here on. */
+  RocksRecordCursor(DatabaseUsers users, View view, KeyRange range) {
+    this.users = users;
     this.view = view;
     this.records = view.passing(StoreKeys.stateFrom(range.start()), StoreKeys.stateTo(range.end()));
-    leases.register(this);
+    users.register(this);
   }
 
   @Override
   public boolean next() {
-    leases.enter();
+    users.enter();
     try {
       checkOpen();
       if (!started) {
@@ -34,27 +34,27 @@ final class RocksRecordCursor implements RecordCursor, Leases.Pinned {
       }
       return records.isValid() && records.next();
     } finally {
-      leases.exit();
+      users.exit();
     }
   }
 
   @Override
   public byte[] key() {
-    leases.enter();
+    users.enter();
     try {
       return StoreKeys.recordKeyOfState(here().key());
     } finally {
-      leases.exit();
+      users.exit();
     }
   }
 
   @Override
   public byte[] value() {
-    leases.enter();
+    users.enter();
     try {
       return here().value();
     } finally {
-      leases.exit();
+      users.exit();
     }
   }
 
@@ -83,6 +83,6 @@ final class RocksRecordCursor implements RecordCursor, Leases.Pinned {
 
   @Override
   public void close() {
-    leases.release(this);
+    users.release(this);
   }
 }

@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  * A pinned view with what the stream's header needs. Taken while no write runs. The stream holds
  * all tombstones of prefix deletes, whether or not they are written yet.
  */
-final class RocksSnapshot implements MvccSnapshot, Leases.Pinned {
+final class RocksSnapshot implements MvccSnapshot, DatabaseUsers.Pinned {
 
-  private final Leases leases;
+  private final DatabaseUsers users;
   private final View view;
   private final SnapshotHeader header;
 
-  /** Held, inside a lease, by the thread that moves or closes an iterator. */
+  /** Held by the user of the database that moves or closes an iterator. */
   private final ReentrantLock iterating = new ReentrantLock();
 
   /** Those of streams under way. Guarded by {@link #iterating}. */
@@ -38,26 +38,26 @@ final class RocksSnapshot implements MvccSnapshot, Leases.Pinned {
 
   private volatile boolean released;
 
-  /** Under a lease and the write mutex. */
-  RocksSnapshot(Leases leases, Engine engine) {
-    this.leases = leases;
+  /** For a user of the database that holds the write mutex. */
+  RocksSnapshot(DatabaseUsers users, Engine engine) {
+    this.users = users;
     this.view = engine.view();
     LogPosition applied = engine.applied();
     this.header =
         new SnapshotHeader(
             applied, engine.timestamps().lastCommitTs(), engine.timestamps().minRetainedTs());
-    leases.register(this);
+    users.register(this);
   }
 
   @Override
   public void writeTo(OutputStream out) {
     StackReserve.check();
     ArgumentChecks.notNull(out, "out");
-    leases.enter();
+    users.enter();
     iterating.lock();
     try {
       checkOpen();
-      write(new UnleasedOutput(out, this::pause, this::resume));
+      write(new DetachedOutput(out, this::pause, this::resume));
     } finally {
       pause();
     }
@@ -65,11 +65,11 @@ final class RocksSnapshot implements MvccSnapshot, Leases.Pinned {
 
   private void pause() {
     iterating.unlock();
-    leases.exit();
+    users.exit();
   }
 
   private void resume() {
-    leases.reenter();
+    users.reenter();
     iterating.lock();
     checkOpen();
   }
@@ -194,6 +194,6 @@ final class RocksSnapshot implements MvccSnapshot, Leases.Pinned {
 
   @Override
   public void close() {
-    leases.release(this);
+    users.release(this);
   }
 }

@@ -132,7 +132,7 @@ public final class StoreFiles {
    * @throws io.kvorum.api.StoreFailedException if the file cannot be opened now
    */
   public Optional<String> damage(Path table) {
-    // No lease is held while the file is read, so a close does not wait for that.
+    // The database is not in use while the file is read, so a close does not wait for that.
     return inUse().stream()
         .filter(file -> file.path().equals(table))
         .findFirst()

@@ -74,7 +74,7 @@ final class TombstoneWriter {
         LockSupport.parkNanos(Math.min(System.nanoTime() - began, MAX_REST_NANOS));
       }
     } catch (RuntimeException | Error e) {
-      if (!live.leases().isClosed()) { // else the next open goes on
+      if (!live.users().isClosed()) { // else the next open goes on
         live.get().fail(new StoreFailedException("could not finish deleting a prefix: " + e, e));
       }
     }

@@ -14,10 +14,10 @@ final class WriteMutex {
   private static final long POLL_MILLIS = 50;
 
   private final ReentrantLock lock = new ReentrantLock();
-  private final Leases leases;
+  private final DatabaseUsers users;
 
-  WriteMutex(Leases leases) {
-    this.leases = leases;
+  WriteMutex(DatabaseUsers users) {
+    this.users = users;
   }
 
   /** Refuses a thread that has the mutex already, and would wait for itself. */
@@ -52,8 +52,8 @@ final class WriteMutex {
         } catch (InterruptedException e) {
           interrupted = true; // a write is not given up half way; the caller sees the flag
         }
-        if (leases.isClosed()) {
-          throw leases.closedException();
+        if (users.isClosed()) {
+          throw users.closedException();
         }
       }
     } finally {

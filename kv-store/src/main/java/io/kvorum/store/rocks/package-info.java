@@ -52,8 +52,8 @@
  *       directory that CURRENT does not name is rubbish and is deleted when the store opens. When
  *       the rename reports an error, which generation is in force is in doubt: both stay, and the
  *       store stops.
- *   <li>R7. No native object is used after it was closed: each call holds a lease; a call that
- *       replaces or closes the database first waits for all leases, then closes cursors and
+ *   <li>R7. No native object is used after it was closed: each call counts as a user; a call that
+ *       replaces or closes the database first waits for all users, then closes cursors and
  *       snapshots.
  *   <li>R8 (D3, D4). In {@code nowal} mode the durable position is the position that a read of the
  *       table files alone finds. A batch goes into one memtable as a whole, so any flush, however

@@ -96,7 +96,7 @@ class CachedReadsTest {
     assertThatThrownBy(() -> cached.scanAt(KeyRange.all(), 1, 2)).isInstanceOf(Miss.class);
     store
         .live()
-        .leases()
+        .users()
         .exclusively(
             () ->
                 assertThatThrownBy(

@@ -127,7 +127,7 @@ class ScannedDeadRangesTest {
   private byte @Nullable [] first(String prefix, boolean reverse) {
     KeyRange range = KeyRange.prefix(bytes(prefix));
     try (RocksCursor cursor =
-        new RocksCursor(live.leases(), live.get().view(), range, ts, reverse)) {
+        new RocksCursor(live.users(), live.get().view(), range, ts, reverse)) {
       return cursor.next() ? cursor.key() : null;
     }
   }

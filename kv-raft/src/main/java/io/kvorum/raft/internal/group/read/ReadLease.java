@@ -211,6 +211,6 @@ public final class ReadLease {
   /** How often this replica has lately lost its lease because it held up writes. */
   public int lapses() {
     Lapses told = lapses;
-    return scheduler.nanos() - told.toldNanos() < LeaseHolders.LAPSES_NANOS ? told.count() : 0;
+    return scheduler.nanos() - told.toldNanos() < ReadLeaseHolders.LAPSES_NANOS ? told.count() : 0;
   }
 }

@@ -68,23 +68,24 @@
  * ConfirmedKeys}).
  *
  * <p><b>Read leases</b> let any replica find an index without a message ({@code ReadLease} at the
- * holder, {@code LeaseGrants} at the leader). {@code docs/design/tla/ReadLeases.tla} models them.
+ * holder, {@code ReadLeaseGrants} at the leader). {@code docs/design/tla/ReadLeases.tla} models
+ * them.
  *
  * <ul>
- *   <li>R1. While a lease lasts, the leader commits nothing above its floor that the holder has not
+ *   <li>H1. While a lease lasts, the leader commits nothing above its floor that the holder has not
  *       confirmed. The holder counts from before its request, and the leader a third longer from
  *       its grant. So the end of the holder's log covers every committed entry.
- *   <li>R2. The floor is the leader's last index when the lease begins, and renewals without a gap
+ *   <li>H2. The floor is the leader's last index when the lease begins, and renewals without a gap
  *       keep it. A holder uses its lease only once it has applied the floor.
- *   <li>R3. A replica notes an entry before it confirms it. An entry of an unknown kind may change
+ *   <li>H3. A replica notes an entry before it confirms it. An entry of an unknown kind may change
  *       everything.
- *   <li>R4. No later leader commits while a lease lasts. A leader grants one only to a replica that
+ *   <li>H4. No later leader commits while a lease lasts. A leader grants one only to a replica that
  *       a committed entry names, and confirms its leadership afterwards. A new leader commits
  *       nothing until each replica that its log may name has answered in its term, or a lease's
  *       time has passed. A removal of a member ends all leases first.
- *   <li>R5. A holder that lags gets no renewal, and waits twice as long after each lapse. One that
+ *   <li>H5. A holder that lags gets no renewal, and waits twice as long after each lapse. One that
  *       closes or is no longer read returns its lease.
- *   <li>R6. A read never waits for an entry that may not commit. It asks the leader instead.
+ *   <li>H6. A read never waits for an entry that may not commit. It asks the leader instead.
  * </ul>
  *
  * <p>The commit index that Ratis's own read index answers from is not confirmed by a round that

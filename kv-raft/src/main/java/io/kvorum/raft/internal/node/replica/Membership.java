@@ -17,7 +17,7 @@ import io.kvorum.raft.internal.group.raft.Newcomer;
 import io.kvorum.raft.internal.group.raft.NodeStatuses;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.Voters;
-import io.kvorum.raft.internal.group.read.LeaseGrants;
+import io.kvorum.raft.internal.group.read.ReadLeaseGrants;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
@@ -56,7 +56,7 @@ public final class Membership {
   private final MemberView memberView;
   private final PeerLinks links;
   private final Leadership leadership;
-  private final LeaseGrants leases;
+  private final ReadLeaseGrants leases;
   private final IntSupplier level;
   private final Peers peers;
   private final Scheduler scheduler;
@@ -82,7 +82,7 @@ public final class Membership {
       MemberView memberView,
       PeerLinks links,
       Leadership leadership,
-      LeaseGrants leases,
+      ReadLeaseGrants leases,
       IntSupplier level,
       Peers peers,
       Scheduler scheduler,

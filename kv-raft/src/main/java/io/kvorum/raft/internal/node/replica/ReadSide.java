@@ -8,10 +8,10 @@ import io.kvorum.raft.internal.group.blob.BlobSource;
 import io.kvorum.raft.internal.group.maintenance.OutageGate;
 import io.kvorum.raft.internal.group.member.Handshake;
 import io.kvorum.raft.internal.group.read.ForkCheck;
-import io.kvorum.raft.internal.group.read.LeaseGrants;
 import io.kvorum.raft.internal.group.read.ReadCounters;
 import io.kvorum.raft.internal.group.read.ReadIndexes;
 import io.kvorum.raft.internal.group.read.ReadLease;
+import io.kvorum.raft.internal.group.read.ReadLeaseGrants;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.CommitSource;
@@ -36,7 +36,7 @@ final class ReadSide {
 
   final ReadIndexes indexes;
   final ReadLease lease;
-  final LeaseGrants grants;
+  final ReadLeaseGrants grants;
   final ReadTimestamps readTimestamps;
   final Watches watches;
   final BlobSource blobSource;
@@ -77,7 +77,7 @@ final class ReadSide {
             context.settings().localReads(),
             hasLeaseLevel);
     this.grants =
-        new LeaseGrants(
+        new ReadLeaseGrants(
             handle.server(),
             state.machine().holders(),
             indexes,

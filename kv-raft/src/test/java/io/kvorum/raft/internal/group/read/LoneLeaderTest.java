@@ -64,16 +64,16 @@ class LoneLeaderTest {
   void itTakesTheHoldersOfAnEarlierLeaderOutOfTheLog() {
     NamedHolders holders = new NamedHolders(store);
     holders.restart(0);
-    Request named = new Request.LeaseHolders(0, List.of("b"));
+    Request named = new Request.ReadLeaseHolders(0, List.of("b"));
     holders.note(1, Commands.stamp(Commands.of(named), 1, named.level()));
 
-    assertThat(proposalsAfter(holders)).containsExactly(new Request.LeaseHolders(1, List.of()));
+    assertThat(proposalsAfter(holders)).containsExactly(new Request.ReadLeaseHolders(1, List.of()));
   }
 
   private List<Request> proposalsAfter(NamedHolders earlier) {
     List<Request> proposed = new ArrayList<>();
-    LeaseGrants grants =
-        new LeaseGrants(
+    ReadLeaseGrants grants =
+        new ReadLeaseGrants(
             server,
             earlier,
             indexes,

@@ -8,29 +8,29 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * R7: the current users of the database, and the objects that depend on it. Each call holds a lease
- * while it touches native memory; a thread that closes or replaces the database waits for all
- * leases first and closes the registered objects. Thread-safe.
+ * R7: the current users of the database, and the objects that depend on it. Each call counts as a
+ * user while it touches native memory; a thread that closes or replaces the database waits for all
+ * users first and closes the registered objects. Thread-safe.
  */
-final class Leases {
+final class DatabaseUsers {
 
   private final String name;
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
   private final Set<Pinned> pinned = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
-  Leases(String name) {
+  DatabaseUsers(String name) {
     this.name = name;
   }
 
   /** An open object that must be released before the database is. */
   interface Pinned {
 
-    /** Called at most once, while no lease is held. */
+    /** Called at most once, while the database has no user. */
     void release();
   }
 
-  /** Takes a lease. */
+  /** Becomes a user. */
   void enter() {
     StackReserve.checkStep();
     lock.readLock().lock();
@@ -40,21 +40,21 @@ final class Leases {
     }
   }
 
-  /** Takes a lease, unless the database is being closed or replaced; it may be closed already. */
+  /** Becomes a user, unless the database is being closed or replaced; it may be closed already. */
   boolean tryEnter() {
     StackReserve.checkStep();
     return lock.readLock().tryLock();
   }
 
   /**
-   * Takes back a lease that was given up for a while, also when the database was closed or replaced
-   * meanwhile: the caller checks its object before touching it.
+   * Becomes a user again after a break, also when the database was closed or replaced meanwhile:
+   * the caller checks its object before touching it.
    */
   void reenter() {
     lock.readLock().lock();
   }
 
-  /** Gives the lease back. */
+  /** Stops being a user. */
   void exit() {
     lock.readLock().unlock();
   }
@@ -67,7 +67,7 @@ final class Leases {
     return new IllegalStateException(name + " is closed");
   }
 
-  /** Under a lease: registers an object that is to be released with the database. */
+  /** For a user of the database: registers an object that is to be released with the database. */
   void register(Pinned thing) {
     pinned.add(thing);
   }
@@ -85,7 +85,7 @@ final class Leases {
     }
   }
 
-  /** A thread that holds a lease itself would wait for itself. */
+  /** A thread that is a user itself would wait for itself. */
   private void refuseFromInside() {
     if (lock.getReadHoldCount() > 0) {
       throw new IllegalStateException(
@@ -96,7 +96,7 @@ final class Leases {
     }
   }
 
-  /** Waits for all leases, releases everything registered, then runs the action alone. */
+  /** Waits for all users, releases everything registered, then runs the action alone. */
   void exclusively(Runnable action) {
     refuseFromInside();
     lock.writeLock().lock();

@@ -14,11 +14,11 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** The leader is a, the holder b, and c makes the majority. */
-final class LeaseHoldersTest {
+final class ReadLeaseHoldersTest {
   private static final long UNLIMITED = Long.MAX_VALUE;
 
   private long now = Long.MAX_VALUE - 5; // overflows in the tests
-  private LeaseHolders holders = new LeaseHolders("a", Optional.of(Set.of()), now);
+  private ReadLeaseHolders holders = new ReadLeaseHolders("a", Optional.of(Set.of()), now);
   private long last;
   private long number;
 
@@ -49,7 +49,7 @@ final class LeaseHoldersTest {
   void aNewLeaderWaitsOnlyForTheOthersThatTheLogNames() {
     assertThat(holders.limit()).isEqualTo(UNLIMITED);
     assertThat(holders.nextPass(now)).isEmpty();
-    holders = new LeaseHolders("a", Optional.of(Set.of("a", "b")), now);
+    holders = new ReadLeaseHolders("a", Optional.of(Set.of("a", "b")), now);
     holders.confirmed("c", 3, now);
     assertThat(holders.limit()).isNegative();
     holders.confirmed("b", -1, now);
@@ -58,7 +58,7 @@ final class LeaseHoldersTest {
 
   @Test
   void aNewLeaderThatKnowsNoNamesWaitsForOneLease() {
-    holders = new LeaseHolders("a", Optional.empty(), now);
+    holders = new ReadLeaseHolders("a", Optional.empty(), now);
     holders.confirmed("b", 3, now);
     pass(799);
     assertThat(holders.limit()).isNegative();

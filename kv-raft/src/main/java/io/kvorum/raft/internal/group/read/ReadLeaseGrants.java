@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * commits. The package has the rules. It works on every node, whatever its own setting.
  * Thread-safe; never blocks.
  */
-public final class LeaseGrants implements CommitLimit {
+public final class ReadLeaseGrants implements CommitLimit {
   /*
    * Implementation notes. The network's threads take this object's lock, so nothing under it calls
    * Raft, the log or a peer. A step changes the holders under the lock, and follow() then does what
@@ -51,7 +51,7 @@ public final class LeaseGrants implements CommitLimit {
   /** The state of one term. Guarded by the lock of the grants, but for the limit. */
   private static final class Office {
     final long term;
-    final LeaseHolders holders;
+    final ReadLeaseHolders holders;
     volatile long limit;
 
     /** The replicas that the log names for certain, now and after the entry that is under way. */
@@ -67,7 +67,7 @@ public final class LeaseGrants implements CommitLimit {
       this.term = term;
       // Only a name proves that the group has the feature level of an entry that names holders.
       namesMore = earlier.map(all -> !all.isEmpty()).orElse(false);
-      holders = new LeaseHolders(self, earlier, now);
+      holders = new ReadLeaseHolders(self, earlier, now);
       limit = holders.limit();
     }
 
@@ -97,7 +97,7 @@ public final class LeaseGrants implements CommitLimit {
   /**
    * @param log proposes a request on this replica, alone in its entry
    */
-  public LeaseGrants(
+  public ReadLeaseGrants(
       RaftGroup server,
       NamedHolders earlier,
       ReadIndexes indexes,
@@ -149,7 +149,7 @@ public final class LeaseGrants implements CommitLimit {
     long fsynced = server.fsyncedIndex();
     synchronized (this) {
       long now = scheduler.nanos();
-      LeaseHolders holders = office.holders;
+      ReadLeaseHolders holders = office.holders;
       holders.pass(now);
       holders.confirmed(follower, index, now);
       if (!voters.current().isEmpty()) { // else this replica's log was replaced meanwhile
@@ -260,7 +260,7 @@ public final class LeaseGrants implements CommitLimit {
               holder, new PeerRequest.ReadLease(Step.RECALL, holder, "", 0, OptionalLong.empty()));
     }
     return scheduler // the timeout is for a scheduler that closes meanwhile
-        .orTimeout(ended, 4 * LeaseHolders.COUNTED_NANOS, TimeUnit.NANOSECONDS)
+        .orTimeout(ended, 4 * ReadLeaseHolders.COUNTED_NANOS, TimeUnit.NANOSECONDS)
         .thenCompose(none -> removal.get())
         .whenComplete((result, error) -> endRemoval());
   }
@@ -312,7 +312,7 @@ public final class LeaseGrants implements CommitLimit {
       if (!office.hasAlarm && (due.isPresent() || namesSome)) {
         office.hasAlarm = true;
         scheduler.later(
-            due.orElse(LeaseHolders.PASS_NANOS),
+            due.orElse(ReadLeaseHolders.PASS_NANOS),
             () -> step(office, now -> office.hasAlarm = false));
       }
     }
@@ -337,7 +337,7 @@ public final class LeaseGrants implements CommitLimit {
       office.named = office.named.stream().filter(wanted::contains).collect(Collectors.toSet());
     }
     CompletableFuture<Boolean> unused =
-        log.apply(new Request.LeaseHolders(office.term, List.copyOf(wanted)))
+        log.apply(new Request.ReadLeaseHolders(office.term, List.copyOf(wanted)))
             .handle(
                 (reply, error) -> {
                   endNaming(office, wanted, reply);

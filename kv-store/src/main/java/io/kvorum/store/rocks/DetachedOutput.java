@@ -8,7 +8,7 @@ import java.io.OutputStream;
  * The user's stream, written to while the writer holds nothing of the store: a stream that stalls
  * holds up neither a close nor a restore.
  */
-final class UnleasedOutput extends OutputStream {
+final class DetachedOutput extends OutputStream {
 
   private final OutputStream out;
   private final Runnable giveUp;
@@ -19,7 +19,7 @@ final class UnleasedOutput extends OutputStream {
    * @param takeBack run after each write, also after a failed write; throws if the writer may not
    *     go on
    */
-  UnleasedOutput(OutputStream out, Runnable giveUp, Runnable takeBack) {
+  DetachedOutput(OutputStream out, Runnable giveUp, Runnable takeBack) {
     this.out = out;
     this.giveUp = giveUp;
     this.takeBack = takeBack;

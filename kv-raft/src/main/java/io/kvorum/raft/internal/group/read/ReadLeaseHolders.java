@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The read leases of one leader in one term, and the limit that they set to its commits. It reads
  * no clock and sends nothing; times are in nanoseconds. One thread at a time.
  */
-final class LeaseHolders {
+final class ReadLeaseHolders {
   /** How long a leader counts a lease: the holder's clock may be slower by a quarter. */
   static final long COUNTED_NANOS = ReadLease.NANOS * 4 / 3;
 
@@ -84,7 +84,7 @@ final class LeaseHolders {
   /**
    * @param earlier the replicas that may hold a lease of an earlier leader; empty if unknown
    */
-  LeaseHolders(String self, Optional<Set<String>> earlier, long now) {
+  ReadLeaseHolders(String self, Optional<Set<String>> earlier, long now) {
     awaited = new TreeSet<>(earlier.orElse(Set.of()));
     awaited.remove(self);
     awaitsAll = earlier.isEmpty();
