@@ -12,6 +12,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
@@ -164,13 +165,13 @@ class SnapshotRoundsTest {
   private GroupClient overTheLine(String name) {
     GroupClient real = groups.replica(name).router().group();
     TimestampSource timestamps =
-        (options, deadline) ->
+        (keys, options, deadline) ->
             !options.equals(ReadOptions.linearizable())
-                ? real.timestamps().find(options, deadline)
+                ? real.timestamps().find(ReadKeys.all(), options, deadline)
                 : CompletableFuture.supplyAsync(
                     () -> {
                       beforeQuestion.accept(questions.getAndIncrement());
-                      return real.timestamps().find(options, deadline).join();
+                      return real.timestamps().find(ReadKeys.all(), options, deadline).join();
                     },
                     line);
     return (GroupClient)

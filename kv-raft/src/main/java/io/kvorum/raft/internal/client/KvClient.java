@@ -34,6 +34,7 @@ import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.api.internal.range.Ranges;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.Routing.Piece;
 import io.kvorum.raft.internal.client.Routing.Target;
@@ -46,7 +47,7 @@ import io.kvorum.raft.internal.client.txn.KeyOrder;
 import io.kvorum.raft.internal.client.txn.StoreReads;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.health.TimeObservers;
-import io.kvorum.raft.internal.group.read.ConfirmedKeys;
+import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallThreads;
@@ -671,8 +672,10 @@ public final class KvClient
     Deadline deadline = check(range, options);
     StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, false, options);
     return checked == null
-        ? await(router.findOnly(range, options, deadline), deadline)
-        : checked.continuesAt(await(router.findOnly(range, checked.options(), deadline), deadline));
+        ? await(router.findNarrow(ReadKeys.of(range), options, deadline), deadline).value()
+        : checked.continuesAt(
+            await(router.findNarrow(ReadKeys.of(range), checked.options(), deadline), deadline)
+                .value());
   }
 
   @Override
@@ -692,15 +695,15 @@ public final class KvClient
                 : null);
   }
 
-  private record NarrowSnapshot(ConfirmedKeys confirmed, Deadline deadline) implements Narrow {
+  private record NarrowSnapshot(NarrowTimestamp confirmed, Deadline deadline) implements Narrow {
     @Override
     public long timestamp() {
-      return confirmed.timestamp();
+      return confirmed.value();
     }
 
     @Override
     public boolean covers(List<KeyRange> keys) {
-      return confirmed.covers().test(keys);
+      return confirmed.covers().test(new ReadKeys.Ranges(keys));
     }
 
     @Override
@@ -711,11 +714,11 @@ public final class KvClient
 
   @Override
   public CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options) {
-    return threads.handOver(router.find(range, options, check(range, options)));
+    return threads.handOver(router.find(ReadKeys.of(range), options, check(range, options)));
   }
 
   private long timestampOf(KeyRange range, ReadOptions options, Deadline deadline) {
-    return await(router.find(range, options, deadline), deadline);
+    return await(router.find(ReadKeys.of(range), options, deadline), deadline);
   }
 
   private Deadline check(byte[] key, ReadOptions options) {

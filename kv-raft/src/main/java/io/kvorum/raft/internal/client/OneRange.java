@@ -7,6 +7,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.GroupWrites;
@@ -15,7 +16,7 @@ import io.kvorum.raft.internal.client.group.LockRetries;
 import io.kvorum.raft.internal.client.txn.GroupBackend;
 import io.kvorum.raft.internal.client.txn.TransactionBackend;
 import io.kvorum.raft.internal.group.health.Counts;
-import io.kvorum.raft.internal.group.read.ConfirmedKeys;
+import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -94,13 +95,13 @@ public final class OneRange implements Routing, Routing.Target, RouteSource {
   public CompletableFuture<Long> timestampOf(
       List<KeyRange> keys, ReadOptions options, Deadline deadline) {
     group.lifecycle().check();
-    return group.timestamps().find(options, deadline);
+    return group.timestamps().find(ReadKeys.all(), options, deadline);
   }
 
-  CompletableFuture<ConfirmedKeys> confirm(
+  CompletableFuture<NarrowTimestamp> confirm(
       List<KeyRange> keys, ReadOptions options, Deadline deadline) {
     group.lifecycle().check();
-    return group.confirm(keys, options, deadline);
+    return group.timestamps().findNarrow(new ReadKeys.Ranges(keys), options, deadline);
   }
 
   @Override

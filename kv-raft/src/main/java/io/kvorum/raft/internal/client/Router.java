@@ -10,9 +10,11 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.time.SkippedTime;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.txn.StoreId;
 import io.kvorum.raft.internal.group.health.Observation;
+import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallThreads;
@@ -214,37 +216,41 @@ public final class Router implements TimestampSource {
   // ---- timestamps at which the groups of some keys show one state ----------------------------
 
   @Override
-  public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
-    return find(KeyRange.all(), options, deadline);
-  }
-
-  @Override
-  public CompletableFuture<Long> find(KeyRange range, ReadOptions options, Deadline deadline) {
-    byte[] start = range.start();
-    KeyRange keys = range.isEmpty() ? KeyRange.only(start == null ? new byte[0] : start) : range;
-    return find(List.of(keys), options, deadline);
-  }
-
-  @Override
-  public CompletableFuture<Long> find(
-      List<KeyRange> ranges, ReadOptions options, Deadline deadline) {
+  public CompletableFuture<Long> find(ReadKeys keys, ReadOptions options, Deadline deadline) {
+    List<KeyRange> ranges =
+        keys instanceof ReadKeys.Range one ? List.of(notEmpty(one.range())) : keys.ranges();
     return options instanceof ReadOptions.At at
         ? CompletableFuture.completedFuture(at.timestamp())
         : readAsync(deadline, routing -> routing.timestampOf(ranges, options, deadline));
   }
 
+  private static KeyRange notEmpty(KeyRange range) {
+    byte[] start = range.start();
+    return range.isEmpty() ? KeyRange.only(start == null ? new byte[0] : start) : range;
+  }
+
   @Override
-  public CompletableFuture<Long> findOnly(KeyRange range, ReadOptions options, Deadline deadline) {
-    if (range.isEmpty() || options instanceof ReadOptions.At) {
-      return find(range, options, deadline);
+  public CompletableFuture<NarrowTimestamp> findNarrow(
+      ReadKeys keys, ReadOptions options, Deadline deadline) {
+    if (!(keys instanceof ReadKeys.Range one)
+        || one.range().isEmpty()
+        || options instanceof ReadOptions.At) {
+      return TimestampSource.super.findNarrow(keys, options, deadline);
     }
     return readAsync(
         deadline,
         routing -> {
-          List<Routing.Piece> pieces = routing.pieces(range, options);
-          return pieces.size() == 1
-              ? pieces.get(0).reads().findOnly(range, options, deadline)
-              : routing.timestampOf(List.of(range), options, deadline);
+          List<Routing.Piece> pieces = routing.pieces(one.range(), options);
+          CompletableFuture<Long> found =
+              pieces.size() == 1
+                  ? pieces
+                      .get(0)
+                      .reads()
+                      .findNarrow(keys, options, deadline)
+                      .thenApply(NarrowTimestamp::value)
+                  : routing.timestampOf(keys.ranges(), options, deadline);
+          return found.thenApply(
+              ts -> NarrowTimestamp.of(ts, () -> find(ReadKeys.all(), options, deadline)));
         });
   }
 

@@ -6,17 +6,16 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.group.read.ConfirmedKeys;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.ChangeWait;
 import io.kvorum.raft.internal.group.watch.CommitSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.time.Duration;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -56,12 +55,6 @@ public interface GroupClient {
   /** Finds timestamps of this group alone. */
   TimestampSource timestamps();
 
-  /** Confirms some keys for a linearizable or a lease read. */
-  default CompletableFuture<ConfirmedKeys> confirm(
-      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
-    return timestamps().find(options, deadline).thenApply(ConfirmedKeys::ofAllKeys);
-  }
-
   GroupWrites writes();
 
   /** Reads the group alone. */
@@ -88,7 +81,8 @@ public interface GroupClient {
    * only for the writes of the node's own callers, who are most likely to read their own writes.
    */
   default CompletableFuture<Long> unconfirmedTimestamp(Deadline deadline) {
-    return timestamps().find(ReadOptions.atLeast(writes().lastOwnCommitTs()), deadline);
+    return timestamps()
+        .find(ReadKeys.all(), ReadOptions.atLeast(writes().lastOwnCommitTs()), deadline);
   }
 
   /** Whether its store is on this node, so that no read of it waits for the network. */

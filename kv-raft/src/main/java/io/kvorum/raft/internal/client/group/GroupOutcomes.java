@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.client.group;
 
 import io.kvorum.api.OutcomeUnknownException;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.StoreReader;
@@ -56,7 +55,7 @@ public final class GroupOutcomes {
 
     lifecycle.check();
     return readTimestamps
-        .find(ReadOptions.linearizable(), deadline)
+        .newest(deadline)
         .thenComposeAsync(applied -> decided(id, deadline), threads.readers())
         .thenApply(WriteResults::ofFirst);
   }

@@ -9,6 +9,8 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.fsm.interpret.ReadKeys;
+import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
@@ -77,7 +79,7 @@ public class GroupReads {
   }
 
   public byte @Nullable [] get(byte[] key, ReadOptions options, Deadline deadline) {
-    return store.apply(deadline).getAt(key, await(find(key, options, deadline), deadline));
+    return store.apply(deadline).getAt(key, awaitNarrow(ReadKeys.of(key), options, deadline));
   }
 
   /**
@@ -86,9 +88,11 @@ public class GroupReads {
    */
   public CompletableFuture<byte @Nullable []> getAsync(
       byte[] key, ReadOptions options, Deadline deadline) {
-    return find(key, options, deadline)
+    return findNarrow(ReadKeys.of(key), options, deadline)
         .thenCompose(
-            ts -> CachedReader.read(store.apply(deadline), readers, now -> now.getAt(key, ts)));
+            ts ->
+                CachedReader.read(
+                    store.apply(deadline), readers, now -> now.getAt(key, ts.value())));
   }
 
   /**
@@ -98,11 +102,13 @@ public class GroupReads {
     lifecycle.check();
     return store
         .apply(deadline)
-        .getAllAt(keys, await(timestamps.findAll(keys, options, deadline), deadline));
+        .getAllAt(keys, awaitNarrow(new ReadKeys.Points(keys), options, deadline));
   }
 
   public final @Nullable LargeValue openStream(byte[] key, ReadOptions options, Deadline deadline) {
-    return large.in(store.apply(deadline)).open(key, await(find(key, options, deadline), deadline));
+    return large
+        .in(store.apply(deadline))
+        .open(key, awaitNarrow(ReadKeys.of(key), options, deadline));
   }
 
   public Scanned scan(Scan scan, ReadOptions options, Deadline deadline) {
@@ -132,27 +138,27 @@ public class GroupReads {
   private CompletableFuture<Long> find(Scan scan, ReadOptions options, Deadline deadline) {
     return scan.showsTimestamp()
         ? find(scan.range(), options, deadline)
-        : findOnly(scan.range(), options, deadline);
+        : findNarrow(ReadKeys.of(scan.range()), options, deadline)
+            .thenApply(NarrowTimestamp::value);
   }
 
-  /** See {@link TimestampSource#findOnly(KeyRange, ReadOptions, Deadline)}. */
-  public final CompletableFuture<Long> findOnly(
-      KeyRange range, ReadOptions options, Deadline deadline) {
+  /** See {@link TimestampSource#findNarrow}. */
+  public final CompletableFuture<NarrowTimestamp> findNarrow(
+      ReadKeys keys, ReadOptions options, Deadline deadline) {
     lifecycle.check();
-    return timestamps.findOnly(range, options, deadline);
+    return timestamps.findNarrow(keys, options, deadline);
   }
 
-  private CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
-    lifecycle.check();
-    return timestamps.find(key, options, deadline);
+  private long awaitNarrow(ReadKeys keys, ReadOptions options, Deadline deadline) {
+    return await(findNarrow(keys, options, deadline), deadline).value();
   }
 
   private CompletableFuture<Long> find(KeyRange range, ReadOptions options, Deadline deadline) {
     lifecycle.check();
-    return timestamps.find(range, options, deadline);
+    return timestamps.find(ReadKeys.of(range), options, deadline);
   }
 
-  private static long await(CompletableFuture<Long> timestamp, Deadline deadline) {
+  private static <T> T await(CompletableFuture<T> timestamp, Deadline deadline) {
     return Waiting.until(deadline, timestamp, UnavailableException::new);
   }
 }

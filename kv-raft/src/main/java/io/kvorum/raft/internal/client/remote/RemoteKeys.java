@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.StoredEntry;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.group.ReadAhead;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
@@ -66,7 +67,9 @@ final class RemoteKeys {
     List<KeyRange> ranges = keys.stream().map(KeyRange::only).toList();
     long ts =
         Waiting.until(
-            deadline, timestamps.find(ranges, options, deadline), UnavailableException::new);
+            deadline,
+            timestamps.find(new ReadKeys.Ranges(ranges), options, deadline),
+            UnavailableException::new);
     return read(timestamps, ReadOptions.at(ts));
   }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.remote;
 
-import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.fsm.interpret.ReadKeys;
+import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.RangeProto;
@@ -32,33 +33,25 @@ record RemoteTimestamps(Failover members, Scope scope, BiConsumer<ReadOptions, D
   }
 
   @Override
-  public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
-    return ask(read(options, deadline), deadline);
+  public CompletableFuture<Long> find(ReadKeys keys, ReadOptions options, Deadline deadline) {
+    return ask(naming(keys, read(options, deadline)), deadline);
   }
 
   @Override
-  public CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
-    return findOnly(KeyRange.only(key), options, deadline);
+  public CompletableFuture<NarrowTimestamp> findNarrow(
+      ReadKeys keys, ReadOptions options, Deadline deadline) {
+    ReadProto.Builder read = naming(keys, read(options, deadline));
+    return ask(read.setKeysOnly(read.hasKeys()), deadline)
+        .thenApply(ts -> NarrowTimestamp.of(ts, () -> find(ReadKeys.all(), options, deadline)));
   }
 
-  @Override
-  public CompletableFuture<Long> findOnly(KeyRange keys, ReadOptions options, Deadline deadline) {
-    return ask(read(options, deadline).setKeys(Protos.range(keys)).setKeysOnly(true), deadline);
-  }
-
-  @Override
-  public CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {
-    return ask(read(options, deadline).setKeys(Protos.range(keys)), deadline);
-  }
-
-  @Override
-  public CompletableFuture<Long> find(List<KeyRange> keys, ReadOptions options, Deadline deadline) {
-    ReadProto.Builder read = read(options, deadline);
-    List<RangeProto> ranges = keys.stream().map(Protos::range).toList();
-    if (ranges.stream().mapToLong(RangeProto::getSerializedSize).sum() <= MAX_BYTES) {
-      read.addAllRanges(ranges);
+  private static ReadProto.Builder naming(ReadKeys keys, ReadProto.Builder read) {
+    List<RangeProto> ranges = keys.ranges().stream().map(Protos::range).toList();
+    if (ranges.size() == 1 && !(keys instanceof ReadKeys.Ranges)) {
+      return read.setKeys(ranges.get(0));
     }
-    return ask(read, deadline);
+    boolean isTooLong = ranges.stream().mapToLong(RangeProto::getSerializedSize).sum() > MAX_BYTES;
+    return isTooLong || keys.equals(ReadKeys.all()) ? read : read.addAllRanges(ranges);
   }
 
   /* A moment of all shards is no timestamp of the group that reports it. */

@@ -5,6 +5,7 @@ import io.kvorum.api.ConflictKind;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Priority;
@@ -12,7 +13,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupWrites;
-import io.kvorum.raft.internal.group.read.ConfirmedKeys;
+import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.List;
 import java.util.Map;
@@ -86,13 +87,15 @@ public final class GroupBackend
       return CompletableFuture.completedFuture(Optional.empty());
     }
     // A timestamp that the body has seen may serve as a clock, so it must cover all keys.
-    CompletableFuture<ConfirmedKeys> found =
-        run.canAdvanceTo(run.snapshotTs())
-            ? group.confirm(run.readSet(), DefaultRead.OPTIONS, deadline)
-            : newest(deadline).thenApply(newest -> ConfirmedKeys.ofAllKeys(newest.readTs()));
+    CompletableFuture<NarrowTimestamp> found =
+        group.isLocal() && run.canAdvanceTo(run.snapshotTs())
+            ? group
+                .timestamps()
+                .findNarrow(new ReadKeys.Ranges(run.readSet()), DefaultRead.OPTIONS, deadline)
+            : newest(deadline).thenApply(newest -> NarrowTimestamp.ofAllKeys(newest.readTs()));
     return found.thenCompose(
         confirmed ->
-            readsTheSame(run, confirmed.timestamp(), deadline)
+            readsTheSame(run, confirmed.value(), deadline)
                 .thenCompose(
                     counts ->
                         counts
@@ -101,7 +104,7 @@ public final class GroupBackend
   }
 
   /* The next run may read other keys. With a snapshot that is confirmed for all, it is the last. */
-  private static CompletableFuture<Optional<Snapshot>> rerun(ConfirmedKeys confirmed) {
+  private static CompletableFuture<Optional<Snapshot>> rerun(NarrowTimestamp confirmed) {
     return confirmed.widened().get().thenApply(readTs -> Optional.of(new Snapshot(readTs, true)));
   }
 
@@ -191,7 +194,7 @@ public final class GroupBackend
   private CompletableFuture<Snapshot> newest(Deadline deadline) {
     return group
         .timestamps()
-        .find(DefaultRead.OPTIONS, deadline)
+        .find(ReadKeys.all(), DefaultRead.OPTIONS, deadline)
         .thenApply(readTs -> new Snapshot(readTs, true));
   }
 }

@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.cluster.shard;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.StoreReader;
@@ -226,8 +225,7 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
         heard.isDone()
             ? heard
             : CompletableFuture.completedFuture(first)
-                .thenCompose(
-                    group -> group.timestamps().find(ReadOptions.linearizable(), deadline));
+                .thenCompose(group -> group.timestamps().newest(deadline));
     return newest
         .thenCompose(ts -> findSharded(0))
         .thenCompose(

@@ -6,6 +6,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.txn.Committer;
 import io.kvorum.raft.internal.client.txn.DistributedTransaction;
@@ -18,6 +19,7 @@ import io.kvorum.raft.internal.cluster.shard.reads.Snapshots;
 import io.kvorum.raft.internal.cluster.shard.routes.NewerRoutes;
 import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
 import io.kvorum.raft.internal.cluster.shard.routes.Shard;
+import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -127,7 +129,9 @@ final class DistributedBackend
       if (start.cut() != 0) {
         ReadOptions at = ReadOptions.at(start.cut());
         return Waiting.until(
-            deadline, shard.timestamps().find(at, deadline), UnavailableException::new);
+            deadline,
+            shard.timestamps().find(ReadKeys.all(), at, deadline),
+            UnavailableException::new);
       } else if (start.timestamps().containsKey(group)) {
         return Snapshots.of(start.timestamps(), group);
       } else if (shard.access().isLedHere()) {
@@ -155,7 +159,7 @@ final class DistributedBackend
   private static long newest(Shard shard, Deadline deadline) {
     return Waiting.until(
         deadline,
-        shard.access().timestamps().find(DefaultRead.OPTIONS, deadline),
+        shard.access().timestamps().find(ReadKeys.all(), DefaultRead.OPTIONS, deadline),
         UnavailableException::new);
   }
 
@@ -243,8 +247,11 @@ final class DistributedBackend
     boolean wasNewest = run.snapshots().isConfirmed(group) && !run.hasReadAhead();
     return shard
         .timestamps()
-        .findOnly(
-            read.ranges(), wasNewest ? ReadOptions.atLeast(readTs) : DefaultRead.OPTIONS, deadline)
+        .findNarrow(
+            new ReadKeys.Ranges(read.ranges()),
+            wasNewest ? ReadOptions.atLeast(readTs) : DefaultRead.OPTIONS,
+            deadline)
+        .thenApply(NarrowTimestamp::value)
         .thenCompose(
             ts -> {
               CompletableFuture<Boolean> counts =
@@ -257,10 +264,7 @@ final class DistributedBackend
   }
 
   private CompletableFuture<Start> cut(Deadline deadline) {
-    return shards
-        .router()
-        .find(ReadOptions.linearizable(), deadline)
-        .thenApply(ts -> new Start(shards.table(), ts));
+    return shards.router().newest(deadline).thenApply(ts -> new Start(shards.table(), ts));
   }
 
   /* Whether each group did hold the keys that were read there. */

@@ -288,8 +288,7 @@ final class Shards implements ShardDirectory, AutoCloseable {
       answers.add(
           CompletableFuture.completedFuture(group)
               .thenComposeAsync(
-                  name -> access(name).timestamps().find(ReadOptions.linearizable(), deadline),
-                  threads.background())
+                  name -> access(name).timestamps().newest(deadline), threads.background())
               .thenApply(newest -> newest >= ts && found.complete(ts)));
     }
     long over = LogTime.millisOf(ts) + 1 - follower.millis();

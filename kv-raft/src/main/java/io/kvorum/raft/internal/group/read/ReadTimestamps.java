@@ -1,23 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
-import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.api.internal.call.DefaultRead;
-import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.fsm.apply.UnappliedEntries;
 import io.kvorum.fsm.interpret.Footprint;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -74,7 +72,7 @@ public final class ReadTimestamps implements TimestampSource {
   }
 
   @Override
-  public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
+  public CompletableFuture<Long> find(ReadKeys keys, ReadOptions options, Deadline deadline) {
     ArgumentChecks.notNull(options, "options");
     if (options instanceof ReadOptions.AtLeast atLeast) {
       return committed(atLeast.commitTs(), deadline);
@@ -84,42 +82,16 @@ public final class ReadTimestamps implements TimestampSource {
     } else if (options instanceof ReadOptions.Stale stale) {
       return notOlderThan(stale.maxAge(), deadline);
     }
-    return findOnly(footprint -> true, false, options, deadline);
+    return confirm(footprint -> true, keys.nameLock(), options, deadline)
+        .thenApply(NarrowTimestamp::value);
   }
 
   @Override
-  public CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
-    return findOnly(footprint -> footprint.touches(key), LockKeys.contains(key), options, deadline);
-  }
-
-  @Override
-  public CompletableFuture<Long> findAll(
-      List<byte[]> keys, ReadOptions options, Deadline deadline) {
-    return findOnly(
-        footprint -> keys.stream().anyMatch(footprint::touches),
-        keys.stream().anyMatch(LockKeys::contains),
-        options,
-        deadline);
-  }
-
-  @Override
-  public CompletableFuture<Long> findOnly(KeyRange keys, ReadOptions options, Deadline deadline) {
-    return findOnly(footprint -> footprint.touches(keys), isOfLocks(keys), options, deadline);
-  }
-
-  @Override
-  public CompletableFuture<Long> findOnly(
-      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+  public CompletableFuture<NarrowTimestamp> findNarrow(
+      ReadKeys keys, ReadOptions options, Deadline deadline) {
     return isNewest(options)
-        ? confirm(keys, options, deadline).thenApply(ConfirmedKeys::timestamp)
-        : find(options, deadline);
-  }
-
-  private CompletableFuture<Long> findOnly(
-      Predicate<Footprint> isRead, boolean isOfLocks, ReadOptions options, Deadline deadline) {
-    return isNewest(options)
-        ? confirm(isRead, isOfLocks, options, deadline).thenApply(ConfirmedKeys::timestamp)
-        : find(options, deadline);
+        ? confirm(keys::meet, keys.nameLock(), options, deadline)
+        : find(keys, options, deadline).thenApply(NarrowTimestamp::ofAllKeys);
   }
 
   /** Whether the options ask for the newest state. */
@@ -127,23 +99,8 @@ public final class ReadTimestamps implements TimestampSource {
     return options instanceof ReadOptions.Linearizable || options instanceof ReadOptions.Lease;
   }
 
-  private static boolean isOfLocks(KeyRange keys) {
-    byte[] start = keys.start();
-    return start != null && LockKeys.contains(start);
-  }
-
-  /** As {@link #findOnly(List, ReadOptions, Deadline)}, for a linearizable or a lease read. */
-  public CompletableFuture<ConfirmedKeys> confirm(
-      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
-    return confirm(
-        footprint -> keys.stream().anyMatch(footprint::touches),
-        keys.stream().anyMatch(ReadTimestamps::isOfLocks),
-        options,
-        deadline);
-  }
-
   /* A read of a lock decides who holds it, so it relies on no clock unless its caller says so. */
-  private CompletableFuture<ConfirmedKeys> confirm(
+  private CompletableFuture<NarrowTimestamp> confirm(
       Predicate<Footprint> isRead, boolean isOfLocks, ReadOptions options, Deadline deadline) {
     boolean asksForLease = options instanceof ReadOptions.Lease;
     boolean mayBeLocal = asksForLease || (DefaultRead.is(options) && !isOfLocks);
@@ -152,14 +109,15 @@ public final class ReadTimestamps implements TimestampSource {
     ReadIndex known = byLease ? knownHere() : null;
     if (known != null && known.index() <= applied.applied().index()) {
       counts.read(ReadCounts.Way.LOCAL);
-      return CompletableFuture.completedFuture(ConfirmedKeys.ofAllKeys(applied.lastCommitTs()));
+      return CompletableFuture.completedFuture(NarrowTimestamp.ofAllKeys(applied.lastCommitTs()));
     } else if (known != null && leaveAlone(known, isRead)) {
       counts.read(ReadCounts.Way.LOCAL);
-      return CompletableFuture.completedFuture(passing(known, () -> find(options, deadline)));
+      return CompletableFuture.completedFuture(
+          passing(known, () -> find(ReadKeys.all(), options, deadline)));
     }
     if (known != null && known.index() <= server.commitIndex()) { // else it may never commit
       counts.read(ReadCounts.Way.LOCAL);
-      return reach(known, began, deadline).thenApply(ConfirmedKeys::ofAllKeys);
+      return reach(known, began, deadline).thenApply(NarrowTimestamp::ofAllKeys);
     }
     counts.read(mayBeLocal ? ReadCounts.Way.ASKED : ReadCounts.Way.LINEARIZABLE);
     return indexes
@@ -169,17 +127,15 @@ public final class ReadTimestamps implements TimestampSource {
                 found.index() > applied.applied().index() && leaveAlone(found, isRead)
                     ? CompletableFuture.completedFuture(
                         passing(found, () -> reach(found, began, deadline)))
-                    : reach(found, began, deadline).thenApply(ConfirmedKeys::ofAllKeys));
+                    : reach(found, began, deadline).thenApply(NarrowTimestamp::ofAllKeys));
   }
 
   /* An entry that is applied later no longer shows among the unapplied ones, so it voids the check. */
-  private ConfirmedKeys passing(ReadIndex upTo, Supplier<CompletableFuture<Long>> widened) {
+  private NarrowTimestamp passing(ReadIndex upTo, Supplier<CompletableFuture<Long>> widened) {
     long timestamp = applied.lastCommitTs();
-    return new ConfirmedKeys(
+    return new NarrowTimestamp(
         timestamp,
-        more ->
-            leaveAlone(upTo, footprint -> more.stream().anyMatch(footprint::touches))
-                && applied.lastCommitTs() == timestamp,
+        more -> leaveAlone(upTo, more::meet) && applied.lastCommitTs() == timestamp,
         widened);
   }
 

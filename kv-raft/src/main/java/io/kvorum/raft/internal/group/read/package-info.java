@@ -65,7 +65,7 @@
  * the log holds the leader's entries up to there, and no unapplied one may change those keys, by a
  * write or by moving the time past an expiry. Those keys then look the same at the applied
  * timestamp. That timestamp is right for them only, so it is never returned to a caller ({@code
- * ConfirmedKeys}).
+ * NarrowTimestamp}).
  *
  * <p><b>Read leases</b> let any replica find an index without a message ({@code ReadLease} at the
  * holder, {@code ReadLeaseGrants} at the leader). {@code docs/design/tla/ReadLeases.tla} models

@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.node.replica;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
@@ -16,14 +15,12 @@ import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.disk.StoreUse;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
-import io.kvorum.raft.internal.group.read.ConfirmedKeys;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.CommitSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Pacing;
 import java.time.Duration;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -72,12 +69,6 @@ public record LocalGroup(Replica replica) implements GroupClient {
   @Override
   public TimestampSource timestamps() {
     return replica.readTimestamps();
-  }
-
-  @Override
-  public CompletableFuture<ConfirmedKeys> confirm(
-      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
-    return replica.readTimestamps().confirm(keys, options, deadline);
   }
 
   @Override

@@ -17,7 +17,9 @@ import io.kvorum.api.internal.CachedReader;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
+import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.CommitReader;
 import io.kvorum.raft.internal.group.watch.CommitSource;
@@ -215,20 +217,20 @@ public final class ReadCalls implements AutoCloseable {
     TimestampSource source = timestamps.apply(read.getScope());
     ReadOptions options = Protos.options(read);
     Deadline deadline = Dispatcher.deadline(read.getTimeoutMillis(), scheduler);
-    if (key != null) {
-      return source.find(key, options, deadline);
-    } else if (read.getKeyListCount() > 0) {
-      return source.findAll(
-          read.getKeyListList().stream().map(ByteString::toByteArray).toList(), options, deadline);
+    ReadKeys keys = key == null ? keysOf(read) : ReadKeys.of(key);
+    return keys instanceof ReadKeys.Points || (keys instanceof ReadKeys.Range && read.getKeysOnly())
+        ? source.findNarrow(keys, options, deadline).thenApply(NarrowTimestamp::value)
+        : source.find(keys, options, deadline);
+  }
+
+  private static ReadKeys keysOf(ReadProto read) {
+    if (read.getKeyListCount() > 0) {
+      return new ReadKeys.Points(
+          read.getKeyListList().stream().map(ByteString::toByteArray).toList());
     } else if (read.getRangesCount() > 0) {
-      List<KeyRange> ranges = read.getRangesList().stream().map(Protos::range).toList();
-      return source.find(ranges, options, deadline);
-    } else if (read.hasKeys() && read.getKeysOnly()) {
-      return source.findOnly(Protos.range(read.getKeys()), options, deadline);
+      return new ReadKeys.Ranges(read.getRangesList().stream().map(Protos::range).toList());
     }
-    return read.hasKeys()
-        ? source.find(Protos.range(read.getKeys()), options, deadline)
-        : source.find(options, deadline);
+    return read.hasKeys() ? ReadKeys.of(Protos.range(read.getKeys())) : ReadKeys.all();
   }
 
   private CompletableFuture<Long> reach(ReadProto read) {

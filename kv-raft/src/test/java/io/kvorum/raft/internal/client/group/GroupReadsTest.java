@@ -50,7 +50,7 @@ final class GroupReadsTest {
           new GroupReads(
               call -> store,
               null,
-              (options, until) -> round,
+              (keys, options, until) -> round,
               readers::add,
               new Lifecycle("n1", new Activity(scheduler)));
       Deadline deadline = scheduler.deadline(Duration.ofSeconds(1));

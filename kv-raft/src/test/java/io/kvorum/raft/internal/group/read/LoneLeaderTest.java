@@ -10,6 +10,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.fsm.apply.NamedHolders;
 import io.kvorum.fsm.apply.UnappliedEntries;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
@@ -122,7 +123,7 @@ class LoneLeaderTest {
   }
 
   private CompletableFuture<Long> find(ReadTimestamps reads, ReadOptions options) {
-    return reads.find(options, scheduler.deadline(Duration.ofMinutes(1)));
+    return reads.find(ReadKeys.all(), options, scheduler.deadline(Duration.ofMinutes(1)));
   }
 
   private Voters voters() {

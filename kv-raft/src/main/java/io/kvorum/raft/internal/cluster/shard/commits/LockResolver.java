@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.shard.commits;
 
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Outcome;
@@ -138,7 +137,7 @@ public final class LockResolver {
       GroupClient coordinator, TransactionId id, Deadline deadline) {
     return coordinator
         .timestamps()
-        .find(ReadOptions.linearizable(), deadline)
+        .newest(deadline)
         .thenApplyAsync(
             ts ->
                 StateReads.transaction(coordinator.store(deadline), id)

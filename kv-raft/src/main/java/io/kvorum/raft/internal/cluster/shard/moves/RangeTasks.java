@@ -8,6 +8,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
 import io.kvorum.fsm.interpret.Holdings;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.cluster.shard.moves.RangeSizes.Slice;
 import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
 import io.kvorum.raft.internal.cluster.shard.routes.RouteTable.Piece;
@@ -125,7 +126,7 @@ public final class RangeTasks {
     long ts =
         Waiting.until(
             deadline,
-            group.timestamps().find(keys, ReadOptions.linearizable(), deadline),
+            group.timestamps().find(ReadKeys.of(keys), ReadOptions.linearizable(), deadline),
             UnavailableException::new);
     RangeSizes sizes =
         new RangeSample(

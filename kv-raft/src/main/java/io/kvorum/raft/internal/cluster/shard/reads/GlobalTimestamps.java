@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.cluster.shard.reads;
 
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.cluster.shard.commits.LockResolver;
@@ -70,7 +71,7 @@ public final class GlobalTimestamps implements TimestampSource {
 
   /** Finds a common moment for each kind of read, except a read at a given timestamp. */
   @Override
-  public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
+  public CompletableFuture<Long> find(ReadKeys keys, ReadOptions options, Deadline deadline) {
     ArgumentChecks.notNull(options, "options");
     if (options instanceof ReadOptions.At at) {
       return CompletableFuture.completedFuture(at.timestamp());

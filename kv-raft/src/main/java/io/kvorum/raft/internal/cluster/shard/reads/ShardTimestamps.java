@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.shard.reads;
 
-import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.cluster.shard.commits.LockResolver;
 import io.kvorum.raft.internal.cluster.shard.routes.OwnedRanges;
+import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -70,40 +70,15 @@ public final class ShardTimestamps implements TimestampSource {
   }
 
   @Override
-  public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
-    return find(List.of(KeyRange.all()), options, deadline);
+  public CompletableFuture<Long> find(ReadKeys keys, ReadOptions options, Deadline deadline) {
+    return ofHeld(keys, false, options, deadline);
   }
 
   @Override
-  public CompletableFuture<Long> find(List<KeyRange> keys, ReadOptions options, Deadline deadline) {
-    return new Search(keys, false, options, deadline).run();
-  }
-
-  @Override
-  public CompletableFuture<Long> findOnly(
-      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
-    return new Search(keys, true, options, deadline).run();
-  }
-
-  @Override
-  public CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {
-    return ofHeld(List.of(keys), false, options, deadline);
-  }
-
-  @Override
-  public CompletableFuture<Long> findOnly(KeyRange keys, ReadOptions options, Deadline deadline) {
-    return ofHeld(List.of(keys), true, options, deadline);
-  }
-
-  @Override
-  public CompletableFuture<Long> findAll(
-      List<byte[]> keys, ReadOptions options, Deadline deadline) {
-    return ofHeld(keys.stream().map(KeyRange::only).toList(), true, options, deadline);
-  }
-
-  @Override
-  public CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
-    return findOnly(KeyRange.only(key), options, deadline);
+  public CompletableFuture<NarrowTimestamp> findNarrow(
+      ReadKeys keys, ReadOptions options, Deadline deadline) {
+    return ofHeld(keys, true, options, deadline)
+        .thenApply(ts -> NarrowTimestamp.of(ts, () -> find(ReadKeys.all(), options, deadline)));
   }
 
   /*
@@ -111,12 +86,12 @@ public final class ShardTimestamps implements TimestampSource {
    * If the group holds the keys after that, no other group had taken them then.
    */
   private CompletableFuture<Long> ofHeld(
-      List<KeyRange> keys, boolean isForKeysOnly, ReadOptions options, Deadline deadline) {
-    CompletableFuture<Long> found = new Search(keys, isForKeysOnly, options, deadline).run();
+      ReadKeys keys, boolean isNarrow, ReadOptions options, Deadline deadline) {
+    CompletableFuture<Long> found = new Search(keys, isNarrow, options, deadline).run();
     OwnedRanges known = held;
-    return known == null
+    return known == null || keys instanceof ReadKeys.Ranges
         ? found
-        : found.thenCompose(ts -> known.checkReadable(keys, ts, group.store(), readers));
+        : found.thenCompose(ts -> known.checkReadable(keys.ranges(), ts, group.store(), readers));
   }
 
   /*
@@ -126,30 +101,30 @@ public final class ShardTimestamps implements TimestampSource {
   private CompletableFuture<Long> reached(long ts, ReadOptions options, Deadline deadline) {
     TimestampSource timestamps = group.timestamps();
     if (group.lastCommitTs() >= ts) {
-      return timestamps.find(options, deadline);
+      return timestamps.find(ReadKeys.all(), options, deadline);
     }
     return timestamps
-        .find(ReadOptions.linearizable(), deadline)
+        .newest(deadline)
         .thenCompose(
             newest -> {
               if (newest < ts) {
                 Object unused = follow.apply(ts, deadline);
               }
-              return timestamps.find(options, deadline);
+              return timestamps.find(ReadKeys.all(), options, deadline);
             });
   }
 
   /** One read that looks for its timestamp. */
   private final class Search {
 
-    private final List<KeyRange> keys;
-    private final boolean isForKeysOnly;
+    private final ReadKeys keys;
+    private final boolean isNarrow;
     private final ReadOptions options;
     private final Deadline deadline;
     private int passes;
 
-    Search(List<KeyRange> keys, boolean isForKeysOnly, ReadOptions options, Deadline deadline) {
-      this.isForKeysOnly = isForKeysOnly;
+    Search(ReadKeys keys, boolean isNarrow, ReadOptions options, Deadline deadline) {
+      this.isNarrow = isNarrow;
       this.keys = keys;
       this.options = options;
       this.deadline = deadline;
@@ -162,10 +137,18 @@ public final class ShardTimestamps implements TimestampSource {
       CompletableFuture<Long> found =
           options instanceof ReadOptions.AtLeast atLeast
               ? reached(atLeast.commitTs(), options, deadline)
-              : isForKeysOnly && group.isLocal()
-                  ? group.timestamps().findOnly(keys, options, deadline)
-                  : group.timestamps().find(options, deadline);
+              : newest();
       return found.thenCompose(this::settled);
+    }
+
+    private CompletableFuture<Long> newest() {
+      TimestampSource own = group.timestamps();
+      if (!group.isLocal()) {
+        return own.find(ReadKeys.all(), options, deadline);
+      }
+      return isNarrow
+          ? own.findNarrow(keys, options, deadline).thenApply(NarrowTimestamp::value)
+          : own.find(keys, options, deadline);
     }
 
     private CompletableFuture<Long> settled(long ts) {
@@ -193,7 +176,7 @@ public final class ShardTimestamps implements TimestampSource {
 
     private Set<TransactionId> writers(StoreReader store) {
       Set<TransactionId> writers = new HashSet<>();
-      keys.forEach(range -> writers.addAll(StateReads.writersIn(store, range)));
+      keys.ranges().forEach(range -> writers.addAll(StateReads.writersIn(store, range)));
       return writers;
     }
 
@@ -201,7 +184,7 @@ public final class ShardTimestamps implements TimestampSource {
     private CompletableFuture<Long> after(long commitTs) {
       return group
           .timestamps()
-          .find(ReadOptions.atLeast(commitTs), deadline)
+          .find(ReadKeys.all(), ReadOptions.atLeast(commitTs), deadline)
           .thenComposeAsync(this::again, readers);
     }
 

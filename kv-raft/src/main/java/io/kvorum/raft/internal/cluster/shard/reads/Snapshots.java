@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.cluster.shard.reads;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.client.txn.KeySet;
 import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
@@ -151,7 +152,7 @@ public final class Snapshots {
       Shard shard, KeySet keys, ReadOptions options, Deadline deadline) {
     return shard
         .timestamps()
-        .find(keys.ranges(), options, deadline)
+        .find(new ReadKeys.Ranges(keys.ranges()), options, deadline)
         .thenCompose(
             ts ->
                 shard
@@ -291,7 +292,7 @@ public final class Snapshots {
       KeySet asked =
           all.ranges().size() <= MAX_RANGES ? all : all.wholeGroups(shards.table().routes());
       return node.find(
-              asked.ranges(),
+              new ReadKeys.Ranges(asked.ranges()),
               ReadOptions.linearizable(),
               shards.scheduler().deadline(STEP.multipliedBy(2)))
           .thenApply(this::everywhere);

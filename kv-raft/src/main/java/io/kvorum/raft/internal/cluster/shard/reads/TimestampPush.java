@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.cluster.shard.reads;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.Clock.Kind;
 import io.kvorum.raft.internal.client.group.GroupClient;
@@ -48,7 +49,7 @@ public record TimestampPush(boolean isOfNode) {
     return group
         .reads(ReadProto.Scope.FORMER_SHARD, (options, until) -> {})
         .timestamps()
-        .find(ReadOptions.at(ts), deadline)
+        .find(ReadKeys.all(), ReadOptions.at(ts), deadline)
         .thenApply(reached -> true);
   }
 }

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.cluster.shard.routes;
 
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.KvException;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
@@ -113,7 +112,7 @@ public final class Catalog {
   public CompletableFuture<Optional<RouteTable>> newest(Deadline deadline) {
     return first
         .timestamps()
-        .find(ReadOptions.linearizable(), deadline)
+        .newest(deadline)
         .thenCompose(applied -> CachedReader.read(first.store(deadline), threads, this::load));
   }
 

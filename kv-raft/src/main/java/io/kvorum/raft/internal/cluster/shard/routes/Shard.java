@@ -9,12 +9,14 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.Routing;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.group.LockRetries;
 import io.kvorum.raft.internal.group.health.Counts;
+import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -60,10 +62,10 @@ public record Shard(
 
   @Override
   public void checkOwns(byte[] key, Deadline deadline) {
-    long unused =
+    NarrowTimestamp unused =
         Waiting.until(
             deadline,
-            timestamps().find(key, ReadOptions.linearizable(), deadline),
+            timestamps().findNarrow(ReadKeys.of(key), ReadOptions.linearizable(), deadline),
             UnavailableException::new);
   }
 

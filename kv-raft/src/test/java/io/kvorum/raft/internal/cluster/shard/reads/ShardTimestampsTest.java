@@ -9,6 +9,7 @@ import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.cluster.shard.commits.LockResolver;
 import io.kvorum.raft.internal.group.read.TimestampSource;
@@ -44,7 +45,7 @@ final class ShardTimestampsTest {
 
       assertThat(
               timestamps.find(
-                  KeyRange.all(),
+                  ReadKeys.all(),
                   ReadOptions.linearizable(),
                   Ticker.SYSTEM.deadline(Duration.ofMinutes(1))))
           .isCompletedWithValue(7L);
@@ -59,12 +60,17 @@ final class ShardTimestampsTest {
   }
 
   private static GroupClient groupOf(StoreReader store) {
-    TimestampSource found = (options, deadline) -> CompletableFuture.completedFuture(7L);
+    TimestampSource found = (keys, options, deadline) -> CompletableFuture.completedFuture(7L);
     return (GroupClient)
         Proxy.newProxyInstance(
             GroupClient.class.getClassLoader(),
             new Class<?>[] {GroupClient.class},
-            (self, method, arguments) -> method.getName().equals("store") ? store : found);
+            (self, method, arguments) ->
+                switch (method.getName()) {
+                  case "store" -> store;
+                  case "isLocal" -> true;
+                  default -> found;
+                });
   }
 
   /** Has one prepared transaction, and nothing in memory. */
