@@ -66,6 +66,18 @@ final class ConsoleTest {
   }
 
   @Test
+  void anIndexOfElementsIsSearchedWithoutLetterCase() throws IOException {
+    record Post(String id, List<String> tags) {}
+    Table.builder("posts", Post.class, "id", String.class)
+        .index("tag", "lower(tags[])")
+        .open(group.kv())
+        .putAll(List.of(new Post("hit", List.of("a", "Java")), new Post("miss", List.of("a"))));
+    assertThat(get("/@/api/rows?table=posts&index=tag&v0=JAVA"))
+        .contains("lower(tags[])", "hit")
+        .doesNotContain("miss");
+  }
+
+  @Test
   void aRequestNeedsTheTokenAndTheConsolesOwnOrigin() throws IOException {
     assertThat(get("/@/")).contains("200 OK", "default-src 'none'", "<title>");
     assertThat(send(console, "GET /@/api/nodes", "Host: localhost:9", "Origin: http://localhost:9"))

@@ -96,6 +96,14 @@ final class ImportExportedTablesTest extends OneNodeFixture {
   }
 
   @Test
+  void anIndexEntryWithoutItsRowIsNotKept() throws IOException {
+    kv.deletePrefix(bytes("x"));
+    load(0, lines.stream().filter(line -> !line.matches(".*xt/row/0*2.*")).toList(), "");
+    assertThat(kv.scan(KeyRange.prefix(bytes("xt/index/")), 10)).hasSize(3);
+    run(0, "tables check xt");
+  }
+
+  @Test
   void anExistingTableTakesRowsOnlyWithARepair() throws IOException {
     table().remove(1L);
     table().put(new User(2, "other", "Rome"));

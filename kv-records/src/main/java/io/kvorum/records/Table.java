@@ -167,7 +167,8 @@ public final class Table<K, R extends Record> {
   /**
    * Returns the rows in the order of an index, and then of their primary keys. The components for
    * {@link KvListing#under}, {@code from} and {@code to} are the indexed fields. Nulls sort first,
-   * enums by name, and times with a zone or offset by their instant.
+   * enums by name, and times with a zone or offset by their instant. An index with {@code []} lists
+   * a row once for each of its elements in the range.
    *
    * <p>In a transaction, a stream returns each row once, even if the body changes its indexed
    * fields. It may return rows that the body inserts meanwhile.
@@ -190,7 +191,7 @@ public final class Table<K, R extends Record> {
   public @Nullable R getBy(String index, Object... values) {
     DeclaredIndex declared = declared(index);
     if (!declared.isUnique()
-        || Arguments.notNull(values, "values").length != declared.paths().size()
+        || Arguments.notNull(values, "values").length != declared.fields().size()
         || Arrays.stream(values)
             .anyMatch(value -> value == null || value.equals(Optional.empty()))) {
       throw new InvalidArgumentException(
@@ -265,7 +266,7 @@ public final class Table<K, R extends Record> {
     UnaryOperator<R> checked =
         old -> {
           R changed = change.apply(old);
-          if (!Arrays.equals(opened().keys.ofRow(changed), primaryKey)) {
+          if (!Arrays.equals(opened().keys.ofRow(opened().codec, changed), primaryKey)) {
             throw new InvalidArgumentException(
                 "an update must not change the key " + opened().keys.show(primaryKey));
           }
@@ -347,7 +348,9 @@ public final class Table<K, R extends Record> {
     List<RowStore.Encoded> encoded = new ArrayList<>();
     KeptRows kept = new KeptRows();
     for (R row : Arguments.notNull(all, "rows")) { // refuses a bad row before any is written
-      encoded.add(new RowStore.Encoded(opened().keys.ofRow(row), kept.add(opened().codec, row)));
+      encoded.add(
+          new RowStore.Encoded(
+              opened().keys.ofRow(opened().codec, row), kept.add(opened().codec, row)));
     }
     transact(
         tx -> {
@@ -444,14 +447,27 @@ public final class Table<K, R extends Record> {
       indexes.putAll(other.indexes);
     }
 
-    /** Declares an index on one or more scalar fields. They must not be inside a collection. */
+    /**
+     * Declares an index on one or more scalar fields. Since 0.8, a field has two more forms, which
+     * combine as in {@code "lower(tags[])"}:
+     *
+     * <ul>
+     *   <li>{@code "tags[]"} or {@code "lines[].sku"} gives a row an entry for each different
+     *       element of a list or set, and at most 1,000. An index can have one {@code []}.
+     *   <li>{@code "lower(email)"} ignores the letter case of a string, also in the values for
+     *       {@link Table#getBy} and in the bounds of a listing.
+     * </ul>
+     *
+     * <p>While a table has such an index, earlier releases of Kvorum cannot open or write it.
+     */
     public Builder<K, R> index(String name, String... fields) {
       return addIndex(name, false, fields);
     }
 
     /**
      * Declares an index in which no two rows may have the same values. A row with a null or an
-     * empty {@code Optional} in one of the fields is never a duplicate.
+     * empty {@code Optional} in one of the fields is never a duplicate. The fields are as in {@link
+     * #index}; with {@code []}, no two rows may share an element.
      */
     public Builder<K, R> uniqueIndex(String name, String... fields) {
       return addIndex(name, true, fields);
@@ -503,7 +519,8 @@ public final class Table<K, R extends Record> {
      *
      * <p>Returns when the declared indexes are ready. A new index is built in small transactions
      * while other processes use the table, so the call takes time in proportion to the rows. If it
-     * fails or the process dies, the next open continues the build.
+     * fails or the process dies, the next open continues the build. If the record's constructor
+     * computes an indexed value that a row does not store yet, the build writes it into the row.
      *
      * @param wait how long to wait for the store's first answer, as when the other nodes are still
      *     starting; from 1 ms to 1 hour. All later calls have the timeout of {@code kv}
@@ -515,7 +532,7 @@ public final class Table<K, R extends Record> {
       Opened<K, R> table =
           Arguments.notNull(kv, "kv").withTimeout(wait).transact(tx -> register(kv, tx));
       IndexBuilder builder = new IndexBuilder(table.store);
-      table.indexes.values().forEach(builder::build);
+      table.indexes.values().forEach(index -> builder.build(index, table.codec));
       builder.deleteDropped();
       return new Table<>(
           Opening.done(

@@ -14,7 +14,6 @@ import io.kvorum.records.internal.tools.Schemas;
 import java.io.IOException;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -39,7 +38,8 @@ final class CheckTableCommand implements Callable<Integer> {
       names = "--unique",
       paramLabel = "FIELD",
       split = ",",
-      description = "also list the rows that a new unique index on these fields would refuse")
+      description =
+          "also list the rows that a new unique index on these fields would refuse, such as 'lower(email)' or 'tags[]'")
   private List<String> unique = List.of();
 
   @Override
@@ -73,16 +73,15 @@ final class CheckTableCommand implements Callable<Integer> {
   }
 
   private void findDuplicates(Rows table, DefectReport report) {
-    Function<Rows.Row, Optional<byte[]>> values = table.uniqueValuesOf(unique);
+    Function<Rows.Row, List<Rows.UniqueValue>> values = table.uniqueValuesOf(unique);
     try (TextsByKey firstRows = new TextsByKey();
         Stream<Rows.Row> all = table.list().stream()) {
       long rows = 0;
       for (Iterator<Rows.Row> each = all.iterator(); each.hasNext(); report.reached(++rows)) {
         Rows.Row row = each.next();
-        Optional<byte[]> value = values.apply(row);
-        if (value.isPresent()) {
+        for (Rows.UniqueValue value : values.apply(row)) {
           firstRows
-              .putIfAbsent(value.get(), row.keyText())
+              .putIfAbsent(value.bytes(), row.keyText())
               .ifPresent(
                   first ->
                       report.found(

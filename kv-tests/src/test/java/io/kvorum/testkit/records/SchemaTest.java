@@ -276,6 +276,38 @@ class SchemaTest {
   }
 
   @Test
+  void aTextThatWasCutInAnEmojiIsRefusedWithItsField() {
+    String cut = "\ud83d";
+    Table<String, Cart1> table = table(Cart1.class).uniqueIndex("i", "gift.sku").open(kv);
+    WorkQueue<Cart1> queue = WorkQueue.builder("q", Cart1.class).open(kv);
+    Line1 good = new Line1(cut + "\ude00", 1);
+    Line1 bad = new Line1(cut, 1);
+    Map.of(
+            "id", new Cart1(cut, Optional.empty(), List.of(), Map.of()),
+            "gift.sku", new Cart1("", Optional.of(bad), List.of(), Map.of()),
+            "lines[1].sku", new Cart1("", Optional.empty(), List.of(good, bad), Map.of()),
+            "saved", new Cart1("", Optional.empty(), List.of(), Map.of(cut, good)))
+        .forEach(
+            (field, cart) -> {
+              assertThatThrownBy(() -> table.put(cart))
+                  .isInstanceOf(InvalidArgumentException.class)
+                  .hasMessageContaining("field " + field + " in \"t\"");
+              assertThatThrownBy(() -> queue.enqueue(cart))
+                  .hasMessageContaining("field " + field + " in \"q\"");
+            });
+  }
+
+  @Test
+  void negativeZeroSortsBelowZero() {
+    record Reading(String id, double value) {}
+    Table<String, Reading> table = table(Reading.class).index("i", "value").open(kv);
+    table.putAll(List.of(new Reading("minus", -0.0), new Reading("plus", 0.0)));
+    var ids = table.entriesBy("i").map(KvEntry::getKey);
+    assertThat(ids.to(0.0).stream()).containsExactly("minus");
+    assertThat(ids.from(-0.0).to(Double.MIN_VALUE).stream()).containsExactly("minus", "plus");
+  }
+
+  @Test
   void everyWriteOfAnOlderVersionKeepsANewField() {
     Table<String, User1> v1 = table(User1.class).open(kv);
     v1.insert(new User1("a", "Rome"));

@@ -28,6 +28,7 @@ import io.kvorum.testkit.simulation.Simulated;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
@@ -236,6 +237,52 @@ class TableTest {
               .toList();
       assertThat(v2.entriesBy("rating").under(3).stream().map(KvEntry::getValue)).isEqualTo(scan);
       assertThat(all.keys("t/index/")).hasSameSizeAs(scan);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anIndexOfElementsIsBuiltWhileAnOlderVersionWrites(Setup setup) throws Exception {
+    record Post(int id, List<String> tags) {}
+    try (Instances all = new Instances(setup)) {
+      var builder = Table.builder("t", Post.class, "id", Integer.class);
+      Table<Integer, Post> v1 = builder.open(all.kv(0));
+      Random random = new Random(1);
+      Supplier<List<String>> tags =
+          () -> random.ints(random.nextInt(20), 'A', 'k').mapToObj(Character::toString).toList();
+      v1.putAll(IntStream.range(0, 400).mapToObj(id -> new Post(id, tags.get())).toList());
+      builder.index("tag", "lower(tags[])");
+      CountDownLatch built = new CountDownLatch(1);
+      together(
+          2,
+          i -> {
+            if (i == 0) {
+              try {
+                builder.open(all.kv(2));
+              } finally {
+                built.countDown();
+              }
+              return;
+            }
+            for (int after = 0; after < 10; after += built.getCount() == 0 ? 1 : 0) {
+              v1.put(new Post(random.nextInt(450), tags.get()));
+              v1.remove(random.nextInt(450));
+            }
+          });
+
+      List<Integer> expected =
+          v1.entries().stream()
+              .flatMap(
+                  row ->
+                      row.getValue().tags().stream()
+                          .map(tag -> Map.entry(tag.toLowerCase(Locale.ROOT), row.getKey())))
+              .distinct()
+              .sorted(Map.Entry.comparingByKey())
+              .map(Map.Entry::getValue)
+              .toList();
+      assertThat(builder.open(all.kv(2)).entriesBy("tag").stream().map(KvEntry::getKey))
+          .isEqualTo(expected);
+      assertThat(all.keys("t/index/")).hasSameSizeAs(expected);
     }
   }
 

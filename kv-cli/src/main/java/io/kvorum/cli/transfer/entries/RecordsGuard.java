@@ -379,6 +379,7 @@ final class RecordsGuard {
                 + ", because it was used during the import; stop its producers and workers, and open it "
                 + owner.reopenCommand());
       } else {
+        into.mark.correctEntries();
         sound.add(into.schema);
       }
     }

@@ -3,14 +3,17 @@ package io.kvorum.cli.transfer.rows;
 
 import io.kvorum.cli.transfer.entries.HashFile;
 import io.kvorum.cli.transfer.format.Place;
+import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -50,6 +53,7 @@ final class ImportPlan implements Closeable {
   private final HashFile blockedKeys = new HashFile();
 
   private final List<Long> blockedOffsets = new ArrayList<>();
+  private final List<Integer> blockedOperations = new ArrayList<>();
   private List<int[]> groups = List.of();
 
   private final List<InputRow> unchecked = new ArrayList<>();
@@ -105,11 +109,11 @@ final class ImportPlan implements Closeable {
         table.holders(wanted.stream().flatMap(List::stream).toList()).iterator();
     for (int i = 0; i < valid.size(); i++) {
       RowDrafts.Draft draft = valid.get(i);
-      Map<String, Object> others = new LinkedHashMap<>();
+      Map<String, List<String>> others = new LinkedHashMap<>();
       for (Rows.UniqueValue value : wanted.get(i)) {
         Rows.Holder holder = found.next();
         if (holder != null && !Arrays.equals(holder.key(), draft.row().key())) {
-          others.put(value.index(), holder.keyText());
+          others.computeIfAbsent(value.index(), any -> new ArrayList<>()).add(holder.keyText());
         }
       }
       if (draft.input().errors().isEmpty()) {
@@ -141,10 +145,7 @@ final class ImportPlan implements Closeable {
       }
     }
     if (draft.stored() != null) {
-      draft
-          .stored()
-          .uniqueValues()
-          .forEach(old -> own.removeIf(value -> Arrays.equals(value.bytes(), old.bytes())));
+      own.removeAll(new HashSet<>(draft.stored().uniqueValues()));
     }
     return own;
   }
@@ -165,7 +166,7 @@ final class ImportPlan implements Closeable {
         + " has the same value";
   }
 
-  private void plan(RowDrafts.Draft draft, Map<String, Object> others) throws IOException {
+  private void plan(RowDrafts.Draft draft, Map<String, List<String>> others) throws IOException {
     if (!draft.isChange()) {
       unchanged++;
       return;
@@ -182,7 +183,8 @@ final class ImportPlan implements Closeable {
     } else {
       blockedKeys.putIfAbsent(draft.row().key(), blockedOffsets.size());
       blockedOffsets.add(blocked.add(change));
-      holders.add(new RowSpool.Change(change.line(), change.bytes(), others));
+      holders.add(new RowSpool.Change(change.line(), change.bytes(), new LinkedHashMap<>(others)));
+      blockedOperations.add(RowLoading.operationsOf(draft));
     }
   }
 
@@ -201,8 +203,7 @@ final class ImportPlan implements Closeable {
     for (int[] group : groups) {
       if (group.length > 1
           && !RowLoading.fitsTransaction(
-              table.description(),
-              group.length,
+              Arrays.stream(group).mapToLong(blockedOperations::get).sum(),
               Arrays.stream(group).mapToLong(row -> bytes[row]).sum())) {
         errors.accept(
             new Place(file, blocked.get(blockedOffsets.get(group[0])).line())
@@ -216,19 +217,19 @@ final class ImportPlan implements Closeable {
 
   private int[] blockedGivers(RowSpool.Change row) {
     IntStream.Builder givers = IntStream.builder();
-    row.fields()
-        .forEach(
-            (index, holder) -> {
-              byte[] key = table.key(holder);
-              long giver = blockedKeys.get(key);
-              if (giver != HashFile.ABSENT) {
-                givers.add((int) giver);
-              } else if (keys.get(key) == HashFile.ABSENT) {
-                errors.accept(
-                    new Place(file, row.line())
-                        .describe(duplicate(index, "the stored row " + InputRow.quoted(holder))));
-              }
-            });
+    for (String index : row.fields().keySet()) {
+      for (String holder : new LinkedHashSet<>(Json.strings(row.fields().get(index)))) {
+        byte[] key = table.key(holder);
+        long giver = blockedKeys.get(key);
+        if (giver != HashFile.ABSENT) {
+          givers.add((int) giver);
+        } else if (keys.get(key) == HashFile.ABSENT) {
+          errors.accept(
+              new Place(file, row.line())
+                  .describe(duplicate(index, "the stored row " + InputRow.quoted(holder))));
+        }
+      }
+    }
     return givers.build().toArray();
   }
 

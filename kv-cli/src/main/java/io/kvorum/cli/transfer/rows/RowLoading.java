@@ -9,7 +9,6 @@ import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.records.DuplicateKeyException;
-import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.FieldException;
 import io.kvorum.records.internal.tools.Rows;
 import java.util.ArrayList;
@@ -41,9 +40,14 @@ final class RowLoading {
     this.progress = progress;
   }
 
-  /** A row reads and writes itself, and an old and a new entry of each index. */
-  static boolean fitsTransaction(Description table, int rows, long bytes) {
-    return rows * (2 + 4L * table.indexes().size()) <= MAX_OPERATIONS && bytes <= MAX_BYTES;
+  /** A row reads and writes itself, and its old and new index entries. */
+  static int operationsOf(RowDrafts.Draft draft) {
+    Rows.Row stored = draft.stored();
+    return 2 * (1 + draft.row().maxEntries() + (stored == null ? 0 : stored.maxEntries()));
+  }
+
+  static boolean fitsTransaction(long operations, long bytes) {
+    return operations <= MAX_OPERATIONS && bytes <= MAX_BYTES;
   }
 
   /** Adds rows that are written together. */

@@ -11,45 +11,49 @@ import org.jspecify.annotations.Nullable;
 
 /** An index as this version of the application has declared it. */
 public record DeclaredIndex(
-    String name, boolean isUnique, List<List<String>> paths, List<Binding.OfScalar> types) {
+    String name, boolean isUnique, List<IndexedField> fields, List<Binding.OfScalar> types) {
 
   public static DeclaredIndex of(
-      String name, boolean isUnique, List<String> fields, Binding.OfRecord row) {
-    List<List<String>> paths = new ArrayList<>();
+      String name, boolean isUnique, List<String> declarations, Binding.OfRecord row) {
+    List<IndexedField> fields = new ArrayList<>();
     List<Binding.OfScalar> types = new ArrayList<>();
-    for (String field : fields) {
+    for (String text : declarations) {
+      IndexedField given = IndexedField.parse(text);
       List<String> path = new ArrayList<>();
       Binding binding = row;
-      for (String step : field.split("\\.", -1)) {
-        if (!(binding instanceof Binding.OfRecord record)) {
-          throw unsuitable(name, field);
+      for (String step : given.path()) {
+        if (step.equals(Shape.ELEMENTS) && binding instanceof Binding.OfCollection collection) {
+          path.add(step);
+          binding = collection.element().unwrapped();
+        } else if (!step.equals(Shape.ELEMENTS) && binding instanceof Binding.OfRecord record) {
+          path.add(record.field(step).storedName());
+          binding = record.field(step).binding().unwrapped();
+        } else {
+          throw unsuitable(
+              name, text, "a dot must follow a record, and [] a list or set, as in lines[].sku");
         }
-        path.add(record.field(step).storedName());
-        binding = record.field(step).binding().unwrapped();
       }
-      if (!(binding instanceof Binding.OfScalar type) || type.scalar().order() == null) {
-        throw unsuitable(name, field);
+      IndexedField field = new IndexedField(path, given.isLower());
+      Optional<String> flaw = field.flaw(row.shape(), fields);
+      if (flaw.isPresent()) {
+        throw unsuitable(name, text, flaw.get());
       }
-      paths.add(path);
-      types.add(type);
+      fields.add(field);
+      types.add((Binding.OfScalar) binding);
     }
-    return new DeclaredIndex(name, isUnique, paths, types);
+    return new DeclaredIndex(name, isUnique, fields, types);
   }
 
-  private static InvalidArgumentException unsuitable(String index, String field) {
+  private static InvalidArgumentException unsuitable(String index, String field, String reason) {
     return new InvalidArgumentException(
-        "index \""
-            + index
-            + "\" cannot use field "
-            + field
-            + "; an indexed field must have exactly one sortable value in each row");
+        "index \"" + index + "\" cannot use field " + field + ", because " + reason);
   }
 
   /** Adds this index to the schema, unless it is there. */
   public void register(Schema schema) {
     checkAgainst(schema);
     schema.indexes.computeIfAbsent(
-        name, any -> new Index(schema.name, name, schema.nextIndexId(), paths, isUnique, false));
+        name, any -> new Index(schema.name, name, schema.nextIndexId(), fields, isUnique, false));
   }
 
   public void checkAgainst(Schema schema) {
@@ -68,7 +72,7 @@ public record DeclaredIndex(
   }
 
   private boolean matches(Index stored) {
-    return stored.isUnique() == isUnique && stored.paths().equals(paths);
+    return stored.isUnique() == isUnique && stored.fields().equals(fields);
   }
 
   /** The bytes of these values in an entry, for the fields from number {@code first} on. */
@@ -86,7 +90,7 @@ public record DeclaredIndex(
     for (int i = 0; i < values.size(); i++) {
       Binding.OfScalar type = types.get(first + i);
       try {
-        Index.append(key, type.scalar(), type.encodeArgument(values.get(i)));
+        fields.get(first + i).append(key, type.scalar(), type.encodeArgument(values.get(i)));
       } catch (ClassCastException | IllegalArgumentException e) {
         throw new InvalidArgumentException(
             "value "

@@ -21,7 +21,11 @@ public record RowCodec<R>(String name, Class<R> type, Binding.OfRecord binding, 
 
   @Override
   public byte[] encode(R row) {
-    return Json.bytes(rewrite(tree(row), binding.shape(), null));
+    return bytes(rewrite(tree(row), binding.shape(), null));
+  }
+
+  public byte[] bytes(Map<String, Object> tree) {
+    return StoredText.bytes(name, binding.shape(), tree);
   }
 
   @Override

@@ -33,7 +33,11 @@ public final class Schema {
   /** As long as a node waits for its cluster: applications open their tables while they start. */
   public static final Duration OPEN_WAIT = Duration.ofMinutes(5);
 
-  private static final Json.Numeral FORMAT = new Json.Numeral("1");
+  private static final Json.Numeral PLAIN_FORMAT = new Json.Numeral("1");
+
+  /** Keeps out the releases that cannot maintain an index with {@code []} or {@code lower()}. */
+  private static final Json.Numeral EXTENDED_FORMAT = new Json.Numeral("2");
+
   private static final byte[] CLOSED_START = "{\"undo\"".getBytes(UTF_8);
 
   public final String name;
@@ -82,7 +86,7 @@ public final class Schema {
       schema = parse(name, stored).checkOpen();
     } else if (tx.scan(allKeys(name), 1).isEmpty() || ownsKeys.getAsBoolean()) {
       Map<String, Object> json = new LinkedHashMap<>();
-      json.put("format", FORMAT);
+      json.put("format", PLAIN_FORMAT);
       json.put("id", UUID.randomUUID().toString());
       json.put("row", Map.of());
       schema = new Schema(name, json, null);
@@ -98,19 +102,31 @@ public final class Schema {
   public static Schema parse(String name, byte[] stored) {
     try {
       Map<String, Object> json = Json.parse(stored);
-      if (!FORMAT.equals(json.get("format"))) {
+      if (!hasKnownFormat(json)) {
         throw new SchemaException(
             name,
             "cannot read the stored schema: it has format "
                 + json.get("format")
-                + ", but this release reads format "
-                + FORMAT);
+                + ", but this release reads format 1, and format 2 with indexes");
       }
 
       return new Schema(name, json, stored);
     } catch (IllegalArgumentException e) {
       throw new CodecException("value", key(name), e);
     }
+  }
+
+  private static boolean hasKnownFormat(Map<String, Object> json) {
+    Object format = json.get("format");
+    return PLAIN_FORMAT.equals(format)
+        || (EXTENDED_FORMAT.equals(format) && json.containsKey("indexes"));
+  }
+
+  /** Whether releases before 0.8 can maintain all indexes. */
+  public boolean isPlain() {
+    return indexes.values().stream()
+        .flatMap(index -> index.fields().stream())
+        .allMatch(IndexedField::isPlain);
   }
 
   /** Describes a stored value; empty if it is not a schema. */
@@ -123,7 +139,7 @@ public final class Schema {
         return Optional.empty();
       }
       return Optional.of(
-          FORMAT.equals(json.get("format"))
+          hasKnownFormat(json)
               ? new Schema(name, json, stored).describe()
               : new Description(
                   name,
@@ -155,7 +171,7 @@ public final class Schema {
   public Description.Index describe(Index index) {
     return new Description.Index(
         index.name(),
-        index.paths().stream().map(row::newestName).toList(),
+        index.fields().stream().map(field -> field.describe(row)).toList(),
         index.isUnique(),
         index.isReady());
   }
@@ -263,7 +279,7 @@ public final class Schema {
     for (Index index : old.indexes.values()) {
       Index own = indexes.getOrDefault(index.name(), index);
       if (!continues(old)
-          && (own.isUnique() != index.isUnique() || !own.paths().equals(index.paths()))) {
+          && (own.isUnique() != index.isUnique() || !own.fields().equals(index.fields()))) {
         return Optional.of("its index " + index.name() + " has changed");
       }
     }
@@ -333,34 +349,36 @@ public final class Schema {
       return;
     }
     Shape before = parse(name, stored).row;
-    Map<String, List<List<String>>> unique = new LinkedHashMap<>();
+    Map<String, List<IndexedField>> unique = new LinkedHashMap<>();
     declared.stream()
         .filter(DeclaredIndex::isUnique)
-        .forEach(index -> unique.put(index.name(), index.paths()));
+        .forEach(index -> unique.put(index.name(), index.fields()));
     indexes.values().stream()
         .filter(Index::isUnique)
-        .forEach(index -> unique.put(index.name(), index.paths()));
+        .forEach(index -> unique.put(index.name(), index.fields()));
     unique.forEach(
-        (index, paths) -> {
-          if (!indexes.containsKey(index) && !paths.stream().allMatch(row::defaultsToValue)) {
+        (index, fields) -> {
+          List<IndexedField> filled =
+              fields.stream().filter(field -> row.defaultsToValue(field.path())).toList();
+          if (!indexes.containsKey(index) && !filled.equals(fields)) {
             return;
           }
-          List<List<String>> constant =
-              paths.stream()
-                  .filter(path -> row.defaultsToValue(path) && !before.defaultsToValue(path))
-                  .toList();
-          List<List<String>> others =
-              paths.stream().filter(path -> !constant.contains(path)).toList();
+          List<IndexedField> constant =
+              filled.stream().filter(field -> !before.defaultsToValue(field.path())).toList();
+          List<IndexedField> others =
+              fields.stream().filter(field -> !constant.contains(field)).toList();
           boolean isSafe =
               unique.values().stream().anyMatch(others::containsAll)
-                  || others.containsAll(row.leaves(List.of(keyField())))
+                  || row.leaves(List.of(keyField())).stream()
+                      .allMatch(path -> others.contains(new IndexedField(path, false)))
                   || others.stream()
+                      .map(IndexedField::path)
                       .anyMatch(path -> row.hasDefault(path) && !before.hasDefault(path)); // null
           if (!constant.isEmpty() && !isSafe) {
             throw new SchemaException(
                 name,
                 "the default of field "
-                    + String.join(".", constant.get(0))
+                    + row.newestName(constant.get(0).path())
                     + " would give many rows the same value in the unique index \""
                     + index
                     + "\"; use null as the default, or drop the index");
@@ -387,6 +405,7 @@ public final class Schema {
     Map<String, Object> all = new LinkedHashMap<>();
     indexes.forEach((index, definition) -> all.put(index, definition.toJson()));
     Map<String, Object> tree = new LinkedHashMap<>(json);
+    tree.put("format", isPlain() ? PLAIN_FORMAT : EXTENDED_FORMAT);
     tree.put("row", row.toJson());
     tree.put("indexes", all);
     tree.put("dropped", dropped);

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Shape {
 
+  /** In a path, the step from a list or set to its elements. */
+  public static final String ELEMENTS = "[]";
+
   /** The name of the type; null until a version declares it. */
   public @Nullable String type;
 
@@ -79,6 +82,11 @@ public final class Shape {
     return requireNonNull(fields.get(storedName), storedName);
   }
 
+  /** The shape one step of a path below this one; null if there is none. */
+  public @Nullable Shape child(String step) {
+    return step.equals(ELEMENTS) && keyType() == null ? element : fields.get(step);
+  }
+
   /** The stored name of the field that has, or once had, this name in Java. */
   public Optional<String> storedName(String name) {
     return fields.keySet().stream()
@@ -90,21 +98,27 @@ public final class Shape {
    * Whether a default, of this field or of a record around it, gives it a value other than null.
    */
   boolean defaultsToValue(List<String> path) {
-    Shape field = fields.get(path.get(0));
+    Shape field = child(path.get(0));
     if (field == null) {
       return false;
     }
     List<String> rest = path.subList(1, path.size());
-    Object value = field.defaultValue;
-    for (String name : rest) {
-      value = value == null ? null : Json.object(value).get(name);
+    return hasValueAt(field.defaultValue, rest) || (!rest.isEmpty() && field.defaultsToValue(rest));
+  }
+
+  private static boolean hasValueAt(@Nullable Object node, List<String> path) {
+    if (node == null || path.isEmpty()) {
+      return node != null;
     }
-    return value != null || (!rest.isEmpty() && field.defaultsToValue(rest));
+    List<String> rest = path.subList(1, path.size());
+    return node instanceof List<?> elements
+        ? elements.stream().anyMatch(each -> hasValueAt(each, rest))
+        : hasValueAt(Json.object(node).get(path.get(0)), rest);
   }
 
   /** Whether this field, or a record around it, has a default. */
   public boolean hasDefault(List<String> path) {
-    Shape field = path.isEmpty() ? null : fields.get(path.get(0));
+    Shape field = path.isEmpty() ? null : child(path.get(0));
     return field != null && (field.hasDefault || field.hasDefault(path.subList(1, path.size())));
   }
 
@@ -112,7 +126,7 @@ public final class Shape {
   public Shape at(List<String> path) {
     Shape shape = this;
     for (String name : path) {
-      shape = shape.fields.get(name);
+      shape = shape.child(name);
       if (shape == null) {
         throw new IllegalArgumentException("the schema has no field " + String.join(".", path));
       }
@@ -143,7 +157,10 @@ public final class Shape {
     for (String alias : field.aliases) {
       name = alias;
     }
-    return path.size() == 1 ? name : name + "." + field.newestName(path.subList(1, path.size()));
+    List<String> rest = path.subList(1, path.size());
+    return rest.isEmpty()
+        ? name
+        : name + (rest.get(0).equals(ELEMENTS) ? "" : ".") + field.newestName(rest);
   }
 
   public List<Description.Field> describeFields() {

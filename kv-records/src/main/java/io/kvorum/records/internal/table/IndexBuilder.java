@@ -15,15 +15,13 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
-import io.kvorum.records.internal.Json;
-import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.DeclaredIndex;
 import io.kvorum.records.internal.schema.Index;
+import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -38,7 +36,7 @@ public final class IndexBuilder {
 
   /*
    * From the commit that adds an index to the schema, each write that creates a row, or changes its
-   * indexed values or its expiry, writes the row's entry. So the build needs no protection against
+   * indexed values or its expiry, writes those entries. So the build needs no protection against
    * phantoms: it lists rows outside a transaction, and a transaction then adds the entries that are
    * still missing, together with the position reached. Any process can continue from there.
    * It ends at the row that was last when it began, or it might never catch up with rising keys.
@@ -62,7 +60,7 @@ public final class IndexBuilder {
   }
 
   /** Returns when the index is ready. Drops it if the rows do not allow it. */
-  public void build(DeclaredIndex declared) {
+  public void build(DeclaredIndex declared, RowCodec<?> codec) {
     Schema schema = kv.transact(tx -> table.changeSchema(tx, declared::register));
     Index index = requireNonNull(schema.indexes.get(declared.name()));
     if (index.isReady()) {
@@ -70,10 +68,10 @@ public final class IndexBuilder {
     }
     KeyRange rows = presentRows();
     int failures = 0;
-    boolean isReady = false;
-    while (!isReady) {
+    Outcome last = new Outcome(false, STEP_ROWS);
+    while (!last.isReady()) {
       try {
-        isReady = step(index, rows, Math.max(1, STEP_ROWS >> (2 * failures)));
+        last = step(index, codec, rows, Math.max(1, last.nextRows() >> (2 * failures)));
         failures = 0;
       } catch (ConflictException | TryLaterException | OutcomeUnknownException e) {
         if (++failures == MAX_FAILURES_IN_A_ROW) {
@@ -104,7 +102,7 @@ public final class IndexBuilder {
     }
   }
 
-  private boolean step(Index index, KeyRange rows, int maxRows) {
+  private Outcome step(Index index, RowCodec<?> codec, KeyRange rows, int maxRows) {
     byte[] progress = kv.get(index.progressKey());
     KeyRange rest = rows.intersection(KeyRange.from(progress));
     List<byte[]> keys = new ArrayList<>();
@@ -123,7 +121,7 @@ public final class IndexBuilder {
         }
       }
     }
-    byte[] reached = next;
+    byte[] unlisted = next;
     return kv.transact(
         tx -> {
           Schema schema = table.schema(tx.get(table.schemaKey));
@@ -133,48 +131,20 @@ public final class IndexBuilder {
                 table.name,
                 "another process dropped index \"" + index.name() + "\" during its build");
           } else if (current.isReady() || !Arrays.equals(tx.get(index.progressKey()), progress)) {
-            return current.isReady(); // another process has made this step
+            return new Outcome(current.isReady(), maxRows); // another process has made this step
           }
-          addEntries(tx, schema, index, tx.getAll(keys), expiring);
+          List<KeyValue> found = tx.getAll(keys);
+          int done = new BuildStep(table, tx, schema, index, codec).indexLeading(found, expiring);
+          boolean isCut = done < found.size();
+          byte[] reached = isCut ? found.get(done).key() : unlisted;
           if (reached == null) {
             tx.delete(index.progressKey());
             table.changeSchema(tx, changed -> changed.indexes.put(index.name(), index.ready()));
           } else {
             tx.put(index.progressKey(), reached);
           }
-          return reached == null;
+          return new Outcome(reached == null, Math.min(STEP_ROWS, 4 * (isCut ? done : maxRows)));
         });
-  }
-
-  private void addEntries(
-      Transaction tx, Schema schema, Index index, List<KeyValue> rows, Set<ByteBuffer> expiring) {
-    List<Index.Entry> entries = rows.stream().map(row -> entryOf(schema, index, row)).toList();
-    entries.forEach(entry -> table.checkLength(index, entry));
-    ValuesByKey owners =
-        new ValuesByKey(tx.getAll(entries.stream().map(Index.Entry::key).toList()));
-    for (int i = 0; i < rows.size(); i++) {
-      KeyValue row = rows.get(i);
-      Index.Entry entry = entries.get(i);
-      byte[] primaryKey = table.primaryKey(row.key());
-      byte[] owner = owners.get(entry.key());
-      if (!Arrays.equals(owner, primaryKey)) {
-        table.checkUnique(tx, schema, index, entry, primaryKey, owner);
-        if (expiring.contains(ByteBuffer.wrap(row.key()))) {
-          tx.putWithExpiryOf(entry.key(), primaryKey, row.key());
-        } else {
-          tx.put(entry.key(), primaryKey);
-        }
-        owners.put(entry.key(), primaryKey);
-      }
-    }
-  }
-
-  private Index.Entry entryOf(Schema schema, Index index, KeyValue row) {
-    try {
-      return index.entryOf(schema.row, Json.parse(row.value()), table.primaryKey(row.key()));
-    } catch (RuntimeException e) {
-      throw new CodecException("value", row.key(), e);
-    }
   }
 
   /** Drops an index if it exists and meets the condition. */
@@ -222,4 +192,11 @@ public final class IndexBuilder {
       } while (token != null);
     }
   }
+
+  /**
+   * The result of a step.
+   *
+   * @param nextRows how many rows the next step lists: few, if each has many entries
+   */
+  private record Outcome(boolean isReady, int nextRows) {}
 }

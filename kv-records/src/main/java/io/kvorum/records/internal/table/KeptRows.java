@@ -33,7 +33,7 @@ public final class KeptRows {
     if (newest != null) {
       return () -> tree;
     }
-    byte[] json = Json.bytes(tree);
+    byte[] json = codec.bytes(tree);
     jsonBytes += json.length;
     if (jsonBytes <= JSON_BYTES) {
       return () -> Json.parse(json);

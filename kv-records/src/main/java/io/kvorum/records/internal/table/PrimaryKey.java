@@ -8,7 +8,9 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.schema.Binding;
+import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Scalar;
+import io.kvorum.records.internal.schema.StoredText;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -49,8 +51,18 @@ public record PrimaryKey<K>(Binding.Field field, Codec<K> codec) {
   }
 
   @SuppressWarnings("unchecked") // the field is of type K
-  public byte[] ofRow(Object row) {
-    return encode((K) Arguments.notNull(field.of(Arguments.notNull(row, "row")), field.name()));
+  public byte[] ofRow(RowCodec<?> rows, Object row) {
+    K key = (K) Arguments.notNull(field.of(Arguments.notNull(row, "row")), field.name());
+    try {
+      return encode(key);
+    } catch (InvalidArgumentException withoutField) {
+      StoredText.check(
+          rows.name(),
+          field.name(),
+          rows.binding().shape().field(field.storedName()),
+          field.binding().encode(key));
+      throw withoutField;
+    }
   }
 
   public byte[] encode(K key) {

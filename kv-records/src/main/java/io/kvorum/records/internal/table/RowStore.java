@@ -26,6 +26,7 @@ import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
 import io.kvorum.records.internal.schema.Shape;
+import io.kvorum.records.internal.schema.StoredText;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -33,8 +34,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -47,9 +48,10 @@ import org.jspecify.annotations.Nullable;
  * The rows of a table and their index entries. Thread-safe.
  *
  * <p>Invariants: (1) every write reads the schema in its transaction, so it maintains each index
- * that exists at its commit; (2) in a ready index, every row has its entry, with the row's expiry;
- * (3) an entry counts only if its row confirms it. An entry can outlive its row for a moment if the
- * two expire in different groups.
+ * that exists at its commit; (2) in a ready index, every row has its entries, with the row's
+ * expiry; (3) no write leaves an entry that its row does not confirm, not even one that fails in a
+ * transaction that goes on; (4) a lookup skips such an entry. An entry can outlive its row for a
+ * moment if the two expire in different groups.
  */
 public final class RowStore {
 
@@ -213,8 +215,7 @@ public final class RowStore {
     Schema schema = lastSeen;
     return schema.indexes.values().stream()
         .filter(Index::isUnique)
-        .map(index -> entryOf(schema, index, primaryKey, row))
-        .filter(Objects::nonNull)
+        .flatMap(index -> entriesOf(schema, index, primaryKey, row).orElse(Set.of()).stream())
         .filter(Index.Entry::isExclusive)
         .map(Index.Entry::key);
   }
@@ -279,41 +280,47 @@ public final class RowStore {
     }
   }
 
-  void checkLength(Index index, Index.Entry entry) {
-    if (entry.key().length > MvccStore.MAX_KEY_BYTES) {
+  void checkLimits(Index index, Set<Index.Entry> entries, byte[] primaryKey) {
+    Optional<String> excess = Index.excess(entries, primaryKey);
+    if (excess.isPresent()) {
       throw new InvalidArgumentException(
-          "the indexed values are too long: the row needs "
-              + entry.key().length
-              + " bytes in index \""
+          "the values of row "
+              + showKey.apply(primaryKey)
+              + " of table \""
+              + name
+              + "\" are too long for index \""
               + index.name()
-              + "\"; the limit is "
-              + MvccStore.MAX_KEY_BYTES);
+              + "\": "
+              + excess.get());
     }
   }
 
-  /** The entry of a stored row; null if a write from outside the table has damaged the row. */
-  public static Index.@Nullable Entry entryOf(
+  /** The entries of a stored row; absent if a write from outside the table has damaged the row. */
+  public static Optional<Set<Index.Entry>> entriesOf(
       Schema schema, Index index, byte[] primaryKey, byte[] row) {
-    return entryOf(schema, index, primaryKey, () -> Json.parse(row));
+    return entriesOf(schema, index, primaryKey, () -> Json.parse(row));
   }
 
-  private static Index.@Nullable Entry entryOf(
+  private static Optional<Set<Index.Entry>> entriesOf(
       Schema schema, Index index, byte[] primaryKey, Supplier<Map<String, Object>> row) {
     try {
-      return index.entryOf(schema.row, row.get(), primaryKey);
+      return Optional.of(index.entriesOf(schema.row, row.get(), primaryKey));
     } catch (IllegalArgumentException | DateTimeException damaged) {
-      return null;
+      return Optional.empty();
     }
   }
 
   public static boolean confirms(
       Schema schema, Index index, byte[] entryKey, byte[] primaryKey, byte @Nullable [] row) {
-    return row != null && confirms(entryOf(schema, index, primaryKey, row), entryKey);
+    return row != null && confirms(entriesOf(schema, index, primaryKey, row), entryKey, primaryKey);
   }
 
-  /* A damaged row keeps its entries, so that a lookup reports it. */
-  private static boolean confirms(Index.@Nullable Entry entry, byte[] entryKey) {
-    return entry == null || Arrays.equals(entry.key(), entryKey);
+  /* A damaged row keeps its entries, so that a lookup reports it. One beyond the limits has none. */
+  private static boolean confirms(
+      Optional<Set<Index.Entry>> entries, byte[] entryKey, byte[] primaryKey) {
+    return entries.isEmpty()
+        || (entries.get().contains(new Index.Entry(entryKey, false))
+            && Index.excess(entries.get(), primaryKey).isEmpty());
   }
 
   public ListingIndex lookup(DeclaredIndex declared, RowCodec<?> codec, @Nullable Transaction tx) {
@@ -383,14 +390,10 @@ public final class RowStore {
       if (expiry.isKept() && tree.equals(old)) {
         return false;
       }
-      write(old, tree, Json.bytes(tree), expiry);
+      write(old, tree, StoredText.bytes(name, schema.row, tree), expiry);
       return true;
     }
 
-    /*
-     * A body may catch an exception and commit. So the checks come first, and entries are added
-     * before the row is written and deleted after it.
-     */
     private void write(
         @Nullable Map<String, Object> old, Map<String, Object> tree, byte[] value, Expiry expiry) {
       boolean isExpiryChanged =
@@ -414,26 +417,57 @@ public final class RowStore {
       List<Index.Entry> renewed = new ArrayList<>();
       List<Index.Entry> outdated = new ArrayList<>();
       for (Index index : schema.indexes.values()) {
-        Index.Entry before =
-            old == null ? null : fromStored(() -> index.entryOf(schema.row, old, primaryKey));
-        Index.Entry after = index.entryOf(schema.row, tree, primaryKey);
-        boolean isSame = after.isSame(before);
-        if (!isSame || isExpiryChanged) {
-          checkLength(index, after);
-          if (after.isExclusive()) {
-            checkUnique(tx, schema, index, after, primaryKey, tx.get(after.key()));
-          }
-          (isSame ? renewed : added).add(after);
+        Set<Index.Entry> before =
+            old == null ? Set.of() : fromStored(() -> index.entriesOf(schema.row, old, primaryKey));
+        Set<Index.Entry> after = index.entriesOf(schema.row, tree, primaryKey);
+        if (!isExpiryChanged && after.equals(before)) {
+          continue;
         }
-        if (!isSame && before != null) {
-          outdated.add(before);
+        checkLimits(index, after, primaryKey);
+        // An undo or import may have brought a row beyond the limits, without its entries.
+        boolean renews = isExpiryChanged || Index.excess(before, primaryKey).isPresent();
+        for (Index.Entry entry : after) {
+          boolean isNew = !before.contains(entry);
+          if (isNew || renews) {
+            if (entry.isExclusive()) {
+              checkUnique(tx, schema, index, entry, primaryKey, tx.get(entry.key()));
+            }
+            (isNew ? added : renewed).add(entry);
+          }
+        }
+        for (Index.Entry entry : before) {
+          if (!after.contains(entry) && isOwn(entry)) {
+            outdated.add(entry);
+          }
         }
       }
-      added.forEach(entry -> put(entry, expiry));
-      renewed.forEach(entry -> put(entry, Expiry.KEPT)); // takes its room in the transaction
-      putRow(value, expiry);
+      renewed.forEach(this::reserve);
+      outdated.forEach(this::reserve);
+      putRowWith(added, value, expiry);
       renewed.forEach(entry -> put(entry, expiry));
-      outdated.forEach(this::delete);
+      outdated.forEach(entry -> tx.delete(entry.key()));
+    }
+
+    /*
+     * A body may catch the refusal of a full transaction, and commit. So an entry is first written
+     * as it is: a second write of a key needs no more room, and cannot fail after the row's.
+     */
+    private void reserve(Index.Entry entry) {
+      put(entry, Expiry.KEPT);
+    }
+
+    /** Writes the row and its new entries, or none of them. */
+    private void putRowWith(List<Index.Entry> added, byte[] value, Expiry expiry) {
+      int done = 0;
+      try {
+        for (; done < added.size(); done++) {
+          put(added.get(done), expiry);
+        }
+        putRow(value, expiry);
+      } catch (RuntimeException refusal) {
+        added.subList(0, done).forEach(entry -> tx.delete(entry.key()));
+        throw refusal;
+      }
     }
 
     public void expire(Expiry expiry) {
@@ -443,13 +477,14 @@ public final class RowStore {
 
     public void remove() {
       prefetch(tx, () -> exclusiveKeys(primaryKey, () -> Json.parse(requireNonNull(stored))));
-      rawRows.in(tx).remove(primaryKey);
+      List<Index.Entry> entries = new ArrayList<>();
       for (Index index : schema.indexes.values()) {
-        Index.Entry entry = entryOf(schema, index, primaryKey, requireNonNull(stored));
-        if (entry != null) {
-          delete(entry);
-        }
+        entriesOf(schema, index, primaryKey, requireNonNull(stored)).ifPresent(entries::addAll);
       }
+      entries.removeIf(entry -> !isOwn(entry));
+      entries.forEach(this::reserve);
+      rawRows.in(tx).remove(primaryKey);
+      entries.forEach(entry -> tx.delete(entry.key()));
     }
 
     /* Through the map, which checks the guard of a guarded store. */
@@ -474,11 +509,9 @@ public final class RowStore {
     }
 
     /* While an index is being built, a row's entry may be too long, or belong to a duplicate. */
-    private void delete(Index.Entry entry) {
-      if (entry.key().length <= MvccStore.MAX_KEY_BYTES
-          && (!entry.isExclusive() || Arrays.equals(tx.get(entry.key()), primaryKey))) {
-        tx.delete(entry.key());
-      }
+    private boolean isOwn(Index.Entry entry) {
+      return entry.key().length <= MvccStore.MAX_KEY_BYTES
+          && (!entry.isExclusive() || Arrays.equals(tx.get(entry.key()), primaryKey));
     }
 
     /** Runs a step that fails if a write from outside the table has damaged the row. */
@@ -540,7 +573,10 @@ public final class RowStore {
         throw dropped(index.name());
       }
       return (entry, row) ->
-          confirms(entryOf(schema, index, entry.value(), () -> parser.apply(row)), entry.key());
+          confirms(
+              entriesOf(schema, index, entry.value(), () -> parser.apply(row)),
+              entry.key(),
+              entry.value());
     }
   }
 }

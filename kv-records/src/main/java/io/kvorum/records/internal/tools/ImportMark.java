@@ -12,10 +12,12 @@ public final class ImportMark {
 
   private static final Description.Closure KIND = Description.Closure.IMPORT;
 
+  private final ReplicatedKv kv;
   private final Schema schema;
   private final ClosingMark mark;
 
   ImportMark(ReplicatedKv kv, Schema schema, String... command) {
+    this.kv = kv;
     this.schema = schema;
     mark = new ClosingMark(kv, schema.name, KIND, command);
   }
@@ -44,6 +46,15 @@ public final class ImportMark {
   public long openRepaired(Defect.Listener listener) {
     mark.repair(schema, listener);
     return mark.release(Schema::openBytes);
+  }
+
+  /**
+   * Deletes the imported index entries that have no row, and gives the others their rows' expiry.
+   */
+  public void correctEntries() {
+    if (!schema.indexes.isEmpty()) {
+      new IndexCheck(kv, schema, mark::check, true, defect -> {}).compareEntries();
+    }
   }
 
   /** Throws if another command has taken over. */

@@ -100,13 +100,19 @@ final class IndexCheck {
 
   /** Returns the number of rows. */
   long run() {
+    long count = compareEntries();
+    if (repairs) {
+      kv.transact(this::completeBuilds);
+    }
+    return count;
+  }
+
+  /** As {@link #run}, but never changes the schema. */
+  long compareEntries() {
     long count = pass(this::checkRow, this::tally);
     if (Arrays.stream(buckets).anyMatch(sum -> sum != 0)) {
       pass(row -> {}, this::suspect);
       judge(suspects);
-    }
-    if (repairs) {
-      kv.transact(this::completeBuilds);
     }
     return count;
   }
@@ -121,11 +127,13 @@ final class IndexCheck {
           onRow.accept(row);
           byte[] primaryKey = store.primaryKey(row.key());
           for (Index index : schema.indexes.values()) {
-            Index.Entry entry = RowStore.entryOf(schema, index, primaryKey, row.value());
-            if (entry == null || entry.key().length > MvccStore.MAX_KEY_BYTES) {
+            Set<Index.Entry> needed =
+                RowStore.entriesOf(schema, index, primaryKey, row.value()).orElse(null);
+            if (needed == null || Index.excess(needed, primaryKey).isPresent()) {
               incomplete.add(index.name());
             } else if (repairs || index.isReady()) {
-              onEntry.accept(new Entry(entry.key(), primaryKey, expireAt, false));
+              needed.forEach(
+                  entry -> onEntry.accept(new Entry(entry.key(), primaryKey, expireAt, false)));
             }
           }
         });
@@ -166,7 +174,7 @@ final class IndexCheck {
           Arrays.equals(rows.keyOf(fields), row.key())
               ? null
               : "its key field does not match the key that it is stored under";
-      if (entry.valueLength() > MvccStore.MAX_KEY_BYTES / 4) {
+      if (entry.valueLength() > MvccStore.MAX_KEY_BYTES / 4 || !schema.isPlain()) {
         rows.draft(fields, null); // refuses values that are too long for an index
       }
     } catch (CodecException | FieldException e) {

@@ -106,7 +106,7 @@ public final class Reversal {
         schema.indexes.put(
             index.name(),
             new Index(
-                name, index.name(), schema.nextIndexId(), index.paths(), index.isUnique(), false));
+                name, index.name(), schema.nextIndexId(), index.fields(), index.isUnique(), false));
         remarks.add("gets its index " + index.name() + " back");
       }
     }

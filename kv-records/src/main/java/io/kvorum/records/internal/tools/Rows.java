@@ -21,7 +21,7 @@ import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
-import io.kvorum.records.internal.schema.Scalar;
+import io.kvorum.records.internal.schema.IndexedField;
 import io.kvorum.records.internal.schema.Schema;
 import io.kvorum.records.internal.schema.Shape;
 import io.kvorum.records.internal.table.RowStore;
@@ -34,6 +34,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -144,36 +145,34 @@ public final class Rows {
    * Computes the values that rows would have in a unique index on these fields. A row with a null
    * in them has none, and neither has a damaged one.
    *
-   * @param fields paths such as {@code address.city}
+   * @param fields as in a declaration, such as {@code address.city} or {@code lower(tags[])}
    * @throws FieldException if a field cannot be indexed
    */
-  public Function<Row, Optional<byte[]>> uniqueValuesOf(List<String> fields) {
-    Index index =
-        new Index(
-            schema.name, "", "0", fields.stream().map(this::indexedPath).toList(), true, false);
-    return row ->
-        Optional.of(row.entry)
-            .filter(entry -> !entry.isLarge())
-            .map(entry -> RowStore.entryOf(schema, index, row.key(), entry.value()))
-            .filter(Index.Entry::isExclusive)
-            .map(Index.Entry::key);
+  public Function<Row, List<UniqueValue>> uniqueValuesOf(List<String> fields) {
+    List<IndexedField> indexed = new ArrayList<>();
+    fields.forEach(field -> indexed.add(resolve(field, indexed)));
+    Index index = new Index(schema.name, "", "0", indexed, true, false);
+    return row -> row.uniqueValuesIn(index).toList();
   }
 
-  private List<String> indexedPath(String field) {
+  private IndexedField resolve(String text, List<IndexedField> earlier) {
+    IndexedField given = IndexedField.parse(text);
     List<String> path = new ArrayList<>();
     Shape shape = schema.row;
-    for (String step : field.split("\\.", -1)) {
-      String stored =
-          shape.storedName(step).orElseThrow(() -> new FieldException(field, "does not exist"));
+    for (String step : given.path()) {
+      String stored = shape.storedName(step).orElse(step);
       path.add(stored);
-      shape = shape.field(stored);
+      shape = shape.child(stored);
+      if (shape == null) {
+        throw new FieldException(text, "does not exist");
+      }
     }
-    Scalar<?> type = Scalar.named(String.valueOf(shape.type));
-    if (type == null || type.order() == null) {
-      throw new FieldException(
-          field, "cannot be indexed, because it is not a single sortable value");
+    IndexedField field = new IndexedField(path, given.isLower());
+    Optional<String> flaw = field.flaw(schema.row, earlier);
+    if (flaw.isPresent()) {
+      throw new FieldException(text, "cannot be indexed, because " + flaw.get());
     }
-    return path;
+    return field;
   }
 
   /** The rows in the order of their primary keys. */
@@ -209,26 +208,27 @@ public final class Rows {
   }
 
   private byte[] encode(Index index, int first, List<@Nullable Object> values) {
-    if (first + values.size() > index.paths().size()) {
+    if (first + values.size() > index.fields().size()) {
       throw new InvalidArgumentException(
           "wrong number of values: index \""
               + index.name()
               + "\" has "
-              + index.paths().size()
+              + index.fields().size()
               + " fields, not "
               + (first + values.size()));
     }
     ByteArrayOutputStream key = new ByteArrayOutputStream();
     for (int i = 0; i < values.size(); i++) {
-      List<String> path = index.paths().get(first + i);
-      Shape field = schema.row.at(path);
+      IndexedField field = index.fields().get(first + i);
+      List<String> path = field.path();
       Object value = values.get(i);
-      Index.append(
+      field.append(
           key,
-          requireNonNull(Scalar.named(requireNonNull(field.type))),
+          field.typeIn(schema.row),
           value == null
               ? null
-              : RowConversion.toStored(field, value, null, schema.row.newestName(path)));
+              : RowConversion.toStored(
+                  schema.row.at(path), value, null, schema.row.newestName(path)));
     }
     return key.toByteArray();
   }
@@ -243,10 +243,15 @@ public final class Rows {
     byte[] key = keyOf(fields);
     Map<String, Object> tree = merge(schema.row, fields, stored == null ? null : stored.tree());
     for (Index index : schema.indexes.values()) {
-      if (index.entryOf(schema.row, tree, key).key().length > MvccStore.MAX_KEY_BYTES) {
+      Optional<String> excess = Index.excess(index.entriesOf(schema.row, tree, key), key);
+      if (excess.isPresent()) {
+        List<String> path =
+            index.fields().get(Math.max(0, index.elementComponent())).path().stream()
+                .takeWhile(step -> !step.equals(Shape.ELEMENTS))
+                .toList();
         throw new FieldException(
-            schema.row.newestName(index.paths().get(0)),
-            "is too long for index \"" + index.name() + "\"");
+            schema.row.newestName(path),
+            "is too long for index \"" + index.name() + "\": " + excess.get());
       }
     }
     KeyValue entry = new KeyValue(store.rowKey(key), Json.bytes(tree));
@@ -323,11 +328,10 @@ public final class Rows {
         primaryKeys.stream().map(store::rowKey).toList(),
         (stored, i) -> {
           Row old = stored == null ? null : row(stored);
-          List<byte[]> wanted =
-              draft(rows.get(i), old).uniqueValues().stream().map(UniqueValue::bytes).toList();
-          entries.addAll(wanted);
+          Set<UniqueValue> wanted = new LinkedHashSet<>(draft(rows.get(i), old).uniqueValues());
+          wanted.forEach(value -> entries.add(value.bytes()));
           for (UniqueValue held : old == null ? List.<UniqueValue>of() : old.uniqueValues()) {
-            if (wanted.stream().noneMatch(each -> Arrays.equals(each, held.bytes()))) {
+            if (!wanted.contains(held)) {
               entries.add(held.bytes());
               givenUp.add(new KeyValue(held.bytes(), primaryKeys.get(i)));
             }
@@ -406,32 +410,40 @@ public final class Rows {
     public List<UniqueValue> uniqueValues() {
       List<UniqueValue> known = uniqueValues;
       if (known == null) {
-        known = List.copyOf(findUniqueValues());
+        known =
+            schema.indexes.values().stream()
+                .filter(Index::isUnique)
+                .flatMap(this::uniqueValuesIn)
+                .toList();
         uniqueValues = known;
       }
       return known;
     }
 
-    private List<UniqueValue> findUniqueValues() {
-      List<UniqueValue> values = new ArrayList<>();
-      for (Index index : schema.indexes.values()) {
-        Index.Entry own =
-            index.isUnique() && !entry.isLarge()
-                ? RowStore.entryOf(schema, index, key(), entry.value())
-                : null;
-        if (own != null && own.isExclusive()) {
-          values.add(new UniqueValue(index.name(), own.key()));
-        }
-      }
-      return values;
+    private Stream<UniqueValue> uniqueValuesIn(Index index) {
+      return entriesIn(index)
+          .filter(Index.Entry::isExclusive)
+          .map(own -> new UniqueValue(index.name(), own.key()));
+    }
+
+    private Stream<Index.Entry> entriesIn(Index index) {
+      return entry.isLarge()
+          ? Stream.empty()
+          : RowStore.entriesOf(schema, index, key(), entry.value()).orElse(Set.of()).stream();
+    }
+
+    /** The number of its entries in all indexes, or more. */
+    public int maxEntries() {
+      return schema.indexes.values().stream()
+          .mapToInt(index -> index.elementComponent() < 0 ? 1 : (int) entriesIn(index).count())
+          .sum();
     }
 
     /** The entries that the ready indexes must have for this row. A damaged row needs none. */
     public List<KeyValue> indexEntries() {
       return schema.indexes.values().stream()
           .filter(Index::isReady)
-          .flatMap(
-              index -> Stream.ofNullable(RowStore.entryOf(schema, index, key(), entry.value())))
+          .flatMap(this::entriesIn)
           .map(own -> new KeyValue(own.key(), key()))
           .toList();
     }
@@ -471,10 +483,20 @@ public final class Rows {
   }
 
   /**
-   * The values of a row in one unique index.
+   * The values of one entry in a unique index.
    *
    * @param bytes equal exactly if the index and the values are
    */
   @SuppressWarnings("ArrayRecordComponent") // compared by its bytes
-  public record UniqueValue(String index, byte[] bytes) {}
+  public record UniqueValue(String index, byte[] bytes) {
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof UniqueValue value && Arrays.equals(bytes, value.bytes);
+    }
+
+    @Override
+    public int hashCode() {
+      return Arrays.hashCode(bytes);
+    }
+  }
 }
