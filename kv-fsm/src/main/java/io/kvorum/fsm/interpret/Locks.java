@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -167,19 +169,34 @@ final class Locks {
   private NavigableMap<byte[], Cover> rangeLocks() {
     NavigableMap<byte[], Cover> known = ranges;
     if (known == null) {
-      known = new TreeMap<>(Arrays::compareUnsigned);
-      KeyRange rest = RecordKeys.all(RecordKeys.RANGE_LOCK);
-      List<KeyValue> page;
-      do {
-        page = batch.scanRecords(rest, PAGE_LOCKS);
-        for (KeyValue lock : page) {
-          known.put(lock.key(), Cover.of(RecordKeys.range(lock.value())));
-          rest = KeyRange.of(KeyRange.only(lock.key()).end(), rest.end());
-        }
-      } while (page.size() == PAGE_LOCKS);
-      ranges = known;
+      NavigableMap<byte[], Cover> all = new TreeMap<>(Arrays::compareUnsigned);
+      forEach(
+          batch::scanRecords,
+          RecordKeys.all(RecordKeys.RANGE_LOCK),
+          lock -> all.put(lock.key(), Cover.of(RecordKeys.range(lock.value()))));
+      ranges = all;
+      return all;
     }
     return known;
+  }
+
+  /**
+   * Visits each record of a lock that stands throughout the call. It scans in pages, because a
+   * store answers scans of locks from memory, but not cursors.
+   */
+  static void forEach(
+      BiFunction<KeyRange, Integer, List<KeyValue>> scan,
+      KeyRange records,
+      Consumer<KeyValue> visitor) {
+    KeyRange rest = records;
+    while (true) {
+      List<KeyValue> page = scan.apply(rest, PAGE_LOCKS);
+      page.forEach(visitor);
+      if (page.size() < PAGE_LOCKS) {
+        return;
+      }
+      rest = KeyRange.of(KeyRange.only(page.get(PAGE_LOCKS - 1).key()).end(), rest.end());
+    }
   }
 
   // ---- the value of a read lock --------------------------------------------------------------

@@ -2,6 +2,7 @@
 package io.kvorum.fsm.interpret;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.internal.ShortLivedRecords;
 import io.kvorum.fsm.wire.TransactionId;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -11,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 /** The keys of the state records, see the package's grammar. */
 final class RecordKeys {
 
-  static final byte WRITE_LOCK = 'K';
-  static final byte READ_LOCK = 'L';
-  static final byte RANGE_LOCK = 'R';
+  static final byte WRITE_LOCK = ShortLivedRecords.WRITE_LOCK;
+  static final byte READ_LOCK = ShortLivedRecords.READ_LOCK;
+  static final byte RANGE_LOCK = ShortLivedRecords.RANGE_LOCK;
   static final byte CHECKSUM = 'S';
   static final byte DUE = 'T';
   static final byte RESERVATIONS = 'W';
@@ -36,7 +37,7 @@ final class RecordKeys {
   static final byte LARGE_VERSION = 'v';
   static final byte COMMITS = 'w';
   static final byte TRANSACTION = 'x';
-  static final byte UNSETTLED = 'y';
+  static final byte UNSETTLED = ShortLivedRecords.UNSETTLED;
 
   private static final int ID_BYTES = 2 * Long.BYTES;
 

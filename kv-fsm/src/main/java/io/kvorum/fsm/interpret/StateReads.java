@@ -161,11 +161,10 @@ public final class StateReads {
     if (range.isEmpty()) {
       return found;
     }
-    try (RecordCursor locks = store.openRecords(RecordKeys.locks(RecordKeys.WRITE_LOCK, range))) {
-      while (locks.next()) {
-        found.add(RecordKeys.holder(locks.value(), 0));
-      }
-    }
+    Locks.forEach(
+        store::scanRecords,
+        RecordKeys.locks(RecordKeys.WRITE_LOCK, range),
+        lock -> found.add(RecordKeys.holder(lock.value(), 0)));
     return found;
   }
 
@@ -173,20 +172,19 @@ public final class StateReads {
   public static Set<TransactionId> prepared(StoreReader store) {
     Set<TransactionId> found = new LinkedHashSet<>();
     for (byte space : new byte[] {RecordKeys.WRITE_LOCK, RecordKeys.READ_LOCK}) {
-      try (RecordCursor locks = store.openRecords(RecordKeys.all(space))) {
-        while (locks.next()) {
-          byte[] holders = locks.value();
-          for (int i = 0; i < RecordKeys.holders(holders); i++) {
-            found.add(RecordKeys.holder(holders, i));
-          }
-        }
-      }
+      Locks.forEach(
+          store::scanRecords,
+          RecordKeys.all(space),
+          lock -> {
+            for (int i = 0; i < RecordKeys.holders(lock.value()); i++) {
+              found.add(RecordKeys.holder(lock.value(), i));
+            }
+          });
     }
-    try (RecordCursor locks = store.openRecords(RecordKeys.all(RecordKeys.RANGE_LOCK))) {
-      while (locks.next()) {
-        found.add(RecordKeys.holderOfRangeLock(locks.key()));
-      }
-    }
+    Locks.forEach(
+        store::scanRecords,
+        RecordKeys.all(RecordKeys.RANGE_LOCK),
+        lock -> found.add(RecordKeys.holderOfRangeLock(lock.key())));
     return found;
   }
 

@@ -13,6 +13,7 @@ import io.kvorum.fsm.StoreKind;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -85,6 +86,36 @@ final class EntryCostTest {
           .singleElement()
           .isInstanceOf(Outcome.Committed.class);
     }
+  }
+
+  @Test
+  void finishedTransactionsCostTheOpenOnesNothing() {
+    List<Long> costs = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      TransactionId id = new TransactionId(7, i + 1);
+      TransactionRequest part =
+          new TransactionRequest(
+              small.lastCommitTs(),
+              List.of(Mutation.put(bytes("w" + i), DATA)),
+              List.of(key(i)),
+              List.of(KeyRange.prefix(bytes("r"))));
+      costs.add(costOf(new Request.Prepare(id, part, 0, List.of(8L))));
+
+      any.getPerfContext().reset();
+      assertThat(StateReads.prepared(small)).containsExactly(id);
+      assertThat(StateReads.writersIn(small, KeyRange.all())).containsExactly(id);
+      assertThat(StateReads.unsettled(small, 9)).containsExactly(id);
+      assertThat(any.getPerfContext().getSeekOnMemtableCount() > 0).as("loads").isEqualTo(i == 0);
+
+      costs.add(costOf(new Request.Commit(id), new Request.Settled(id)));
+    }
+    assertThat(costs.subList(costs.size() - 2, costs.size()))
+        .allMatch(last -> last <= costs.get(0));
+  }
+
+  private long costOf(Request... requests) {
+    index++;
+    return apply(small, new Command(0, List.of(requests))).touched();
   }
 
   /** A check of a range that was read costs what that read has cost, up to a limit. */

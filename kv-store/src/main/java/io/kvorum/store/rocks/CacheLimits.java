@@ -7,6 +7,7 @@ package io.kvorum.store.rocks;
  * @param newestBytes of newest versions, as far as the memory budget allows
  * @param recordBytes of single state records, such as totals and sessions
  * @param tailBytes of the {@link RecordTail}, which has the recent commits
+ * @param residentBytes of each {@link ResidentSpace}
  * @param batchBytes a {@link PendingBatch} of this size keeps no further values that it only reads
  *     or replaces
  * @param collectedBytes of the keys that the {@link Collector} has just handled
@@ -18,6 +19,7 @@ record CacheLimits(
     long newestBytes,
     long recordBytes,
     long tailBytes,
+    long residentBytes,
     long batchBytes,
     long collectedBytes,
     int deadRanges,
@@ -29,6 +31,7 @@ record CacheLimits(
           Long.MAX_VALUE,
           64 * 1024,
           256 * 1024,
+          512 * 1024,
           32 << 20,
           LastKeys.MAX_BYTES,
           DeadRanges.MAX_RANGES,

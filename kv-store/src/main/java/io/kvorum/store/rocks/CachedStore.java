@@ -2,7 +2,9 @@
 package io.kvorum.store.rocks;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.api.internal.CachedReader.Miss;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.store.ArgumentChecks;
@@ -59,6 +61,12 @@ final class CachedStore extends CachedReader {
   public byte @Nullable [] getRecord(byte[] key) {
     ArgumentChecks.recordKey(key);
     return read(engine -> engine.record(engine.database().cached(), key));
+  }
+
+  @Override
+  public List<KeyValue> scanRecords(KeyRange range, int limit) {
+    ArgumentChecks.range(range);
+    return read(engine -> engine.records(engine.database().cached(), range, limit));
   }
 
   @Override

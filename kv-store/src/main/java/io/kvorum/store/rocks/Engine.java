@@ -84,7 +84,7 @@ final class Engine implements AutoCloseable {
     this.prefixDeletes = new PrefixDeletes(db, dead, this);
     this.collector = new Collector(db, limits.collectedBytes());
     this.newest = new NewestCache(Math.min(db.memory().newest(), limits.newestBytes()));
-    this.stateRecords = new StateRecords(db, limits.recordBytes(), limits.tailBytes());
+    this.stateRecords = new StateRecords(db, limits);
     // Opening has moved what the write-ahead log held into table files.
     this.synced = applied;
     this.flusher =
@@ -322,8 +322,8 @@ final class Engine implements AutoCloseable {
   }
 
   /** The first {@code limit} state records of a range, from one moment. */
-  List<KeyValue> records(KeyRange range, int limit) {
-    return new PendingRecords(stateRecords).scan(range, limit);
+  List<KeyValue> records(RecordReader from, KeyRange range, int limit) {
+    return stateRecords.scan(from, range, limit);
   }
 
   /** See {@link io.kvorum.api.StoreReader#recentRecords}. */
@@ -421,6 +421,7 @@ final class Engine implements AutoCloseable {
     }
     try (WriteBatch batch = records.toWriteBatch()) {
       underWay = pending;
+      pending.records().willWrite();
       if (position == null) {
         db.writeDirect(batch);
       } else {

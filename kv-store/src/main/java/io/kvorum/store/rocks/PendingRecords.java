@@ -6,7 +6,6 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.rocks.db.BatchRecords;
-import io.kvorum.store.rocks.db.RecordIterator;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -96,37 +95,34 @@ final class PendingRecords {
     if (range.isEmpty() || limit <= 0) {
       return found;
     }
-    try (RecordIterator stored = earlier.open(range)) {
-      boolean more = stored.first();
+    try (StateRecords.Walk stored = earlier.walk(range)) {
+      KeyValue next = stored.next();
       for (Map.Entry<byte[], Optional<byte[]>> pending : Ranges.within(written, range).entrySet()) {
-        while (more && found.size() < limit && before(stored, pending.getKey()) < 0) {
-          addUnlessDeleted(stored, found);
-          more = stored.next();
+        while (next != null
+            && found.size() < limit
+            && Arrays.compareUnsigned(next.key(), pending.getKey()) < 0) {
+          addUnlessDeleted(next, found);
+          next = stored.next();
         }
         if (found.size() >= limit) {
           return found;
         }
-        if (more && before(stored, pending.getKey()) == 0) {
-          more = stored.next();
+        if (next != null && Arrays.equals(next.key(), pending.getKey())) {
+          next = stored.next();
         }
         pending.getValue().ifPresent(value -> found.add(record(pending.getKey(), value)));
       }
-      for (; more && found.size() < limit; more = stored.next()) {
-        addUnlessDeleted(stored, found);
+      for (; next != null && found.size() < limit; next = stored.next()) {
+        addUnlessDeleted(next, found);
       }
     }
     return found;
   }
 
-  private void addUnlessDeleted(RecordIterator stored, List<KeyValue> found) {
-    KeyValue record = StateRecords.at(stored);
-    if (!isDeleted(record.key())) {
-      found.add(record);
+  private void addUnlessDeleted(KeyValue stored, List<KeyValue> found) {
+    if (!isDeleted(stored.key())) {
+      found.add(stored);
     }
-  }
-
-  private static int before(RecordIterator stored, byte[] key) {
-    return Arrays.compareUnsigned(StoreKeys.recordKeyOfState(stored.key()), key);
   }
 
   private static KeyValue record(byte[] key, byte[] value) {
@@ -149,6 +145,11 @@ final class PendingRecords {
         batch.delete(key);
       }
     }
+  }
+
+  /** To be called right before the database gets the records that {@link #writeTo} has added. */
+  void willWrite() {
+    earlier.willWrite(deleted, written);
   }
 
   /** To be called once the database holds the records that {@link #writeTo} has added. */

@@ -5,12 +5,9 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.range.Ranges;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,14 +18,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecordTail {
 
-  private static final int RECORD_OVERHEAD = 128;
-
   private final long capacity;
 
   // guarded by this
-  private final NavigableMap<byte[], KeyValue> records = new TreeMap<>(Arrays::compareUnsigned);
+  private final SizedRecords records = new SizedRecords();
   private @Nullable KeyRange covered;
-  private long bytes;
   private long writes;
 
   /**
@@ -43,7 +37,7 @@ final class RecordTail {
     if (covered == null || !covered.intersection(range).equals(range)) {
       return null;
     }
-    for (KeyValue record : Ranges.within(records, range).values()) {
+    for (KeyValue record : records.within(range)) {
       if (!page.add(record)) {
         return page.build(false);
       }
@@ -61,8 +55,7 @@ final class RecordTail {
     if (writes == writesBefore) {
       covered = range;
       records.clear();
-      bytes = 0;
-      all.forEach(this::put);
+      all.forEach(records::put);
       evict(range);
     }
   }
@@ -72,22 +65,14 @@ final class RecordTail {
    *
    * @param written an empty Optional is a delete; the tail takes the arrays
    */
-  synchronized void wasWritten(List<KeyRange> deleted, Map<byte[], Optional<byte[]>> written) {
+  synchronized void wasWritten(
+      List<KeyRange> deleted, NavigableMap<byte[], Optional<byte[]>> written) {
     writes++;
     KeyRange range = covered;
     if (range == null) {
       return;
     }
-    for (KeyRange gone : deleted) {
-      List.copyOf(Ranges.within(records, gone).keySet()).forEach(this::remove);
-    }
-    written.forEach(
-        (key, value) -> {
-          if (range.contains(key)) {
-            remove(key);
-            value.ifPresent(present -> put(new KeyValue(key, present)));
-          }
-        });
+    records.apply(deleted, Ranges.within(written, range));
     evict(range);
   }
 
@@ -97,25 +82,9 @@ final class RecordTail {
     records.clear();
   }
 
-  private void put(KeyValue record) {
-    records.put(record.key(), record);
-    bytes += size(record);
-  }
-
-  private void remove(byte[] key) {
-    KeyValue removed = records.remove(key);
-    bytes -= removed == null ? 0 : size(removed);
-  }
-
   private void evict(KeyRange range) {
-    while (bytes > capacity) {
-      byte[] lowest = records.firstKey();
-      remove(lowest);
-      covered = Ranges.after(range, lowest, false);
+    while (records.bytes() > capacity) {
+      covered = Ranges.after(range, records.removeFirst(), false);
     }
-  }
-
-  private static long size(KeyValue record) {
-    return (long) record.key().length + record.value().length + RECORD_OVERHEAD;
   }
 }

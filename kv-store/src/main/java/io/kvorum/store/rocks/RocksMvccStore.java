@@ -377,7 +377,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   @Override
   public List<KeyValue> scanRecords(KeyRange range, int limit) {
     ArgumentChecks.range(range);
-    return live.reading(() -> live.get().records(range, limit));
+    return live.reading(() -> live.get().records(live.get().database(), range, limit));
   }
 
   /**

@@ -4,19 +4,25 @@ package io.kvorum.store.rocks;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.internal.RecordPage;
+import io.kvorum.api.internal.ShortLivedRecords;
+import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.RecordIterator;
 import io.kvorum.store.rocks.db.RecordReader;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored state records of one generation, behind two caches: one of single records, and a
- * {@link RecordTail}. Any thread may read.
+ * The stored state records of one generation, behind three caches: one of single records, a {@link
+ * RecordTail}, and a {@link ResidentSpace} for each kind of {@link ShortLivedRecords}. Any thread
+ * may read.
  *
  * <p>A write reaches the database before the caches. So a reader must not {@link #get} a record
  * that a write under way changes: it may have seen the write already, through a cursor.
@@ -26,11 +32,15 @@ final class StateRecords {
   private final Database db;
   private final NewestCache cache;
   private final RecordTail tail;
+  private final Map<Byte, ResidentSpace> resident = new HashMap<>(); // by first byte; never changed
 
-  StateRecords(Database db, long cacheBytes, long tailBytes) {
+  StateRecords(Database db, CacheLimits limits) {
     this.db = db;
-    this.cache = new NewestCache(cacheBytes);
-    this.tail = new RecordTail(tailBytes);
+    this.cache = new NewestCache(limits.recordBytes());
+    this.tail = new RecordTail(limits.tailBytes());
+    for (byte space : ShortLivedRecords.SPACES) {
+      resident.put(space, new ResidentSpace(db, space, limits.residentBytes()));
+    }
     cache.allocate();
   }
 
@@ -41,6 +51,10 @@ final class StateRecords {
 
   /** As {@link #get(byte[])}; the reader supplies what the cache lacks. */
   byte @Nullable [] get(RecordReader from, byte[] key) {
+    ResidentSpace space = spaceOf(key);
+    if (space != null) {
+      return space.get(from, key);
+    }
     HashedKey hashed = new HashedKey(key);
     byte[] cached = cache.get(hashed);
     byte[] found = cached != null ? cached : cache.load(hashed, () -> marked(uncached(from, key)));
@@ -56,12 +70,74 @@ final class StateRecords {
     return value == null ? new byte[0] : Arrays.copyOf(value, value.length + 1);
   }
 
-  /** Walks over a range that is not empty, in the database. */
-  RecordIterator open(KeyRange range) {
-    return open(db, range);
+  private @Nullable ResidentSpace spaceOf(byte @Nullable [] key) {
+    return key == null || key.length == 0 ? null : resident.get(key[0]);
   }
 
-  private static RecordIterator open(RecordReader from, KeyRange range) {
+  /** The first records of a range, from one moment. The reader supplies what memory lacks. */
+  List<KeyValue> scan(RecordReader from, KeyRange range, int limit) {
+    List<KeyValue> held = held(from, range, limit);
+    if (held != null) {
+      return held;
+    }
+    List<KeyValue> found = new ArrayList<>();
+    try (RecordIterator stored = open(from, range)) {
+      for (boolean more = stored.first(); more; more = found.size() < limit && stored.next()) {
+        found.add(at(stored));
+      }
+    }
+    return found;
+  }
+
+  /** Walks over a range that is not empty. By the holder of the write mutex. */
+  Walk walk(KeyRange range) {
+    return new Walk(range);
+  }
+
+  /** Takes each record from memory, or else all from one iterator. */
+  final class Walk implements AutoCloseable {
+    private KeyRange rest;
+    private @Nullable RecordIterator stored;
+
+    private Walk(KeyRange range) {
+      this.rest = range;
+    }
+
+    /** Null at the end. */
+    @Nullable KeyValue next() {
+      if (stored != null) {
+        return stored.next() ? at(stored) : null;
+      }
+      List<KeyValue> held = held(db, rest, 1);
+      if (held == null) {
+        stored = open(db, rest);
+        return stored.first() ? at(stored) : null;
+      } else if (held.isEmpty()) {
+        return null;
+      }
+      rest = Ranges.after(rest, held.get(0).key(), false);
+      return held.get(0);
+    }
+
+    @Override
+    public void close() {
+      if (stored != null) {
+        stored.close();
+      }
+    }
+  }
+
+  /* Null if only the database can tell. */
+  private @Nullable List<KeyValue> held(RecordReader from, KeyRange range, int limit) {
+    if (range.isEmpty() || limit <= 0) {
+      return new ArrayList<>();
+    }
+    ResidentSpace space = spaceOf(range.start());
+    return space == null ? null : space.scan(from, range, limit);
+  }
+
+  /** Walks over a range that is not empty, in the database. */
+  static RecordIterator open(RecordReader from, KeyRange range) {
     return from.records(StoreKeys.stateFrom(range.start()), StoreKeys.stateTo(range.end()));
   }
 
@@ -90,19 +166,28 @@ final class StateRecords {
     return all;
   }
 
+  /** See {@link ResidentSpace#willWrite}. */
+  void willWrite(List<KeyRange> deleted, NavigableMap<byte[], Optional<byte[]>> written) {
+    resident.values().forEach(space -> space.willWrite(deleted, written));
+  }
+
   /** See {@link RecordTail#wasWritten}. By the holder of the write mutex. */
-  void wasWritten(List<KeyRange> deleted, Map<byte[], Optional<byte[]>> written) {
+  void wasWritten(List<KeyRange> deleted, NavigableMap<byte[], Optional<byte[]>> written) {
+    resident.values().forEach(ResidentSpace::wasWritten);
     if (!deleted.isEmpty()) {
       cache.forgetAll();
     }
     written.forEach(
-        (key, value) ->
+        (key, value) -> {
+          if (spaceOf(key) == null) {
             cache.put(
                 new HashedKey(key),
                 value
                     .filter(present -> present.length < NewestCache.MAX_ENTRY)
                     .map(StateRecords::marked)
-                    .orElse(null)));
+                    .orElse(null));
+          }
+        });
     tail.wasWritten(deleted, written);
   }
 
@@ -110,5 +195,6 @@ final class StateRecords {
   void release() {
     cache.release();
     tail.release();
+    resident.values().forEach(ResidentSpace::release);
   }
 }

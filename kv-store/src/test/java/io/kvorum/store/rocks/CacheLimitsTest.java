@@ -38,8 +38,8 @@ final class CacheLimitsTest {
   private static final int KEYS = 600;
   private static final StoreOptions OPTIONS =
       StoreOptions.defaults().withFsmSyncMode(SyncMode.NOSYNC);
-  private static final CacheLimits OFF = new CacheLimits(0, 0, 0, 0, 0, 0, 0, Integer.MAX_VALUE);
-  private static final CacheLimits TINY = new CacheLimits(5_000, 5_000, 1_000, 100, 300, 2, 1, 1);
+  private static final CacheLimits OFF = new CacheLimits(0, 0, 0, 0, 0, 0, 0, 0, Integer.MAX_VALUE);
+  static final CacheLimits TINY = new CacheLimits(5_000, 5_000, 1_000, 1_000, 100, 300, 2, 1, 1);
 
   @TempDir Path dir;
   private boolean triesMemory;
