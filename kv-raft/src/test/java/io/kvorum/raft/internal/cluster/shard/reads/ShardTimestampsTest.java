@@ -4,8 +4,8 @@ package io.kvorum.raft.internal.cluster.shard.reads;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.CachedReader;
@@ -93,9 +93,9 @@ final class ShardTimestampsTest {
     }
 
     @Override
-    public RecordCursor openRecords(KeyRange range) {
+    public List<KeyValue> scanRecords(KeyRange range, int limit) {
       assertThat(isOnReader).isTrue();
-      return locks.openRecords(range);
+      return locks.scanRecords(range, limit);
     }
   }
 }
