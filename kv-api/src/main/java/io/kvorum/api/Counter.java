@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.CallSteps;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -49,14 +49,12 @@ public final class Counter {
 
   /** Adds at once, also inside the body of a transaction. */
   long addBesideBody(long delta) {
-    return GuardedKv.unguarded(kv) instanceof CallSteps steps
-        ? steps.besideBody(() -> add(delta))
-        : add(delta);
+    return StoreInternals.of(kv).besideBody(() -> add(delta));
   }
 
   /** This counter, with one deadline from now for all its calls. */
   Counter withOneDeadline() {
-    return new Counter(GuardedKv.withOneDeadline(kv), name, window);
+    return new Counter(StoreInternals.of(kv).withOneDeadline(), name, window);
   }
 
   /** See {@link #add(long)}. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.RangeSnapshots;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.api.internal.range.FetchingCursor;
 import io.kvorum.api.internal.range.Ranges;
@@ -37,7 +37,7 @@ final class EntryPages implements Spliterator<KeyValue> {
     this.kv = kv;
     this.reverse = reverse;
     this.rest = range;
-    this.timestamp = RangeSnapshots.of(kv, range, options);
+    this.timestamp = StoreInternals.of(kv).listingReads().snapshotOf(range, options);
   }
 
   @Override

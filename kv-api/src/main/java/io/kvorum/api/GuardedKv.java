@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.CallSteps;
-import io.kvorum.api.internal.StoreLifeCycle;
+import io.kvorum.api.internal.ListingReads;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
+import io.kvorum.api.internal.lock.LeaseLog;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.Collection;
@@ -17,11 +18,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A store whose writes are transactions that check a guard first. */
-record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLifeCycle {
+record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInternals {
 
   private static final String NO_STREAM =
       "a stream cannot be guarded by a lock; write it under a new key, then store"
@@ -55,14 +57,6 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLif
     return store instanceof GuardedKv guarded ? unguarded(guarded.kv) : store;
   }
 
-  /** See {@link CallSteps#withOneDeadline}; the store itself if it cannot do that. */
-  static ReplicatedKv withOneDeadline(ReplicatedKv store) {
-    if (store instanceof GuardedKv guarded) {
-      return new GuardedKv(withOneDeadline(guarded.kv), guarded.guard);
-    }
-    return store instanceof CallSteps steps ? steps.withOneDeadline() : store;
-  }
-
   /** Refuses a transaction that belongs to another store than the given keys. */
   static void checkOwns(ReplicatedKv store, Transaction transaction, Supplier<String> keys) {
     Preconditions.notNull(transaction, "transaction");
@@ -81,18 +75,55 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreLif
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality")
+  public boolean belongTo(ReplicatedKv store) {
+    return store == this;
+  }
+
+  @Override
+  public ReplicatedKv withOneDeadline() {
+    return new GuardedKv(StoreInternals.of(kv).withOneDeadline(), guard);
+  }
+
+  @Override
+  public long besideBody(LongSupplier write) {
+    return StoreInternals.of(kv).besideBody(write);
+  }
+
+  /* The log would not check the guard. */
+  @Override
+  public @Nullable LeaseLog leaseLog() {
+    return null;
+  }
+
+  @Override
+  public ListingReads listingReads() {
+    return StoreInternals.of(kv).listingReads();
+  }
+
+  @Override
+  public long reads(Way way) {
+    return StoreInternals.of(kv).reads(way);
+  }
+
+  @Override
+  public long delayedByHoldersNanos() {
+    return StoreInternals.of(kv).delayedByHoldersNanos();
+  }
+
+  @Override
   public Duration callTimeout() {
-    return StoreLifeCycle.timeoutOf(kv);
+    return StoreInternals.of(kv).callTimeout();
   }
 
   @Override
   public Object owner() {
-    return StoreLifeCycle.ownerOf(kv);
+    return StoreInternals.of(kv).owner();
   }
 
   @Override
   public boolean isClosedForGood() {
-    return StoreLifeCycle.hasEnded(kv);
+    return StoreInternals.of(kv).isClosedForGood();
   }
 
   @Override

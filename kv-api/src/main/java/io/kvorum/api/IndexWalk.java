@@ -2,8 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.ListingIndex;
-import io.kvorum.api.internal.RangeSnapshots;
-import io.kvorum.api.internal.range.Ranges;
+import io.kvorum.api.internal.ListingReads;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -12,130 +11,136 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
-import java.util.Spliterator;
-import java.util.Spliterators;
 import java.util.function.BiPredicate;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of a map in the order of an index, fetched in batches from one state. A walk that is
- * no stream must end after one batch of hits.
+ * The entries of a map in the order of an index or a merge: finds a batch of keys, and then fetches
+ * their values from the same state. A walk that is no stream must end after one batch of hits.
  */
-final class IndexWalk extends Spliterators.AbstractSpliterator<IndexWalk.Hit> {
-
-  /** An entry of the map, and the key of the index entry that has led to it. */
-  record Hit(byte[] position, KeyValue entry) {}
-
-  private final ListingIndex index;
-  private RangeReader reader;
+final class IndexWalk implements Hits {
+  private final @Nullable ListingIndex index;
+  private ListingWalk walk;
 
   /** While set, the reader's state is confirmed only for the index entries and the first batch. */
-  private RangeSnapshots.@Nullable Narrow narrow;
+  private ListingReads.@Nullable Narrow narrow;
 
-  private final boolean reverse;
   private final int batch;
 
   /** A stream holds about a MiB of values. The caller of a page holds all of them anyway. */
   private final boolean isStream;
 
   private final Queue<Hit> fetched = new ArrayDeque<>();
-  private @Nullable KeyRange rest;
+  private @Nullable KeySelection rest;
   private @Nullable BiPredicate<KeyValue, byte[]> counts; // known after the first read
+
+  /** A range is scanned anew for each batch. A merge is costly to begin, so it goes on. */
+  private @Nullable Hits merge;
+
+  private final List<Hit> unresolved = new ArrayList<>();
 
   /** A body may move an entry ahead of the walk. The limit of a transaction bounds this set. */
   private final Set<ByteBuffer> seenInTransaction = new HashSet<>();
 
-  IndexWalk(
-      ListingIndex index,
-      RangeReader reader,
-      KeyRange range,
-      boolean reverse,
-      int batch,
-      boolean isStream) {
-    super(Long.MAX_VALUE, EntryPages.KIND);
-    this.index = index;
-    narrow = reader.narrowSnapshotOf(List.of(range, KeyRange.only(index.stateKey())));
-    this.reader = narrow == null ? reader.pinned(index.scope()) : reader.at(narrow.timestamp());
-    if (narrow != null && narrow.covers(List.of(index.scope()))) {
+  IndexWalk(ListingWalk start, int batch, boolean isStream) {
+    KeySelection keys = start.keys();
+    index = keys.index();
+    narrow =
+        index == null
+            ? null
+            : start
+                .reader()
+                .narrowSnapshotOf(List.of(keys.range(), KeyRange.only(index.stateKey())));
+    walk = narrow == null ? start.pinned() : start.at(narrow.timestamp());
+    if (narrow != null && narrow.covers(List.of(keys.readScope()))) {
       narrow = null;
     }
-    this.reverse = reverse;
     this.batch = batch;
     this.isStream = isStream;
-    rest = range;
+    rest = keys;
   }
 
   @Override
-  public boolean tryAdvance(Consumer<? super Hit> action) {
+  public @Nullable Hit next() {
     while (fetched.isEmpty() && rest != null) {
       fetch(rest);
     }
-    if (fetched.isEmpty()) {
-      return false;
-    }
-    action.accept(fetched.remove());
-    return true;
+    return fetched.poll();
   }
 
-  private void fetch(KeyRange range) {
-    List<KeyValue> found = reader.scan(range, reverse, batch);
-    if (narrow != null && !narrow.covers(targetsOf(found))) {
-      beginAgain(narrow, range);
+  private void fetch(KeySelection from) {
+    findKeys(from);
+    List<byte[]> keys = new ArrayList<>();
+    unresolved.forEach(hit -> keys.add(targetOf(hit)));
+    if (narrow != null && !narrow.covers(keys.stream().map(KeyRange::only).toList())) {
+      beginAgain(narrow);
       return;
     }
-    List<byte[]> keys = new ArrayList<>();
-    if (counts == null) {
-      keys.add(index.stateKey());
+    if (index != null && counts == null) {
+      keys.add(0, index.stateKey());
     }
-    found.forEach(entry -> keys.add(targetOf(entry)));
-    Iterator<byte @Nullable []> values =
-        (isStream ? reader.leadingValues(keys) : reader.values(keys)).iterator();
-    if (counts == null) {
-      counts = index.confirmation(values.next());
+    Iterator<@Nullable KeyValue> targets =
+        (isStream ? walk.reader().leadingEntries(keys) : walk.reader().entries(keys)).iterator();
+    if (index != null && counts == null) {
+      KeyValue state = targets.next();
+      counts = index.confirmation(state == null ? null : state.value());
     }
     int resolved = 0;
-    while (values.hasNext()) {
-      KeyValue entry = found.get(resolved++);
-      byte[] value = values.next();
-      byte[] target = targetOf(entry);
-      if (value != null
-          && counts.test(entry, value)
-          && (reader instanceof RangeReader.OfStore
-              || seenInTransaction.add(ByteBuffer.wrap(target)))) {
-        fetched.add(new Hit(entry.key(), new KeyValue(target, value)));
+    while (targets.hasNext()) {
+      Hit hit = unresolved.get(resolved++);
+      KeyValue target = targets.next();
+      if (target != null
+          && (counts == null || (counts.test(hit.entry(), target.value()) && isFirstSight(hit)))) {
+        fetched.add(new Hit(hit.position(), target, 1));
       }
     }
-    if (resolved == found.size() && resolved < batch) {
+    if (resolved == unresolved.size() && resolved < batch) {
       rest = null;
     } else if (resolved > 0) {
-      rest = Ranges.after(range, found.get(resolved - 1).key(), reverse);
+      rest = from.behind(unresolved.get(resolved - 1).position(), walk.reverse());
     }
+    unresolved.subList(0, resolved).clear();
     if (narrow != null && rest != null && (isStream || fetched.size() < batch)) {
-      beginAgain(narrow, range);
+      beginAgain(narrow);
     }
     narrow = null;
   }
 
-  private void beginAgain(RangeSnapshots.Narrow tooNarrow, KeyRange range) {
-    reader = reader.at(tooNarrow.widened());
+  private void findKeys(KeySelection from) {
+    if (!from.isMerged()) {
+      unresolved.clear();
+      walk.reader()
+          .scan(from.range(), walk.reverse(), batch)
+          .forEach(entry -> unresolved.add(Hit.of(entry)));
+      return;
+    }
+    merge = merge == null ? walk.mergedKeys(batch) : merge;
+    for (Hit hit; unresolved.size() < batch && (hit = merge.next()) != null; ) {
+      unresolved.add(hit);
+    }
+  }
+
+  private boolean isFirstSight(Hit hit) {
+    return !(walk.reader() instanceof RangeReader.OfTransaction in)
+        || in.coversTargets()
+        || seenInTransaction.add(
+            ByteBuffer.wrap(
+                MapFormat.concat(walk.keys().elementAt(hit.position()), hit.entry().value())));
+  }
+
+  private void beginAgain(ListingReads.Narrow tooNarrow) {
+    walk = walk.at(tooNarrow.widened());
     narrow = null;
     counts = null;
+    merge = null;
+    unresolved.clear();
     fetched.clear();
-    rest = range;
+    rest = walk.keys();
   }
 
-  private List<KeyRange> targetsOf(List<KeyValue> entries) {
-    return entries.stream().map(entry -> KeyRange.only(targetOf(entry))).toList();
-  }
-
-  private byte[] targetOf(KeyValue entry) {
-    return MapFormat.concat(index.targetPrefix(), entry.value());
-  }
-
-  /* A parallel stream would go on reading in other threads, which no transaction checks. */
-  @Override
-  public @Nullable Spliterator<Hit> trySplit() {
-    return null;
+  private byte[] targetOf(Hit hit) {
+    return index == null
+        ? hit.entry().key()
+        : MapFormat.concat(index.targetPrefix(), hit.entry().value());
   }
 }

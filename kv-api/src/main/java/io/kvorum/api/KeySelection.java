@@ -1,89 +1,194 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.codec.ComponentLayout;
 import io.kvorum.api.internal.codec.OrderedCodec;
+import io.kvorum.api.internal.range.KeyMerge;
+import io.kvorum.api.internal.range.KeySource;
+import io.kvorum.api.internal.range.Position;
+import io.kvorum.api.internal.range.Ranges;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The keys that a {@link KvListing} covers. Immutable. */
-final class KeySelection {
+/**
+ * The keys that a {@link KvListing} covers: one range, or after {@link #underAny} a range for each
+ * prefix. The position of an entry is its key in the first case, and a {@link Position} in the
+ * second. Immutable.
+ *
+ * @param index if set, the keys are those of this index, and not those of the map
+ * @param scope the range without {@link #underAny} and bounds. A page token belongs to this range
+ * @param branches ascending; exactly one unless the selection is merged
+ * @param after of a merged selection: it begins behind this position
+ */
+record KeySelection(
+    MapFormat<?, ?> format,
+    @Nullable ListingIndex index,
+    KeyRange scope,
+    List<Branch> branches,
+    Given given,
+    @Nullable Position after) {
 
-  private final MapFormat<?, ?> format;
+  /** All prefixes together, with their overhead, so that one request can name their ranges. */
+  private static final int MAX_PREFIX_BYTES = 4 << 20;
 
-  /** If set, the keys are those of this index, and not those of the map. */
-  private final @Nullable ListingIndex index;
+  private static final int PREFIX_OVERHEAD = 8;
 
-  /** The map's prefix, followed by the components that were given to {@link #under}. */
-  private final byte[] prefix;
+  /** The prefix of the map or index with the given components, and the selected keys under it. */
+  record Branch(byte[] prefix, KeyRange range) {}
 
-  /** Which of those components are null. A null has the bytes of the lowest value of its type. */
-  private final List<Boolean> nulls;
-
-  private final KeyRange scope;
-  private final KeyRange bounds;
-
-  KeySelection(MapFormat<?, ?> format, KeyRange scope) {
-    this(format, null, format.prefix(), List.of(), scope, KeyRange.all());
+  /**
+   * What the calls so far have said.
+   *
+   * @param components how many the prefixes have
+   * @param nulls the components whose bytes do not tell whether they are null, and whether they
+   *     must be. Only the end of a record key tells null from ""
+   * @param mayRepeat whether several branches may lead to one row
+   */
+  record Given(
+      int components,
+      Map<Integer, Boolean> nulls,
+      boolean isMerged,
+      boolean mayRepeat,
+      boolean isBounded) {
+    static final Given NOTHING = new Given(0, Map.of(), false, false, false);
   }
 
-  KeySelection(MapFormat<?, ?> format, ListingIndex index) {
-    this(format, index, index.prefix(), List.of(), KeyRange.prefix(index.prefix()), KeyRange.all());
+  static KeySelection of(MapFormat<?, ?> format, KeyRange scope) {
+    return new KeySelection(
+        format, null, scope, List.of(new Branch(format.prefix(), scope)), Given.NOTHING, null);
   }
 
-  private KeySelection(
-      MapFormat<?, ?> format,
-      @Nullable ListingIndex index,
-      byte[] prefix,
-      List<Boolean> nulls,
-      KeyRange scope,
-      KeyRange bounds) {
-    this.format = format;
-    this.index = index;
-    this.prefix = prefix;
-    this.nulls = nulls;
-    this.scope = scope;
-    this.bounds = bounds;
+  static KeySelection of(MapFormat<?, ?> format, ListingIndex index) {
+    byte[] prefix = index.prefix();
+    KeyRange scope = KeyRange.prefix(prefix);
+    return new KeySelection(
+        format, index, scope, List.of(new Branch(prefix, scope)), Given.NOTHING, null);
   }
+
+  // ---- narrowing -----------------------------------------------------------------------------
 
   KeySelection under(@Nullable Object[] components) {
     checkGiven(components);
-    if (!bounds.equals(KeyRange.all())) {
-      throw new InvalidArgumentException("under() must be called before from() and to()");
+    checkHasPrefixes("under");
+    if (!hasComponents()) {
+      return under(List.of(wholeKey(format, components)), given);
     }
-    Codec<?> keys = format.keys();
-    List<Boolean> allNulls = new ArrayList<>(nulls);
-    if (index != null || keys instanceof RecordCodec) {
-      Arrays.stream(components).forEach(component -> allNulls.add(component == null));
+    byte[] encoded = encode(components, false);
+    Map<Integer, Boolean> nulls = new HashMap<>(given.nulls);
+    if (index == null) {
+      for (int i = 0, at = 0; i < components.length; i++) {
+        int end = records().layoutOf(given.components + i).end(encoded, at);
+        if (records().mayBeNull(given.components + i, Arrays.copyOfRange(encoded, at, end))) {
+          nulls.put(given.components + i, components[i] == null);
+        }
+        at = end;
+      }
     }
-    byte[] longer;
-    if (index != null) {
-      longer = bound(components);
-    } else if (keys instanceof RecordCodec<?> records) {
-      longer = MapFormat.concat(prefix, records.encodeComponents(nulls.size(), components, false));
-    } else if (keys.equals(Codec.utf8()) || keys.equals(Codec.bytes())) {
-      longer = wholeKey(format, components);
-    } else {
+    return under(
+        List.of(encoded),
+        new Given(
+            given.components + components.length, nulls, given.isMerged, given.mayRepeat, false));
+  }
+
+  KeySelection underAny(Collection<?> values) {
+    Preconditions.notNull(values, "values");
+    checkHasPrefixes("underAny");
+    List<byte[]> tails = new ArrayList<>(values.size());
+    Set<Boolean> lowest = new HashSet<>();
+    for (Object value : values) {
+      @Nullable Object[] one = {value};
+      byte[] encoded = hasComponents() ? encode(one, false) : wholeKey(format, one);
+      tails.add(encoded);
+      if (mayBeNull(encoded)) {
+        lowest.add(value == null);
+      }
+    }
+    tails.sort(Arrays::compareUnsigned);
+    Map<Integer, Boolean> nulls = new HashMap<>(given.nulls);
+    if (lowest.size() == 1) {
+      nulls.put(given.components, lowest.contains(true));
+    }
+    boolean repeats =
+        index != null && index.elementComponent() == given.components && tails.size() > 1;
+    if (repeats && requireNonNull(index).isUnique() && tails.get(0)[0] == 0) {
       throw new InvalidArgumentException(
-          "under() needs keys encoded with Codec.ofRecord, utf8 or bytes; use from()"
-              + " and to() for other keys");
+          "underAny() cannot merge null with other elements of a unique index; list it with under()");
+    }
+    return under(
+        tails, new Given(given.components + 1, nulls, true, given.mayRepeat || repeats, false));
+  }
+
+  /** The keys whose next component has these bytes, and is null. */
+  KeySelection underNull(byte[] component) {
+    Map<Integer, Boolean> nulls = new HashMap<>(given.nulls);
+    nulls.put(given.components, true);
+    return under(
+        List.of(component),
+        new Given(given.components + 1, nulls, given.isMerged, false, given.isBounded));
+  }
+
+  /* The tails ascend. For a key without components, they are whole prefixes. */
+  private KeySelection under(List<byte[]> tails, Given next) {
+    List<Branch> longer = new ArrayList<>();
+    long bytes = 0;
+    for (Branch branch : branches) {
+      KeyRange last = null;
+      for (byte[] tail : tails) {
+        byte[] prefix = hasComponents() ? MapFormat.concat(branch.prefix, tail) : tail;
+        if (last == null || !last.contains(prefix)) {
+          last = KeyRange.prefix(prefix);
+          longer.add(new Branch(prefix, branch.range.intersection(last)));
+          bytes += prefix.length + PREFIX_OVERHEAD;
+        }
+        if (next.isMerged && bytes > MAX_PREFIX_BYTES) {
+          throw new InvalidArgumentException(
+              "underAny() has too many values: their key prefixes can take at most "
+                  + MAX_PREFIX_BYTES
+                  + " bytes together; use filter() instead");
+        }
+      }
     }
     return new KeySelection(
-        format, index, longer, allNulls, scope.intersection(KeyRange.prefix(longer)), bounds);
+        format, index, next.isMerged ? scope : longer.get(0).range, longer, next, after);
+  }
+
+  private void checkHasPrefixes(String call) {
+    if (given.isBounded) {
+      throw new InvalidArgumentException(call + "() must be called before from() and to()");
+    } else if (hasComponents()) {
+      return;
+    } else if (!format.keys().equals(Codec.utf8()) && !format.keys().equals(Codec.bytes())) {
+      throw new InvalidArgumentException(
+          call
+              + "() needs keys encoded with Codec.ofRecord, utf8 or bytes; use from()"
+              + " and to() for other keys");
+    } else if (given.isMerged) {
+      throw new InvalidArgumentException(
+          call + "() cannot follow underAny(), because these keys have no further component");
+    }
   }
 
   KeySelection from(@Nullable Object[] components) {
-    return within(KeyRange.from(rangeBound(components)));
+    return bounded(components, false);
   }
 
   KeySelection to(@Nullable Object[] components) {
-    return within(KeyRange.of(null, rangeBound(components)));
+    return bounded(components, true);
   }
 
-  private byte[] rangeBound(@Nullable Object[] components) {
+  private KeySelection bounded(@Nullable Object[] components, boolean isUpper) {
     checkGiven(components);
     for (Object component : components) {
       Object value = component instanceof Optional<?> optional ? optional.orElse(null) : component;
@@ -95,48 +200,182 @@ final class KeySelection {
                 + " of the enum");
       }
     }
-    return bound(components);
+
+    if (index == null && (!hasComponents() || records().isInstance(components[0]))) {
+      return beyond(wholeKey(format, components), isUpper);
+    }
+    byte[] encoded = encode(components, true);
+    return beyond(prefix -> MapFormat.concat(prefix, encoded), isUpper);
   }
 
-  private KeySelection within(KeyRange range) {
-    return new KeySelection(format, index, prefix, nulls, scope, bounds.intersection(range));
+  /** See {@link Ranges#beyond}. */
+  KeySelection beyond(byte[] bound, boolean reverse) {
+    return beyond(prefix -> bound, reverse);
   }
 
-  /** The range without {@link #from} and {@link #to}. A page token belongs to this range. */
-  KeyRange scope() {
-    return scope;
+  /** As {@link #beyond(byte[], boolean)}, with a bound for each prefix. */
+  KeySelection beyond(UnaryOperator<byte[]> bound, boolean reverse) {
+    List<Branch> rest = new ArrayList<>(branches.size());
+    for (Branch branch : branches) {
+      rest.add(
+          new Branch(
+              branch.prefix, Ranges.beyond(branch.range, bound.apply(branch.prefix), reverse)));
+    }
+    Given bounded = new Given(given.components, given.nulls, given.isMerged, given.mayRepeat, true);
+    return new KeySelection(format, index, scope, rest, bounded, after);
   }
 
-  @Nullable ListingIndex index() {
-    return index;
+  /** The entries that a walk reaches after a position. */
+  KeySelection behind(byte[] position, boolean reverse) {
+    return given.isMerged
+        ? new KeySelection(format, index, scope, branches, given, Position.of(position))
+        : beyond(Ranges.behind(position, reverse), reverse);
+  }
+
+  KeySelection nothing() {
+    return beyond(prefix -> prefix, true);
+  }
+
+  // ---- reading -------------------------------------------------------------------------------
+
+  boolean isMerged() {
+    return given.isMerged;
+  }
+
+  /** The smallest range that has all keys. */
+  KeyRange range() {
+    if (branches.isEmpty()) {
+      return KeyRange.of(format.prefix(), format.prefix());
+    }
+    KeyRange first = branches.get(0).range;
+    return branches.size() == 1
+        ? first
+        : KeyRange.of(first.start(), branches.get(branches.size() - 1).range.end());
+  }
+
+  /** All that a listing reads, with the targets and the state of its index. */
+  KeyRange readScope() {
+    return index == null ? range() : index.scope();
+  }
+
+  /** The ranges that are not empty. */
+  List<KeyRange> ranges() {
+    List<KeyRange> ranges = new ArrayList<>(branches.size());
+    for (Branch branch : branches) {
+      if (!branch.range.isEmpty()) {
+        ranges.add(branch.range);
+      }
+    }
+    return ranges;
+  }
+
+  /** Whether each key of the ranges is one entry of the listing. */
+  boolean hasWholeRanges() {
+    return given.nulls.isEmpty() && !given.mayRepeat && after == null;
+  }
+
+  /** Whether a key of the ranges is selected. */
+  boolean includes(byte[] key) {
+    return given.nulls.isEmpty() || records().hasNulls(format.withoutPrefix(key), given.nulls);
+  }
+
+  /** Null if there are no ranges. */
+  @Nullable KeyMerge merge(boolean reverse, int limit) {
+    int[] lengths =
+        branches.stream()
+            .filter(branch -> !branch.range.isEmpty())
+            .mapToInt(branch -> branch.prefix.length)
+            .toArray();
+    return lengths.length == 0
+        ? null
+        : new KeyMerge(ranges(), lengths, reverse, index != null, after, limit);
   }
 
   /** The key of the only index entry that can be selected; null if there can be more. */
   byte @Nullable [] uniqueKey() {
-    return index != null && bounds.equals(KeyRange.all()) && index.isUniqueKey(prefix)
-        ? prefix
+    return index != null && !given.isBounded && !given.isMerged && index.isUniqueKey(prefix())
+        ? prefix()
         : null;
   }
 
-  /** The range to scan. */
-  KeyRange range() {
-    return scope.intersection(bounds);
+  /** Of a selection that is not merged. */
+  byte[] prefix() {
+    return branches.get(0).prefix;
   }
 
-  /** Whether a key of the range is selected. Only the end of a key tells null from "". */
-  boolean includes(byte[] key) {
-    return nulls.isEmpty()
-        || ((RecordCodec<?>) format.keys()).hasLeadingNulls(format.withoutPrefix(key), nulls);
+  /** Whether a walk reaches a position after another. */
+  boolean follows(byte[] position, byte[] other, boolean reverse) {
+    int order =
+        given.isMerged
+            ? Position.of(position).compareTo(Position.of(other))
+            : Arrays.compareUnsigned(position, other);
+    return reverse ? order < 0 : order > 0;
   }
 
-  private byte[] bound(@Nullable Object[] components) {
-    checkGiven(components);
-    if (index != null) {
-      return MapFormat.concat(prefix, index.encode(nulls.size(), Arrays.asList(components)));
+  // ---- components ----------------------------------------------------------------------------
+
+  /**
+   * The layout of the component that follows the prefixes.
+   *
+   * @throws InvalidArgumentException if there is none
+   */
+  ComponentLayout nextLayout() {
+    if (!hasComponents()
+        || given.components >= (index != null ? index.components() : records().components())) {
+      throw new InvalidArgumentException(
+          "counts() groups by the next field of an index or of a record key, and this listing"
+              + " has none; use count()");
     }
-    return format.keys() instanceof RecordCodec<?> records && !records.isInstance(components[0])
-        ? MapFormat.concat(prefix, records.encodeComponents(nulls.size(), components, true))
-        : wholeKey(format, components);
+    return index != null ? ListingIndex.LAYOUT : records().layoutOf(given.components);
+  }
+
+  /** The bytes of the next component at a position; fewer if the key is damaged. */
+  byte[] nextComponentAt(byte[] position) {
+    return componentAt(position, nextLayout(), 0);
+  }
+
+  /** The element for which an index lists a row at a position; empty if it lists each row once. */
+  byte[] elementAt(byte[] position) {
+    int skipped = index == null ? -1 : index.elementComponent() - given.components;
+    return skipped < 0 ? KeySource.NO_VALUE : componentAt(position, ListingIndex.LAYOUT, skipped);
+  }
+
+  private byte[] componentAt(byte[] position, ComponentLayout layout, int skipped) {
+    byte[] key = given.isMerged ? Position.of(position).suffix() : position;
+    int from = given.isMerged ? 0 : prefix().length;
+    for (int i = 0; i < skipped; i++) {
+      from = Math.min(key.length, layout.end(key, from));
+    }
+    return Arrays.copyOfRange(key, from, Math.min(key.length, layout.end(key, from)));
+  }
+
+  /** Whether these bytes of the next component stand both for null and for a value. */
+  boolean mayBeNull(byte[] component) {
+    return index == null && hasComponents() && records().mayBeNull(given.components, component);
+  }
+
+  /** The value of the next component. */
+  @Nullable Object decode(byte[] component) {
+    if (nextLayout().end(component, 0) != component.length) {
+      throw new InvalidArgumentException("the key ends within a component");
+    }
+    return index != null
+        ? index.decode(given.components, component)
+        : records().decodeComponent(given.components, component);
+  }
+
+  private boolean hasComponents() {
+    return index != null || format.keys() instanceof RecordCodec;
+  }
+
+  private RecordCodec<?> records() {
+    return (RecordCodec<?>) format.keys();
+  }
+
+  private byte[] encode(@Nullable Object[] components, boolean isBound) {
+    return index != null
+        ? index.encode(given.components, Arrays.asList(components))
+        : records().encodeComponents(given.components, components, isBound);
   }
 
   @SuppressWarnings("unchecked") // the codec checks the type

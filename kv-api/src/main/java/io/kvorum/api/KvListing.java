@@ -1,25 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.ListingOwner;
 import io.kvorum.api.internal.PageLimit;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
-import io.kvorum.api.internal.range.Ranges;
+import io.kvorum.api.internal.codec.ComponentLayout;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Entries or keys in key order, to read in pages, stream or count. A listing comes from {@link
  * KvMap#entries}, {@link KvMap#keys} or {@link ReplicatedKv#entries}.
  *
- * <p>A listing is an immutable description. Only {@link #first}, {@link #page}, {@link #stream} and
- * {@link #count} read the store. Unless {@link #with} chooses another read, they are linearizable,
- * and if the body of a transaction calls them, its commit checks these reads.
+ * <p>A listing is an immutable description. Only {@link #first}, {@link #page}, {@link #stream},
+ * {@link #count} and {@link #removeAll} reach the store. Unless {@link #with} chooses another read,
+ * they are linearizable, and if the body of a transaction calls them, its commit checks these
+ * reads.
  *
  * <pre>{@code
  * // record OrderKey(String customer, LocalDate day, long id) {}
@@ -30,37 +37,36 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvListing<T> {
 
-  /** Small, because a stream scans the entries again whose large values it has not yet read. */
-  private static final int INDEX_BATCH = 64;
-
-  private static final int MIN_FILTERED_BATCH = 8;
-
   private final ReplicatedKv kv;
+  private final ListingOwner owner;
   private final KeySelection keys;
   private final boolean reverse;
   private final RangeReader reader;
-  private final Function<KeyValue, ? extends T> toItem;
+  private final ListingItems<T> items;
 
   private KvListing(
       ReplicatedKv kv,
+      ListingOwner owner,
       KeySelection keys,
       boolean reverse,
       RangeReader reader,
-      Function<KeyValue, ? extends T> toItem) {
+      ListingItems<T> items) {
     this.kv = kv;
+    this.owner = owner;
     this.keys = keys;
     this.reverse = reverse;
     this.reader = reader;
-    this.toItem = toItem;
+    this.items = items;
   }
 
   static KvListing<KeyValue> of(ReplicatedKv kv, MapFormat<?, ?> format, KeyRange range) {
-    return of(kv, new KeySelection(format, range));
+    return of(kv, KeySelection.of(format, range));
   }
 
   static KvListing<KeyValue> of(ReplicatedKv kv, KeySelection keys) {
     RangeReader reader = new RangeReader.OfStore(kv, DefaultRead.OPTIONS);
-    return new KvListing<>(kv, keys, false, reader, Function.identity());
+    return new KvListing<>(
+        kv, new ListingRemoval.OfMap(kv), keys, false, reader, ListingItems.ENTRIES);
   }
 
   /**
@@ -73,7 +79,24 @@ public final class KvListing<T> {
    *     {@link #from} or {@link #to}
    */
   public KvListing<T> under(@Nullable Object... components) {
-    return new KvListing<>(kv, keys.under(components), reverse, reader, toItem);
+    checkNotGrouped("under");
+    return over("under", keys.under(components));
+  }
+
+  /**
+   * As {@link #under} for each of these values of the next component. The results are merged in the
+   * order of the components that follow, and then of their keys; later calls name those components.
+   * A row that several values select appears once. No values select nothing.
+   *
+   * <p>A page costs one seek for each value. The values may change between pages.
+   *
+   * @throws InvalidArgumentException as {@link #under} does, and if the values make more than 4 MiB
+   *     of key prefixes
+   * @since 0.8
+   */
+  public KvListing<T> underAny(Collection<? extends @Nullable Object> values) {
+    checkNotGrouped("underAny");
+    return over("underAny", keys.underAny(values));
   }
 
   /**
@@ -85,23 +108,74 @@ public final class KvListing<T> {
    *     constant: those sort by name, not in the order of their declaration
    */
   public KvListing<T> from(@Nullable Object... components) {
-    return new KvListing<>(kv, keys.from(components), reverse, reader, toItem);
+    return over("from", keys.from(components));
   }
 
   /** Sets the upper bound, exclusive. The arguments are as for {@link #from}. */
   public KvListing<T> to(@Nullable Object... components) {
-    return new KvListing<>(kv, keys.to(components), reverse, reader, toItem);
+    return over("to", keys.to(components));
   }
 
   /** Returns the same items in the opposite order. */
   public KvListing<T> reverse() {
-    return new KvListing<>(kv, keys, !reverse, reader, toItem);
+    checkNotSkipped("reverse");
+    return new KvListing<>(kv, owner, keys, !reverse, reader, items);
+  }
+
+  /**
+   * Keeps only the items that pass a test. Pages, {@link #first}, {@link #skip}, {@link #count} and
+   * {@link #removeAll} see no others. Each item is read to be tested, so narrow the listing first.
+   *
+   * @param test runs in the calling thread, and may see an item more than once
+   * @since 0.8
+   */
+  public KvListing<T> filter(Predicate<? super T> test) {
+    Preconditions.notNull(test, "test");
+    checkNotSkipped("filter");
+    return showing(items.filter(test));
+  }
+
+  /**
+   * Leaves out the first items, without reading their values unless a filter needs them. The token
+   * of a page continues behind its last item, and skips nothing again.
+   *
+   * <p>Select and order the items first: after this call, {@code under}, {@code underAny}, {@code
+   * from}, {@code to}, {@code reverse}, {@code filter} and {@code counts} throw {@link
+   * InvalidArgumentException}.
+   *
+   * @param count 0 or more
+   * @since 0.8
+   */
+  public KvListing<T> skip(long count) {
+    if (count < 0) {
+      throw new InvalidArgumentException("cannot skip " + count + " items; give 0 or more");
+    }
+    long sum = Math.max(0, items.skip()) + count;
+    return showing(items.skipping(sum < 0 ? Long.MAX_VALUE : sum));
+  }
+
+  /**
+   * Groups the items by the next component of the index or record key. Lists each value of that
+   * component with its number of items, in key order; the value may be null. Later bounds select
+   * values, and later calls of {@link #filter}, {@link #skip} and {@link #count} see the groups.
+   *
+   * <p>A value is that of the key: in lower case for {@code lower(...)}, a decimal without trailing
+   * zeros, and a time with a zone or offset in UTC.
+   *
+   * @throws InvalidArgumentException if no component is left
+   * @since 0.8
+   */
+  public KvListing<Map.Entry<Object, Long>> counts() {
+    checkNotGrouped("counts");
+    checkNotSkipped("counts");
+    ComponentLayout unused = keys.nextLayout();
+    return showing(items.groups(keys));
   }
 
   /** Reads with these options. No transaction checks such a read. */
   public KvListing<T> with(ReadOptions options) {
     Preconditions.notNull(options, "options");
-    return new KvListing<>(kv, keys, reverse, new RangeReader.OfStore(kv, options), toItem);
+    return new KvListing<>(kv, owner, keys, reverse, new RangeReader.OfStore(kv, options), items);
   }
 
   /**
@@ -113,13 +187,24 @@ public final class KvListing<T> {
    */
   public KvListing<T> in(Transaction transaction) {
     GuardedKv.checkOwns(kv, transaction, keys.scope()::toString);
-    return new KvListing<>(kv, keys, reverse, new RangeReader.OfTransaction(transaction), toItem);
+    return new KvListing<>(
+        kv, owner, keys, reverse, new RangeReader.OfTransaction(transaction, false), items);
+  }
+
+  /**
+   * For Kvorum's tables and queues, which remove their entries themselves.
+   *
+   * @hidden
+   */
+  public KvListing<T> ownedBy(ListingOwner other) {
+    Preconditions.notNull(other, "other");
+    return new KvListing<>(kv, other, keys, reverse, reader, items);
   }
 
   /** Applies a function to each item as it is read. Page tokens stay the same. */
   public <U> KvListing<U> map(Function<? super T, ? extends U> function) {
     Preconditions.notNull(function, "function");
-    return new KvListing<U>(kv, keys, reverse, reader, toItem.andThen(function));
+    return showing(items.map(function));
   }
 
   /**
@@ -131,21 +216,23 @@ public final class KvListing<T> {
   public @Nullable T first() {
     ListingIndex index = keys.index();
     byte[] unique = keys.uniqueKey();
+    if (index == null || unique == null || !items.areEntries()) {
+      ListingItems.Item<T> first = firstItem();
+      return first == null ? null : first.value().get();
+    }
     KeyValue found =
-        index == null || unique == null
-            ? firstOfRange()
-            : new UniqueLookup(index, unique).find(reader, this::firstOfRange);
-    return found == null ? null : toItem.apply(found);
+        new UniqueLookup(index, unique)
+            .find(
+                reader,
+                () -> {
+                  ListingItems.Item<T> first = firstItem();
+                  return first == null ? null : first.hit().entry();
+                });
+    return found == null ? null : requireNonNull(items.select().apply(Hits.Hit.of(found))).get();
   }
 
-  private @Nullable KeyValue firstOfRange() {
-    List<KeyValue> found =
-        keys.index() == null
-            ? scan(keys.range(), 1)
-            : hits(keys.index(), keys.range(), 1, false)
-                .limit(1)
-                .map(IndexWalk.Hit::entry)
-                .toList();
+  private ListingItems.@Nullable Item<T> firstItem() {
+    List<ListingItems.Item<T>> found = items.first(timedWalk(), null, 1);
     return found.isEmpty() ? null : found.get(0);
   }
 
@@ -164,23 +251,18 @@ public final class KvListing<T> {
    * @param limit the maximum number of items, 1 or more
    * @throws InvalidArgumentException if the token is damaged, or belongs to another map, range,
    *     prefix or direction
+   * @throws UnavailableException if a filter or a skip needs longer than the timeout
    */
   public KvPage<T> page(@Nullable String token, int limit) {
     if (limit < 1) {
       throw new InvalidArgumentException("limit is " + limit + "; it must be positive");
     }
-    PageTokens tokens = new PageTokens(keys.scope(), reverse);
-    KeyRange rest = tokens.remaining(token).intersection(keys.range());
+    PageTokens tokens = tokens();
+    byte[] after = tokens.positionOf(token);
     int wanted = Math.max(limit, limit + 1); // one more shows whether a page follows
-    if (keys.index() != null) {
-      List<IndexWalk.Hit> hits = hits(keys.index(), rest, wanted, false).limit(wanted).toList();
-      String next = hits.size() > limit ? tokens.after(hits.get(limit - 1).position()) : null;
-      return new KvPage<>(
-          hits.stream().limit(limit).map(IndexWalk.Hit::entry).<T>map(toItem).toList(), next);
-    }
-    List<KeyValue> found = scan(rest, wanted);
-    String next = found.size() > limit ? tokens.after(found.get(limit - 1).key()) : null;
-    return new KvPage<>(found.stream().limit(limit).<T>map(toItem).toList(), next);
+    List<ListingItems.Item<T>> found = items.first(timedWalk(), after, wanted);
+    String next = found.size() > limit ? tokens.after(found.get(limit - 1).hit().position()) : null;
+    return new KvPage<>(found.stream().limit(limit).map(item -> item.value().get()).toList(), next);
   }
 
   /**
@@ -191,75 +273,121 @@ public final class KvListing<T> {
    */
   public KvPage<T> pageWithin(@Nullable String token, PageLimit limit) {
     Preconditions.notNull(limit, "limit");
-    PageTokens tokens = new PageTokens(keys.scope(), reverse);
-    KeyRange rest = tokens.remaining(token).intersection(keys.range());
-    Iterator<IndexWalk.Hit> hits = walk(rest).iterator();
-    List<T> items = new ArrayList<>();
-    for (long bytes = 0; hits.hasNext(); ) {
-      IndexWalk.Hit hit = hits.next();
-      items.add(toItem.apply(hit.entry()));
-      bytes += EntryPages.bytesOf(hit.entry());
-      if (items.size() >= limit.items() || bytes >= limit.bytes()) {
-        return new KvPage<>(items, hits.hasNext() ? tokens.after(hit.position()) : null);
+    PageTokens tokens = tokens();
+    Iterator<ListingItems.Item<T>> rest =
+        items.stream(timedWalk(), tokens.positionOf(token)).iterator();
+    List<T> found = new ArrayList<>();
+    for (long bytes = 0; rest.hasNext(); ) {
+      ListingItems.Item<T> item = rest.next();
+      found.add(item.value().get());
+      bytes += EntryPages.bytesOf(item.hit().entry());
+      if (found.size() >= limit.items() || bytes >= limit.bytes()) {
+        return new KvPage<>(found, rest.hasNext() ? tokens.after(item.hit().position()) : null);
       }
     }
-    return new KvPage<>(items, null);
+    return new KvPage<>(found, null);
   }
 
   /**
    * Returns all items, read from one snapshot as the stream is consumed. The stream need not be
    * closed, and its memory does not grow with the listing, except {@link #in} a transaction. It
    * throws {@link ReadTimestampCompactedException} if it is consumed for longer than the store's
-   * retention; use pages for such work.
+   * retention; use pages for such work. The timeout bounds each step, and an interrupt ends a long
+   * stream.
    */
   public Stream<T> stream() {
-    return stored(keys.range()).map(toItem);
+    return items.stream(walk(), null).map(item -> item.value().get());
   }
 
-  /** Returns the number of items. This call scans all of them, and decodes none. */
+  /**
+   * Returns the number of items. Without a filter, the first count of a range walks its keys, and
+   * the replica remembers the result; a later count takes almost no time. The timeout bounds each
+   * step, and an interrupt ends a long count.
+   */
   public long count() {
-    return keys.index() != null
-        ? stored(keys.range()).count()
-        : reader.count(keys.range(), keys::includes);
+    return items.count(walk());
   }
 
-  private List<KeyValue> scan(KeyRange range, int limit) {
-    List<KeyValue> found = reader.scan(range, reverse, limit);
-    if (found.stream().allMatch(entry -> keys.includes(entry.key()))) {
-      return found;
-    } else if (reader instanceof RangeReader.OfStore) {
-      return stored(range).limit(limit).toList();
-    }
-    List<KeyValue> included = new ArrayList<>(); // a transaction's stream would fetch all entries
-    for (int asked = limit; ; ) {
-      found.stream().filter(entry -> keys.includes(entry.key())).forEach(included::add);
-      if (found.size() < asked || included.size() >= limit) {
-        return included.subList(0, Math.min(limit, included.size()));
+  /**
+   * Removes the items, with their index entries, and returns their number.
+   *
+   * <p>{@link #in} a transaction, the removal is atomic, and has the limits of a transaction.
+   * Otherwise it takes any number of items, in steps that are transactions with a timeout of their
+   * own. If it throws or is interrupted, the earlier steps stay, and the call can be repeated.
+   * Items that are added meanwhile may stay.
+   *
+   * @throws InvalidArgumentException for the groups of {@link #counts}, and with {@link
+   *     ReadOptions#at}
+   * @throws IllegalStateException in the body of a transaction, without {@link #in}
+   * @since 0.8
+   */
+  public long removeAll() {
+    checkNotGrouped("removeAll");
+    RangeReader newest = reader;
+    if (reader instanceof RangeReader.OfStore store) {
+      if (store.options() instanceof ReadOptions.At) {
+        throw new InvalidArgumentException(
+            "removeAll() changes the newest state, so it cannot follow with(ReadOptions.at(...))");
       }
-      KeyRange rest = Ranges.after(range, found.get(asked - 1).key(), reverse);
-      asked = Math.max(limit, MIN_FILTERED_BATCH);
-      found = reader.scan(rest, reverse, asked);
+      newest = new RangeReader.OfStore(kv, DefaultRead.OPTIONS);
+    }
+    ListingWalk walk = walk().through(newest);
+    byte[] after = null;
+    if (items.skip() > 0) {
+      List<ListingItems.Item<T>> lastKept = items.skipping(items.skip() - 1).first(walk, null, 1);
+      if (lastKept.isEmpty()) {
+        return 0;
+      }
+      after = lastKept.get(0).hit().position();
+    }
+    ListingRemoval removal = new ListingRemoval(owner, items::passes);
+    return reader instanceof RangeReader.OfTransaction in
+        ? removal.atOnce(walk.behind(after), in.transaction())
+        : removal.inSteps(walk, after);
+  }
+
+  private ListingWalk walk() {
+    return new ListingWalk(keys, reverse, reader, ListingTime.unlimited());
+  }
+
+  /* A call that may pass any number of entries gets one deadline for all its reads. */
+  private ListingWalk timedWalk() {
+    if (items.areEntries() && !keys.isMerged()) {
+      return walk();
+    }
+    StoreInternals store = StoreInternals.of(kv);
+    RangeReader timed =
+        reader instanceof RangeReader.OfStore of
+            ? new RangeReader.OfStore(store.withOneDeadline(), of.options())
+            : reader;
+    return new ListingWalk(keys, reverse, timed, ListingTime.of(store.callTimeout()));
+  }
+
+  private PageTokens tokens() {
+    PageTokens.Kind order = keys.isMerged() ? PageTokens.Kind.MERGED : PageTokens.Kind.KEYS;
+    return new PageTokens(
+        keys.scope(), reverse, items.isGrouped() ? PageTokens.Kind.GROUPS : order);
+  }
+
+  private KvListing<T> over(String call, KeySelection other) {
+    checkNotSkipped(call);
+    return new KvListing<>(kv, owner, other, reverse, reader, items);
+  }
+
+  private <U> KvListing<U> showing(ListingItems<U> other) {
+    return new KvListing<>(kv, owner, keys, reverse, reader, other);
+  }
+
+  private void checkNotSkipped(String call) {
+    if (items.skip() >= 0) {
+      throw new InvalidArgumentException(call + "() must be called before skip()");
     }
   }
 
-  private Stream<IndexWalk.Hit> hits(
-      ListingIndex index, KeyRange range, int batch, boolean isStream) {
-    return StreamSupport.stream(
-        () -> new IndexWalk(index, reader, range, reverse, batch, isStream),
-        EntryPages.KIND,
-        false);
-  }
-
-  private Stream<KeyValue> stored(KeyRange range) {
-    return walk(range).map(IndexWalk.Hit::entry);
-  }
-
-  private Stream<IndexWalk.Hit> walk(KeyRange range) {
-    if (keys.index() != null) {
-      return hits(keys.index(), range, INDEX_BATCH, true);
+  private void checkNotGrouped(String call) {
+    if (items.isGrouped()) {
+      throw new InvalidArgumentException(
+          call + "() cannot follow counts(), whose items are groups and not entries");
     }
-    return StreamSupport.stream(() -> reader.walk(range, reverse), EntryPages.KIND, false)
-        .filter(entry -> keys.includes(entry.key()))
-        .map(entry -> new IndexWalk.Hit(entry.key(), entry));
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.RetryLoop;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.DefaultRead;
 import java.time.Duration;
@@ -201,7 +202,7 @@ public final class KvMap<K, V> {
    */
   public KvListing<KvEntry<K, V>> entriesBy(ListingIndex index) {
     Preconditions.notNull(index, "index");
-    return KvListing.of(kv, new KeySelection(format, index)).map(format::toEntry);
+    return KvListing.of(kv, KeySelection.of(format, index)).map(format::toEntry);
   }
 
   private KvListing<KeyValue> stored(KeyRange range) {
@@ -312,7 +313,7 @@ public final class KvMap<K, V> {
   }
 
   private KvMap<K, V> withOneDeadline() {
-    return new KvMap<>(GuardedKv.withOneDeadline(kv), format);
+    return new KvMap<>(StoreInternals.of(kv).withOneDeadline(), format);
   }
 
   /** Removes the value, if there is one. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.StoreLifeCycle;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.range.CallCursor;
@@ -584,7 +584,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
             entries.isFull()
                 ? FULL_PAUSE_MILLIS
                 : failure == null ? PAUSE_MILLIS : FAILED_PAUSE_MILLIS;
-        if (StoreLifeCycle.hasEnded(map.kv())) {
+        if (StoreInternals.of(map.kv()).isClosedForGood()) {
           threads.leave(KvMirror.this); // until it is moved
         } else {
           threads.after(pause, KvMirror.this::follow);

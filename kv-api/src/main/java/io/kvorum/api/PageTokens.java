@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.range.Ranges;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
@@ -14,17 +13,33 @@ import org.jspecify.annotations.Nullable;
  *   token    := u8 version (2)  checksum  lastKey
  *   checksum := 8 bytes of the Digest of the direction, the range's bounds and lastKey
  *
+ * The direction is one byte: 1 if reversed, plus 2 for a merged listing or 4 for one of groups. In
+ * these two, lastKey is a Position.
+ *
  * The checksum catches mistakes, and is no secret. A token is safe because it holds neither a range
  * nor a timestamp: a forged one can only skip entries of the range that the caller names.
  */
 
 /** Writes and parses the page tokens of one listing. */
-record PageTokens(KeyRange range, boolean reverse) {
+record PageTokens(KeyRange range, boolean reverse, Kind kind) {
+  /** What the listing is sorted by. */
+  enum Kind {
+    KEYS(0),
+    MERGED(2),
+    GROUPS(4);
+
+    private final int flag;
+
+    Kind(int flag) {
+      this.flag = flag;
+    }
+  }
 
   private static final byte VERSION = 2;
   private static final int CHECKSUM_BYTES = 8;
   private static final int HEAD_BYTES = 1 + CHECKSUM_BYTES;
-  private static final int MAX_CHARS = (HEAD_BYTES + MvccStore.MAX_KEY_BYTES + 2) / 3 * 4;
+  private static final int MAX_CHARS =
+      (HEAD_BYTES + Integer.BYTES + 2 * MvccStore.MAX_KEY_BYTES + 2) / 3 * 4;
   private static final byte[] UNBOUNDED = {};
 
   /** The token of the page after this key. */
@@ -32,7 +47,7 @@ record PageTokens(KeyRange range, boolean reverse) {
     byte[] checksum =
         Digest.of(
             CHECKSUM_BYTES,
-            new byte[] {(byte) (reverse ? 1 : 0)},
+            new byte[] {(byte) (kind.flag + (reverse ? 1 : 0))},
             Objects.requireNonNullElse(range.start(), UNBOUNDED),
             Objects.requireNonNullElse(range.end(), UNBOUNDED),
             lastKey);
@@ -41,18 +56,21 @@ record PageTokens(KeyRange range, boolean reverse) {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(token.array());
   }
 
-  /** The part of the range that is left to read. */
-  KeyRange remaining(@Nullable String token) {
+  /** The last position of the previous page; null for the first page. */
+  byte @Nullable [] positionOf(@Nullable String token) {
     if (token == null || token.isEmpty()) {
-      return range;
+      return null;
     }
     byte[] lastKey = keyOf(token);
-    if (lastKey == null || !range.contains(lastKey) || !after(lastKey).equals(token)) {
+    if (lastKey == null
+        || (kind == Kind.KEYS
+            && (lastKey.length > MvccStore.MAX_KEY_BYTES || !range.contains(lastKey)))
+        || !after(lastKey).equals(token)) {
       // The token is untrusted input, so it stays out of the message and of logs.
       throw new InvalidArgumentException(
           "the page token is damaged or belongs to another listing; start again without a token");
     }
-    return Ranges.after(range, lastKey, reverse);
+    return lastKey;
   }
 
   private static byte @Nullable [] keyOf(String token) {

@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.IndexReads;
 import io.kvorum.api.internal.KeyPages;
-import io.kvorum.api.internal.Prefetching;
-import io.kvorum.api.internal.RangeSnapshots;
+import io.kvorum.api.internal.ListingReads;
+import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.api.internal.range.KeyCount;
+import io.kvorum.api.internal.range.KeyQuery;
+import io.kvorum.api.internal.range.KeySource;
 import io.kvorum.api.internal.range.Ranges;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Spliterator;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -30,61 +33,110 @@ sealed interface RangeReader {
 
   List<KeyValue> getAll(List<byte[]> keys);
 
-  /** For each key its value, or null. */
-  default List<byte @Nullable []> values(List<byte[]> keys) {
+  /** For each key its entry, or null. */
+  default List<@Nullable KeyValue> entries(List<byte[]> keys) {
     Map<ByteBuffer, KeyValue> found = new HashMap<>();
     getAll(keys).forEach(entry -> found.put(ByteBuffer.wrap(entry.key()), entry));
-    List<byte @Nullable []> values = new ArrayList<>();
-    for (byte[] key : keys) {
-      KeyValue entry = found.get(ByteBuffer.wrap(key));
-      values.add(entry == null ? null : entry.value());
-    }
-    return values;
+    return keys.stream().map(key -> found.get(ByteBuffer.wrap(key))).toList();
   }
 
-  /** As {@link #values}, but may end after about a MiB. */
-  List<byte @Nullable []> leadingValues(List<byte[]> keys);
+  /** As {@link #entries}, but may end after about a MiB. */
+  List<@Nullable KeyValue> leadingEntries(List<byte[]> keys);
 
   /** A reader whose calls within the range all see the same state. */
   RangeReader pinned(KeyRange range);
 
   /** A state that is confirmed only for these keys; null if this reader has no such states. */
-  default RangeSnapshots.@Nullable Narrow narrowSnapshotOf(List<KeyRange> keys) {
+  default ListingReads.@Nullable Narrow narrowSnapshotOf(List<KeyRange> keys) {
     return null;
   }
 
-  /** The reader at a timestamp of its {@link #narrowSnapshotOf narrow snapshot}. */
+  /** The reader at a timestamp that it has reported. */
   default RangeReader at(long timestamp) {
     return this;
   }
 
-  record OfStore(ReplicatedKv kv, ReadOptions options) implements RangeReader {
+  /** See {@link ListingReads#query}. */
+  ListingReads.@Nullable Step query(KeyQuery query, KeyRange scope, byte @Nullable [] stateKey);
+
+  /**
+   * Whether the state may show a transaction in only some of its groups. The application can name
+   * such a timestamp, but the store never chooses one.
+   */
+  default boolean mayBeTorn() {
+    return false;
+  }
+
+  /** For a query that runs here, because it cannot run next to the data. The reader is pinned. */
+  default KeySource asSource(KeyRange scope, ListingTime time) {
+    return new KeySource() {
+      @Override
+      public List<KeyValue> scan(KeyRange range, boolean reverse, int limit, boolean withValues) {
+        time.checkAtEntry();
+        List<KeyValue> found = RangeReader.this.scan(range, reverse, limit);
+        return withValues
+            ? found
+            : found.stream().map(entry -> new KeyValue(entry.key(), NO_VALUE)).toList();
+      }
+
+      @Override
+      public Counted count(KeyRange range, boolean reverse, long limit, BooleanSupplier hasTime) {
+        ListingReads.Step step = query(new KeyCount(List.of(range), reverse, limit), scope, null);
+        if (step != null) {
+          return new Counted(
+              step.answer().total(), step.answer().stop(), step.answer().firstExpiry());
+        }
+        List<KeyValue> found = scan(range, reverse, (int) Math.min(limit, ListingWalk.BATCH), true);
+        return new Counted(
+            found.size(),
+            found.isEmpty() ? null : Ranges.behind(found.get(found.size() - 1).key(), reverse),
+            0);
+      }
+    };
+  }
+
+  record OfStore(ReplicatedKv kv, ReadOptions options, boolean mayBeTorn) implements RangeReader {
+    OfStore(ReplicatedKv kv, ReadOptions options) {
+      this(kv, options, options instanceof ReadOptions.At);
+    }
+
+    private ListingReads reads() {
+      return StoreInternals.of(kv).listingReads();
+    }
+
+    @Override
+    public ListingReads.@Nullable Step query(
+        KeyQuery query, KeyRange scope, byte @Nullable [] stateKey) {
+      return reads().query(query, scope, stateKey, options);
+    }
+
     @Override
     public List<KeyValue> getAll(List<byte[]> keys) {
       return kv.getAll(keys, options);
     }
 
     @Override
-    public List<byte @Nullable []> leadingValues(List<byte[]> keys) {
-      return GuardedKv.unguarded(kv) instanceof IndexReads reads
-              && options instanceof ReadOptions.At at
-          ? reads.leadingValues(keys, at.timestamp())
-          : values(keys);
+    public List<@Nullable KeyValue> leadingEntries(List<byte[]> keys) {
+      List<@Nullable KeyValue> leading =
+          options instanceof ReadOptions.At at
+              ? reads().leadingEntries(keys, at.timestamp())
+              : null;
+      return leading != null ? leading : entries(keys);
     }
 
     @Override
     public RangeReader pinned(KeyRange range) {
-      return at(RangeSnapshots.of(kv, range, options));
+      return at(reads().snapshotOf(range, options));
     }
 
     @Override
-    public RangeSnapshots.@Nullable Narrow narrowSnapshotOf(List<KeyRange> keys) {
-      return kv instanceof RangeSnapshots own ? own.narrowSnapshotOf(keys, options) : null;
+    public ListingReads.@Nullable Narrow narrowSnapshotOf(List<KeyRange> keys) {
+      return reads().narrowSnapshotOf(keys, options);
     }
 
     @Override
     public RangeReader at(long timestamp) {
-      return new OfStore(kv, ReadOptions.at(timestamp));
+      return new OfStore(kv, ReadOptions.at(timestamp), mayBeTorn);
     }
 
     @Override
@@ -109,10 +161,27 @@ sealed interface RangeReader {
     }
   }
 
-  record OfTransaction(Transaction transaction) implements RangeReader {
-
-    /** For a transaction that an application has wrapped: it offers only scans to count by. */
-    private static final int BATCH = 256;
+  /**
+   * The snapshot of a transaction, with its writes.
+   *
+   * @param coversTargets whether the transaction depends on all targets of the index already
+   */
+  record OfTransaction(Transaction transaction, boolean coversTargets) implements RangeReader {
+    @Override
+    public ListingReads.@Nullable Step query(
+        KeyQuery query, KeyRange scope, byte @Nullable [] stateKey) {
+      TransactionInternals internals = TransactionInternals.of(transaction);
+      KeyQuery.Answer answer = query instanceof KeyCount count ? internals.count(count) : null;
+      return answer == null
+          ? null
+          : new ListingReads.Step(
+              answer,
+              0,
+              stateKey == null ? null : transaction.get(stateKey),
+              internals.isOfShardedStore()
+                  ? ListingReads.Spread.SPLIT
+                  : ListingReads.Spread.UNSHARDED);
+    }
 
     @Override
     public List<KeyValue> getAll(List<byte[]> keys) {
@@ -120,11 +189,8 @@ sealed interface RangeReader {
     }
 
     @Override
-    public List<byte @Nullable []> leadingValues(List<byte[]> keys) {
-      List<byte @Nullable []> values = new ArrayList<>();
-      KeyPages.first(transaction, keys)
-          .forEach(entry -> values.add(entry == null ? null : entry.value()));
-      return values;
+    public List<@Nullable KeyValue> leadingEntries(List<byte[]> keys) {
+      return KeyPages.first(transaction, keys, coversTargets);
     }
 
     @Override
@@ -145,18 +211,7 @@ sealed interface RangeReader {
 
     @Override
     public long count(KeyRange range, Predicate<byte[]> filter) {
-      if (transaction instanceof Prefetching ahead) {
-        return ahead.count(range, filter);
-      }
-      long count = 0;
-      for (KeyRange rest = range; ; ) {
-        List<KeyValue> batch = scan(rest, false, BATCH);
-        count += batch.stream().map(KeyValue::key).filter(filter).count();
-        if (batch.size() < BATCH) {
-          return count;
-        }
-        rest = Ranges.after(range, batch.get(BATCH - 1).key(), false);
-      }
+      return TransactionInternals.of(transaction).count(range, filter);
     }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.codec.ComponentLayout;
 import io.kvorum.api.internal.codec.OrderedCodec;
 import io.kvorum.api.internal.codec.RecordEncoder;
 import java.lang.invoke.MethodType;
@@ -15,7 +16,6 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -204,11 +204,40 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     return constructor.getDeclaringClass().isInstance(value);
   }
 
-  /** Whether each of the leading components is null exactly if {@code expected} says so. */
-  boolean hasLeadingNulls(byte[] bytes, List<Boolean> expected) {
+  int components() {
+    return parts.size();
+  }
+
+  ComponentLayout layoutOf(int component) {
+    return new ComponentLayout(parts.get(component).length(), false);
+  }
+
+  /** Whether these bytes of a key stand both for null and for the lowest value of a component. */
+  boolean mayBeNull(int component, byte[] encoded) {
+    Part part = parts.get(component);
+    return !part.accessor().getReturnType().isPrimitive()
+        && (part.length() >= 0
+            ? part.isNull(encoded)
+            : RecordEncoder.endOfEscaped(encoded, 0) == 0);
+  }
+
+  /** The value that these bytes of a key stand for, if the component is not null. */
+  Object decodeComponent(int component, byte[] encoded) {
+    Part part = parts.get(component);
+    return part.codec()
+        .decode(
+            part.length() >= 0
+                ? encoded
+                : RecordEncoder.unescape(Arrays.copyOf(encoded, encoded.length - 2)));
+  }
+
+  /** Whether the named components, where they {@link #mayBeNull}, are null exactly as expected. */
+  boolean hasNulls(byte[] bytes, Map<Integer, Boolean> expected) {
     try {
-      BitSet nulls = split(bytes).nulls();
-      return IntStream.range(0, expected.size()).allMatch(i -> nulls.get(i) == expected.get(i));
+      Split split = split(bytes);
+      return expected.keySet().stream()
+          .filter(i -> parts.get(i).isNull(split.encoded().get(i)))
+          .allMatch(i -> expected.get(i).equals(split.nulls().get(i)));
     } catch (InvalidArgumentException e) {
       return true; // the listing reports this key as unreadable
     }

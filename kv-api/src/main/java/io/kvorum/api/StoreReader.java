@@ -4,8 +4,11 @@ package io.kvorum.api;
 import io.kvorum.api.internal.CachedReader;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
+import io.kvorum.api.internal.range.KeyQuery;
+import io.kvorum.api.internal.range.KeySource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +86,16 @@ public interface StoreReader {
       }
     }
     return found;
+  }
+
+  /**
+   * Answers one step of a query; null if the store is a member of an earlier release.
+   *
+   * @param hasTime see {@link KeyQuery#run}
+   * @hidden
+   */
+  default KeyQuery.@Nullable Answer queryAt(KeyQuery query, long ts, BooleanSupplier hasTime) {
+    return query.run(new KeySource.OfCursors(this, ts), hasTime);
   }
 
   /**

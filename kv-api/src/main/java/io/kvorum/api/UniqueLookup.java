@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.IndexReads;
 import io.kvorum.api.internal.ListingIndex;
-import io.kvorum.api.internal.Prefetching;
+import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.DefaultRead;
 import java.util.Arrays;
 import java.util.List;
@@ -34,27 +34,27 @@ final class UniqueLookup {
     if (reader instanceof RangeReader.OfTransaction in) {
       return find(in.transaction());
     } else if (reader instanceof RangeReader.OfStore of && DefaultRead.is(of.options())) {
-      ReplicatedKv kv = GuardedKv.withOneDeadline(GuardedKv.unguarded(of.kv()));
-      if (kv instanceof IndexReads reads) {
-        return find(kv, reads, bySnapshot);
-      }
+      return find(StoreInternals.of(of.kv()).withOneDeadline(), bySnapshot);
     }
     return bySnapshot.get();
   }
 
   private @Nullable KeyValue find(Transaction tx) {
-    if (tx instanceof Prefetching ahead) {
-      ahead.prefetchWithTarget(key, index.targetPrefix(), List.of(index.stateKey()));
-    }
+    TransactionInternals.of(tx)
+        .prefetchWithTarget(key, index.targetPrefix(), List.of(index.stateKey()));
     BiPredicate<KeyValue, byte[]> counts = index.confirmation(tx.get(index.stateKey()));
     byte[] link = tx.get(key);
     return link == null ? null : confirmed(counts, link, tx.get(targetOf(link)));
   }
 
-  private @Nullable KeyValue find(
-      ReplicatedKv kv, IndexReads reads, Supplier<@Nullable KeyValue> bySnapshot) {
+  private @Nullable KeyValue find(ReplicatedKv kv, Supplier<@Nullable KeyValue> bySnapshot) {
     List<KeyValue> found =
-        reads.getAllWithTarget(List.of(key, index.stateKey()), index.targetPrefix());
+        StoreInternals.of(kv)
+            .listingReads()
+            .getAllWithTarget(List.of(key, index.stateKey()), index.targetPrefix());
+    if (found == null) {
+      return bySnapshot.get();
+    }
     byte[] link = valueOf(key, found);
     if (link != null && valueOf(targetOf(link), found) == null) { // the guess may have been wrong
       byte[] asked = link;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.DeferredUpdates;
+import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -80,7 +81,7 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
   }
 
   UpdateResult run(ReplicatedKv store) {
-    ReplicatedKv call = GuardedKv.withOneDeadline(store);
+    ReplicatedKv call = StoreInternals.of(store).withOneDeadline();
     try {
       return call.transact(this).get();
     } catch (InvalidArgumentException e) {
@@ -92,7 +93,7 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
   }
 
   CompletableFuture<UpdateResult> runAsync(ReplicatedKv store) {
-    ReplicatedKv call = GuardedKv.withOneDeadline(store);
+    ReplicatedKv call = StoreInternals.of(store).withOneDeadline();
     return AsyncCall.extend(
         call.transactAsync(this),
         first ->
@@ -138,7 +139,8 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
     }
     mutations.forEach(mutation -> write(tx, mutation));
     changed.values().forEach(mutation -> write(tx, mutation));
-    deferred.forEach((key, own) -> states.put(key, ((DeferredUpdates) tx).defer(numeric(own))));
+    deferred.forEach(
+        (key, own) -> states.put(key, TransactionInternals.of(tx).defer(numeric(own))));
     AtomicReference<@Nullable Commit> commit = new AtomicReference<>();
     tx.onCommit(commit::set);
     return () -> applied(commit.get(), states);
@@ -147,7 +149,7 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
   /* The updates of each key that need not be read. */
   private Map<ByteBuffer, List<Update>> deferrable(Transaction tx) {
     Map<ByteBuffer, List<Update>> byKey = new LinkedHashMap<>();
-    if (tx instanceof DeferredUpdates && updates.size() <= MAX_DEFERRED) {
+    if (TransactionInternals.of(tx).canDefer() && updates.size() <= MAX_DEFERRED) {
       updates.forEach(
           update ->
               byKey

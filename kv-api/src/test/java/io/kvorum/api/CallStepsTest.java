@@ -3,7 +3,8 @@ package io.kvorum.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.api.internal.CallSteps;
+import io.kvorum.api.internal.ListingReads;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.range.FetchingCursor;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -52,11 +53,12 @@ class CallStepsTest {
     return (ReplicatedKv)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
-            new Class<?>[] {ReplicatedKv.class, CallSteps.class},
+            new Class<?>[] {ReplicatedKv.class, StoreInternals.class},
             (proxy, method, arguments) ->
                 switch (method.getName()) {
                   case "withOneDeadline" -> store(" of one call");
-                  case "readTimestamp" -> 1L;
+                  case "belongTo" -> true;
+                  case "listingReads" -> (ListingReads) (range, options) -> 1L;
                   case "openCursor" -> cursor((KeyRange) arguments[0]);
                   case "update" -> {
                     calls.add("update" + view);

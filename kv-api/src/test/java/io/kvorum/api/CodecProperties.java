@@ -225,8 +225,7 @@ class CodecProperties {
     Folder key = folder(random);
     Folder wanted = folder(random);
     var format = new MapFormat<>("f/", Codec.ofRecord(Folder.class), Codec.utf8());
-    KeySelection one =
-        new KeySelection(format, format.range()).under(new Object[] {wanted.owner()});
+    KeySelection one = KeySelection.of(format, format.range()).under(new Object[] {wanted.owner()});
     KeySelection two = one.under(new Object[] {wanted.number()});
     byte[] stored = format.key(key);
     boolean sameOwner = Objects.equals(key.owner(), wanted.owner());

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.internal.range.Position;
 import io.kvorum.api.internal.range.Ranges;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -18,22 +21,22 @@ class PageTokenProperties {
   @Property(tries = 300)
   void aTokenLeavesExactlyTheKeysAfterIts(
       @ForAll byte[] a, @ForAll byte[] b, @ForAll boolean reverse) {
-    PageTokens tokens = new PageTokens(RANGE, reverse);
+    PageTokens tokens = new PageTokens(RANGE, reverse, PageTokens.Kind.KEYS);
     String token = tokens.after(key(a));
-    KeyRange rest = tokens.remaining(token);
+    KeyRange rest = remaining(tokens, token);
     int order = Arrays.compareUnsigned(b, a);
     assertThat(token).matches("[A-Za-z0-9_-]+");
     assertThat(rest.contains(key(a))).isFalse();
     assertThat(rest.contains(key(b))).isEqualTo(reverse ? order < 0 : order > 0);
     assertThat(rest.intersection(RANGE)).isEqualTo(rest);
-    assertRefused(new PageTokens(RANGE, !reverse), token);
-    assertRefused(new PageTokens(KeyRange.all(), reverse), token);
+    assertRefused(new PageTokens(RANGE, !reverse, PageTokens.Kind.KEYS), token);
+    assertRefused(new PageTokens(KeyRange.all(), reverse, PageTokens.Kind.KEYS), token);
   }
 
   @Property(tries = 500)
   void aDamagedTokenIsRefused(
       @ForAll byte[] last, @ForAll int where, @ForAll byte bit, @ForAll String junk) {
-    PageTokens tokens = new PageTokens(RANGE, false);
+    PageTokens tokens = new PageTokens(RANGE, false, PageTokens.Kind.KEYS);
     String token = tokens.after(key(last));
     char[] flipped = token.toCharArray();
     flipped[Math.floorMod(where, flipped.length)] ^= (char) (1 << (bit & 7));
@@ -45,7 +48,7 @@ class PageTokenProperties {
 
   @Property(tries = 300)
   void aRightChecksumDoesNotAdmitAForeignKey(@ForAll byte[] foreign, @ForAll boolean reverse) {
-    PageTokens tokens = new PageTokens(RANGE, reverse);
+    PageTokens tokens = new PageTokens(RANGE, reverse, PageTokens.Kind.KEYS);
     if (!RANGE.contains(foreign)) {
       assertRefused(tokens, tokens.after(foreign));
     }
@@ -53,9 +56,9 @@ class PageTokenProperties {
 
   @Property
   void theLongestKeyFits(@ForAll boolean reverse) {
-    PageTokens tokens = new PageTokens(RANGE, reverse);
+    PageTokens tokens = new PageTokens(RANGE, reverse, PageTokens.Kind.KEYS);
     byte[] longest = Arrays.copyOf(PREFIX, MvccStore.MAX_KEY_BYTES);
-    assertThat(tokens.remaining(tokens.after(longest)))
+    assertThat(remaining(tokens, tokens.after(longest)))
         .isEqualTo(Ranges.after(RANGE, longest, reverse));
     assertRefused(tokens, tokens.after(Arrays.copyOf(longest, longest.length + 3)));
   }
@@ -65,6 +68,21 @@ class PageTokenProperties {
   }
 
   private static void assertRefused(PageTokens tokens, String token) {
-    assertThatThrownBy(() -> tokens.remaining(token)).isInstanceOf(InvalidArgumentException.class);
+    assertThatThrownBy(() -> remaining(tokens, token)).isInstanceOf(InvalidArgumentException.class);
+  }
+
+  private static KeyRange remaining(PageTokens tokens, String token) {
+    return Ranges.after(RANGE, requireNonNull(tokens.positionOf(token)), tokens.reverse());
+  }
+
+  @Property
+  void anyBytesAreOnePositionOrRefused(@ForAll byte[] tail, @ForAll byte length) {
+    byte[] bytes =
+        ByteBuffer.allocate(Integer.BYTES + tail.length).putInt(length).put(tail).array();
+    if (length >= 0 && length <= tail.length) {
+      assertThat(Position.of(bytes).bytes()).isEqualTo(bytes);
+    } else {
+      assertThatThrownBy(() -> Position.of(bytes)).isInstanceOf(InvalidArgumentException.class);
+    }
   }
 }

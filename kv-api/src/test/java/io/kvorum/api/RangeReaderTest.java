@@ -38,7 +38,7 @@ class RangeReaderTest {
               batches.add(found.size());
               return found;
             });
-    assertThat(new RangeReader.OfTransaction(tx).count(FORMAT.range(), any -> true))
+    assertThat(new RangeReader.OfTransaction(tx, false).count(FORMAT.range(), any -> true))
         .isEqualTo(entries);
     return batches;
   }

@@ -3,6 +3,7 @@ package io.kvorum.metrics;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.internal.ReadCounts;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -69,11 +70,9 @@ final class Readings {
   }
 
   private synchronized void countReads() {
-    if (replica.kv() instanceof ReadCounts counts) {
-      reads =
-          Stream.of(ReadCounts.Way.values()).collect(Collectors.toMap(way -> way, counts::reads));
-      delayedNanos = counts.delayedByHoldersNanos();
-    }
+    ReadCounts counts = StoreInternals.of(replica.kv());
+    reads = Stream.of(ReadCounts.Way.values()).collect(Collectors.toMap(way -> way, counts::reads));
+    delayedNanos = counts.delayedByHoldersNanos();
   }
 
   /** The reads that were confirmed in one way, as recent as {@link #newest}. */

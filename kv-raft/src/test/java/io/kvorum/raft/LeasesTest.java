@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +17,7 @@ import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.lock.LeaseBatch;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.internal.lock.LeaseReply;
@@ -107,7 +109,7 @@ class LeasesTest {
   /* The store, whose leases note each batch that they send. */
   private ReplicatedKv spied(List<LeaseBatch> sent) {
     ClassLoader loader = LeaseLog.class.getClassLoader();
-    LeaseLog log = ((LeaseLog.Source) kv).leaseLog();
+    LeaseLog log = requireNonNull(StoreInternals.of(kv).leaseLog());
     Object spy =
         Proxy.newProxyInstance(
             loader,
@@ -121,7 +123,7 @@ class LeasesTest {
     return (ReplicatedKv)
         Proxy.newProxyInstance(
             loader,
-            new Class<?>[] {ReplicatedKv.class, LeaseLog.Source.class},
+            new Class<?>[] {ReplicatedKv.class, StoreInternals.class},
             (proxy, method, arguments) ->
                 method.getName().equals("leaseLog") ? spy : method.invoke(kv, arguments));
   }
@@ -206,7 +208,7 @@ class LeasesTest {
 
   @Test
   void aLeaseThatIsNotRenewedExpiresAndIsCounted() {
-    LeaseLog log = ((LeaseLog.Source) kv).leaseLog();
+    LeaseLog log = requireNonNull(StoreInternals.of(kv).leaseLog());
     UUID id = UUID.randomUUID();
     List<LeaseStep> steps = List.of(new LeaseStep.Acquire(id, "job", 1, "", false, 0));
     LeaseReply dead =

@@ -397,7 +397,8 @@ public final class Table<K, R extends Record> {
   }
 
   private <T> KvListing<T> bound(KvListing<T> listing) {
-    return transaction == null ? listing : listing.in(transaction);
+    KvListing<T> owned = listing.ownedBy(opened().store);
+    return transaction == null ? owned : owned.in(transaction);
   }
 
   private DeclaredIndex declared(String index) {

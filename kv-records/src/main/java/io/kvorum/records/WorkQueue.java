@@ -335,12 +335,13 @@ public final class WorkQueue<J extends Record> {
   }
 
   /**
-   * Returns the jobs that have used up their attempts, by id. They stay until retried or discarded.
+   * Returns the jobs that have used up their attempts, by id. They stay until retried or discarded;
+   * {@link KvListing#removeAll} discards them.
    */
   public KvListing<DeadLetter<J>> deadLetters() {
     Codec<J> codec = opened().codec();
     KvListing<DeadLetter<J>> all =
-        store.deadLetters.entries().map(letter -> new DeadLetter<>(letter.getValue(), codec));
+        store.listDeadLetters().map(letter -> new DeadLetter<>(letter.getValue(), codec));
     return transaction == null ? all : all.in(transaction);
   }
 

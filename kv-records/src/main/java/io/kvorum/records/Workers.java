@@ -3,7 +3,7 @@ package io.kvorum.records;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.api.internal.StoreLifeCycle;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.records.internal.Arguments;
@@ -315,7 +315,7 @@ public final class Workers implements AutoCloseable {
   }
 
   private @Nullable Round planRound() {
-    if (!plan.isStopping() && StoreLifeCycle.hasEnded(queue.kv)) {
+    if (!plan.isStopping() && StoreInternals.of(queue.kv).isClosedForGood()) {
       beginStop(DEFAULT_GRACE);
     }
     hasChanged = false;

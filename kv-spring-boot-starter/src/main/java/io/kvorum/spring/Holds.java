@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.lock.Lease;
 import java.util.HashMap;
@@ -218,7 +219,8 @@ final class Holds<C> {
   }
 
   private boolean hasStopped() {
-    return kv instanceof LeaseLog.Source source && source.leaseLog().hasStopped();
+    LeaseLog log = StoreInternals.of(kv).leaseLog();
+    return log != null && log.hasStopped();
   }
 
   private Future<?> later(long nanos, Runnable task) {

@@ -3,7 +3,7 @@ package io.kvorum.spring;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.StoreLifeCycle;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.raft.KvNode;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -61,6 +61,8 @@ final class TrainingRun {
             switch (method.getName()) {
               case "withTimeout" -> store;
               case "isClosedForGood" -> true; // so that background tasks do not retry
+              case "belongTo" -> false;
+              case "leaseLog" -> null;
               case "callTimeout" -> Duration.ZERO;
               case "equals" -> store == arguments[0];
               case "hashCode" -> System.identityHashCode(store);
@@ -74,7 +76,7 @@ final class TrainingRun {
                     null);
               }
             };
-    Class<?>[] types = {ReplicatedKv.class, StoreLifeCycle.class};
+    Class<?>[] types = {ReplicatedKv.class, StoreInternals.class};
     return (ReplicatedKv) Proxy.newProxyInstance(ReplicatedKv.class.getClassLoader(), types, calls);
   }
 

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.lock.LeaseLog;
+import io.kvorum.api.internal.StoreInternals;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -43,7 +43,7 @@ final class FaultyStore {
             throw requireNonNull(e.getCause());
           }
         };
-    Class<?>[] types = {ReplicatedKv.class, LeaseLog.Source.class};
+    Class<?>[] types = {ReplicatedKv.class, StoreInternals.class};
     this.kv = (ReplicatedKv) Proxy.newProxyInstance(getClass().getClassLoader(), types, calls);
   }
 }

@@ -84,6 +84,7 @@ final class RuntimeRules {
       Map.ofEntries(
           // Mirrors and leases work on any ReplicatedKv, also without a node.
           Map.entry("api.KvMirror", CLOCK),
+          Map.entry("api.ListingTime", CLOCK),
           Map.entry("api.MirrorThreads", BOTH),
           Map.entry("api.ReplicatedKv", CLOCK),
           Map.entry("api.internal.RetryLoop", EnumSet.of(Use.THREAD, Use.SLEEP)),

@@ -19,19 +19,23 @@ public final class KeyPages {
 
   /** The entries of the leading keys, and at least of one. A key without a value has null. */
   public static List<@Nullable KeyValue> first(Transaction tx, List<byte[]> keys) {
+    return first(tx, keys, false);
+  }
+
+  /** As {@link #first(Transaction, List)}; see {@link TransactionInternals#getCovered}. */
+  public static List<@Nullable KeyValue> first(
+      Transaction tx, List<byte[]> keys, boolean areCovered) {
     List<byte[]> wanted = keys.subList(0, Math.min(keys.size(), PAGE_KEYS));
-    if (tx instanceof Prefetching ahead) {
-      ahead.prefetch(() -> wanted, List.of());
-    }
+    TransactionInternals.of(tx).prefetch(() -> wanted, List.of());
     List<@Nullable KeyValue> page = new ArrayList<>();
     long bytes = 0;
     for (byte[] key : wanted) {
       if (bytes >= PAGE_BYTES
-          || (!page.isEmpty() && tx instanceof Prefetching ahead && ahead.needsRequest(key))) {
+          || (!page.isEmpty() && TransactionInternals.of(tx).needsRequest(key))) {
         break;
       }
       try {
-        byte[] value = tx.get(key);
+        byte[] value = areCovered ? TransactionInternals.of(tx).getCovered(key) : tx.get(key);
         page.add(value == null ? null : new KeyValue(key, value));
         bytes += value == null ? 0 : value.length;
       } catch (LargeValueException e) {

@@ -4,12 +4,15 @@ package io.kvorum.api.internal;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvListing;
+import io.kvorum.api.internal.codec.ComponentLayout;
 import java.util.List;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** A secondary index of a map, through which a {@link KvListing} reads. Tables implement it. */
 public interface ListingIndex {
+  /** Of each component. */
+  ComponentLayout LAYOUT = new ComponentLayout(-1, true);
 
   /** The prefix of all entries of the index. */
   byte[] prefix();
@@ -22,6 +25,17 @@ public interface ListingIndex {
 
   /** The key that says whether the index can be used. Every read includes it. */
   byte[] stateKey();
+
+  /** The number of indexed fields. */
+  int components();
+
+  /** The component that takes each element of a collection; -1 if a target has one entry. */
+  int elementComponent();
+
+  boolean isUnique();
+
+  /** The value of a component, from its bytes in the key of an entry. */
+  @Nullable Object decode(int component, byte[] bytes);
 
   /** Whether this is the whole key of an entry, and the beginning of no other. */
   boolean isUniqueKey(byte[] key);

@@ -46,7 +46,7 @@ public final class RetryLoop implements BackgroundTask {
 
   /** Check this before each wait, because a user's code may swallow the interrupt of a close. */
   public boolean isRunning() {
-    return !isClosed && !StoreLifeCycle.hasEnded(kv);
+    return !isClosed && !StoreInternals.of(kv).isClosedForGood();
   }
 
   /** Clears the failure and resets the backoff. */

@@ -10,6 +10,7 @@ import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.internal.lock.LeaseLog.Loss;
@@ -89,11 +90,11 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   private boolean isEnding;
 
   LeaseRenewer(ReplicatedKv kv, Duration timeToLive) {
-    LeaseLog.Source source = kv instanceof LeaseLog.Source own ? own : null;
+    StoreInternals store = StoreInternals.of(kv);
     this.kv = kv;
     this.timeToLive = timeToLive;
-    this.log = source == null ? null : source.leaseLog();
-    this.timeout = source == null ? null : source.timeout();
+    this.log = store.leaseLog();
+    this.timeout = log == null ? null : store.callTimeout();
     this.skipped = log == null ? new SkippedTime() : log.skippedTime();
     this.handovers = Handovers.of(log);
     this.tickNanos = Math.min(timeToLive.toNanos() / TICKS_PER_LIFE, MAX_TICK_NANOS);

@@ -22,6 +22,9 @@ public final class VersionBytes {
   private static final int REFERENCE = 2 * Long.BYTES;
   private static final int MAX_LINK = 255;
 
+  /** So many leading bytes tell the kind, the commit timestamp and the expiry. */
+  public static final int TIMES_BYTES = HEADER + Long.BYTES;
+
   private VersionBytes() {}
 
   /** A live version; {@code expireAt} 0 for never. */

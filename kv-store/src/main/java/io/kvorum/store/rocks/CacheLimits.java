@@ -14,6 +14,8 @@ package io.kvorum.store.rocks;
  * @param deadRanges the most {@link DeadRanges}
  * @param summaries the most {@link RangeSummaries}
  * @param missesPerSummary one summary is built after so many checks that found none
+ * @param countBytes of {@link RangeCounts}, as far as the memory budget allows
+ * @param blockKeys a count remembers blocks of so many keys
  */
 record CacheLimits(
     long newestBytes,
@@ -24,7 +26,9 @@ record CacheLimits(
     long collectedBytes,
     int deadRanges,
     int summaries,
-    int missesPerSummary) {
+    int missesPerSummary,
+    long countBytes,
+    int blockKeys) {
 
   static final CacheLimits USUAL =
       new CacheLimits(
@@ -36,5 +40,23 @@ record CacheLimits(
           LastKeys.MAX_BYTES,
           DeadRanges.MAX_RANGES,
           RangeSummaries.MAX_SUMMARIES,
-          RangeSummaries.MISSES_PER_SUMMARY);
+          RangeSummaries.MISSES_PER_SUMMARY,
+          RangeCounts.MAX_BYTES,
+          RangeCounts.BLOCK_KEYS);
+
+  /** These limits, with other ones for the remembered counts. */
+  CacheLimits counting(long bytes, int keys) {
+    return new CacheLimits(
+        newestBytes,
+        recordBytes,
+        tailBytes,
+        residentBytes,
+        batchBytes,
+        collectedBytes,
+        deadRanges,
+        summaries,
+        missesPerSummary,
+        bytes,
+        keys);
+  }
 }

@@ -10,6 +10,8 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.internal.RecordPage;
+import io.kvorum.api.internal.range.KeyQuery;
+import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
@@ -28,6 +30,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +53,8 @@ final class Engine implements AutoCloseable {
   private final StateRecords stateRecords;
   private final DeadRanges dead;
   private final RangeSummaries summaries;
+  private final RangeCounts counts;
+  private final int blockKeys;
   private final long batchBytes;
 
   /** Only in nowal mode. */
@@ -75,6 +80,10 @@ final class Engine implements AutoCloseable {
     this.db = db;
     this.dead = new DeadRanges(limits.deadRanges());
     this.summaries = new RangeSummaries(limits.summaries(), limits.missesPerSummary());
+    this.counts =
+        new RangeCounts(
+            Math.min(Math.max(db.memory().newest(), RangeCounts.LEAST_BYTES), limits.countBytes()));
+    this.blockKeys = limits.blockKeys();
     this.batchBytes = limits.batchBytes();
     this.failStop = failStop;
     this.mode = mode;
@@ -217,6 +226,10 @@ final class Engine implements AutoCloseable {
     return prefixDeletes;
   }
 
+  RangeCounts counts() {
+    return counts;
+  }
+
   Collector collector() {
     return collector;
   }
@@ -353,6 +366,13 @@ final class Engine implements AutoCloseable {
     return next.build().min();
   }
 
+  KeyQuery.Answer query(KeyQuery query, long ts, BooleanSupplier hasTime) {
+    checkReadable(ts);
+    try (QueriedKeys keys = new QueriedKeys(this, Ranges.span(query.ranges()), ts, blockKeys)) {
+      return query.run(keys, hasTime);
+    }
+  }
+
   /** Pins this moment for a cursor or a snapshot. */
   View view() {
     return View.of(db, prefixDeletes, dead);
@@ -431,7 +451,7 @@ final class Engine implements AutoCloseable {
     } catch (RocksDBException e) {
       throw failStop.fail("building a batch", e);
     }
-    pending.wasWritten();
+    pending.wasWritten(counts);
     timestamps = next;
     underWay = null;
     prefixDeletes.wasWritten(standing);
@@ -455,7 +475,7 @@ final class Engine implements AutoCloseable {
       records.delete(record);
     }
     writeRepeatable(records);
-    pending.wasWritten();
+    pending.wasWritten(counts);
     for (byte[] record : deletedRecords) {
       if (StoreKeys.isNewest(record)) {
         newest.forget(new HashedKey(StoreKeys.userKeyOfNewest(record)));
@@ -562,6 +582,7 @@ final class Engine implements AutoCloseable {
       closed = true;
       // Timers of Ratis and Netty refer to a closed node for up to a minute, and so may its user.
       newest.release();
+      counts.release();
       stateRecords.release();
       db.close();
     }

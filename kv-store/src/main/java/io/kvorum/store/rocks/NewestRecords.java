@@ -82,6 +82,12 @@ final class NewestRecords implements AutoCloseable {
     return standing().value();
   }
 
+  /** Fills an array with the first bytes of the version, and returns it. */
+  byte[] version(byte[] header) {
+    standing().beginningOfValue(header);
+    return header;
+  }
+
   private RecordIterator standing() {
     return Objects.requireNonNull(stretch);
   }

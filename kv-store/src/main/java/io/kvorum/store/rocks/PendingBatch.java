@@ -427,7 +427,8 @@ final class PendingBatch {
   }
 
   /** To be called once the database holds what {@link #writeTo} has added. */
-  void wasWritten() {
+  void wasWritten(RangeCounts counts) {
+    counts.written(touched.values(), prefixDeletes, storedCommitTs);
     records.wasWritten();
     touched.forEach((key, versions) -> cache.put(key, versions.newest()));
     if (changesThePast) {

@@ -8,11 +8,14 @@ import io.kvorum.store.codec.UndoRef;
 import io.kvorum.store.codec.VersionBytes;
 import io.kvorum.store.rocks.db.BatchRecords;
 import io.kvorum.store.rocks.db.RecordReader;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -64,6 +67,45 @@ final class PendingVersions {
   /** Whether the batch has written any version. */
   boolean isWritten() {
     return newestIsNew || late != null;
+  }
+
+  /** Whether the batch has replaced one value by another, and neither expires. */
+  boolean onlyChangesValue() {
+    return late == null
+        && replaced != null
+        && replaced.size() == 1
+        && isPermanent(storedNewest)
+        && isPermanent(replaced.firstEntry().getValue())
+        && isPermanent(newest);
+  }
+
+  private static boolean isPermanent(byte @Nullable [] version) {
+    return version != null
+        && !VersionBytes.isTombstone(version)
+        && VersionBytes.expireAt(version) == 0;
+  }
+
+  /**
+   * Shows each written version after the one that it replaces, the oldest first.
+   *
+   * @param ts at or above all stored versions
+   * @return false, and shows none, if a version was written at or below {@code ts}
+   */
+  @SuppressWarnings("ReferenceEquality")
+  boolean showChangesAbove(long ts, BiConsumer<byte @Nullable [], byte[]> change) {
+    List<byte[]> written =
+        replaced == null ? new ArrayList<>(1) : new ArrayList<>(replaced.values());
+    written.removeIf(version -> version == storedNewest);
+    written.add(Objects.requireNonNull(newest));
+    if (late != null || VersionBytes.commitTs(written.get(0)) <= ts) {
+      return false;
+    }
+    byte[] before = storedNewest;
+    for (byte[] version : written) {
+      change.accept(before, version);
+      before = version;
+    }
+    return true;
   }
 
   /** Whether a version will have to go into an undo record. */

@@ -6,32 +6,23 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.store.codec.VersionBytes;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Walks the newest records of a range, and looks for older versions only of a key whose newest
- * version is above the read timestamp.
- */
+/** A walk over the live keys of a view that its caller holds open. */
 final class RocksCursor implements MvccCursor, DatabaseUsers.Pinned {
-
   private final DatabaseUsers users;
   private final View view;
-  private final NewestRecords newest;
+  private final LiveKeys live;
   private final long readTs;
-  private final boolean reverse;
 
   private volatile boolean released;
   private byte @Nullable [] key;
   private byte @Nullable [] version;
-
-  /** The dead range that was skipped right before the current record. */
-  private DeadRanges.@Nullable Range passed;
 
   /** For a user of the database. */
   RocksCursor(DatabaseUsers users, View view, KeyRange range, long readTs, boolean reverse) {
     this.users = users;
     this.view = view;
     this.readTs = readTs;
-    this.reverse = reverse;
-    this.newest = view.newest(range, readTs, reverse, dead -> passed = dead);
+    this.live = new LiveKeys(view, range, readTs, reverse, true);
     users.register(this);
   }
 
@@ -44,7 +35,9 @@ final class RocksCursor implements MvccCursor, DatabaseUsers.Pinned {
             "the cursor is closed, or the store's whole content was replaced; open a new"
                 + " cursor");
       }
-      return advance();
+      version = live.next();
+      key = version == null ? null : live.key();
+      return version != null;
     } finally {
       users.exit();
     }
@@ -53,60 +46,6 @@ final class RocksCursor implements MvccCursor, DatabaseUsers.Pinned {
   @Override
   public long readTimestamp() {
     return readTs;
-  }
-
-  private boolean advance() {
-    byte[] runBegin = null;
-    byte[] lastDead = null;
-    int stepped = 0;
-    passed = null;
-    boolean more = newest.next();
-    while (more) {
-      byte[] candidate = newest.key();
-      byte[] found = newest.version();
-      if (VersionBytes.commitTs(found) > readTs) {
-        found = new OlderVersions(view, candidate, found).at(readTs);
-      }
-      if (found != null
-          && VersionBytes.isLiveAt(found, readTs)
-          && !Overlay.hides(view.prefixDeletes(), candidate, found, readTs)) {
-        key = candidate;
-        version = found;
-        break;
-      }
-      DeadRanges.Range dead = view.deadAround(candidate, readTs);
-      if (dead != null) {
-        passed = dead;
-        more = newest.leave(dead);
-        continue;
-      }
-      if (found != null && DeadRanges.deadSince(found, readTs) >= 0) {
-        runBegin = runBegin == null ? beginOfRun(candidate) : runBegin;
-        lastDead = candidate;
-        stepped++;
-      }
-      passed = null;
-      more = newest.next();
-    }
-    if (runBegin != null && lastDead != null && stepped >= DeadRanges.MIN_KEYS) {
-      view.meetsDead(
-          reverse
-              ? KeyRange.of(lastDead, runBegin)
-              : KeyRange.of(runBegin, DeadRanges.after(lastDead)));
-    }
-    if (!more) {
-      key = null;
-      version = null;
-    }
-    return more;
-  }
-
-  /* The runs at the head of a queue must adjoin, or their ranges would never merge. */
-  private byte[] beginOfRun(byte[] firstDead) {
-    if (passed != null) {
-      return reverse ? passed.from() : passed.to();
-    }
-    return reverse ? DeadRanges.after(firstDead) : firstDead;
   }
 
   @Override
@@ -157,7 +96,7 @@ final class RocksCursor implements MvccCursor, DatabaseUsers.Pinned {
   @Override
   public void release() {
     released = true;
-    newest.close();
+    live.close();
     view.close();
   }
 

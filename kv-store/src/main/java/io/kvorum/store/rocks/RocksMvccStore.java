@@ -21,6 +21,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.api.internal.call.StackReserve;
+import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.ConflictCounters;
 import io.kvorum.store.MemoryBudget;
@@ -41,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -280,6 +282,17 @@ public final class RocksMvccStore implements CheckpointableStore {
   @Override
   public List<StoredEntry> entriesAt(List<byte[]> keys, long ts) {
     return entries(keys, (key, fillsCache) -> liveAt(key, ts, fillsCache));
+  }
+
+  /**
+   * Public for the replica; not part of the API.
+   *
+   * @hidden
+   */
+  @Override
+  public KeyQuery.Answer queryAt(KeyQuery query, long ts, BooleanSupplier hasTime) {
+    ArgumentChecks.timestamp(ts, "ts");
+    return live.reading(() -> live.get().query(query, ts, hasTime));
   }
 
   /** Finds the version of a key that a read sees. */

@@ -73,6 +73,11 @@ final class View implements RecordReader, AutoCloseable {
     return db.records(snapshot, from, to);
   }
 
+  /** See {@link Database#skippingAtMost}. */
+  RecordIterator records(byte[] from, byte[] to, int maxSkipped) {
+    return db.records(snapshot, from, to, maxSkipped);
+  }
+
   /** As {@link #records}, for long records that are read once: the cache is left to others. */
   RecordIterator passing(byte[] from, byte[] to) {
     return db.passing(snapshot, from, to);

@@ -12,6 +12,8 @@
  *       {@code NewestCache}; {@code PendingVersions}: its versions of one key; {@code UndoWriter}:
  *       where replaced versions go; {@code OlderVersions}: how they are found again;
  *   <li>{@code RangeSummaries}: proves from memory that a scanned range is unchanged;
+ *   <li>{@code RangeCounts}: the numbers of keys in counted ranges; {@code QueriedKeys}: its
+ *       reader;
  *   <li>{@code DeadRanges}: where nothing is live, so that walks do not step over deleted keys;
  *   <li>{@code PrefixDeletes} and {@code Collector}: the two writers that need more than one batch;
  *       {@code TombstoneWriter}: the thread of the first; {@code Overlay}: how reads see its work

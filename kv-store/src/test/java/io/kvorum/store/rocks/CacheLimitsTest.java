@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.Cancellation;
@@ -15,6 +16,12 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.api.internal.codec.ComponentLayout;
+import io.kvorum.api.internal.range.KeyCount;
+import io.kvorum.api.internal.range.KeyGroups;
+import io.kvorum.api.internal.range.KeyMerge;
+import io.kvorum.api.internal.range.KeyQuery;
+import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.store.Streams;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.nio.ByteBuffer;
@@ -38,8 +45,10 @@ final class CacheLimitsTest {
   private static final int KEYS = 600;
   private static final StoreOptions OPTIONS =
       StoreOptions.defaults().withFsmSyncMode(SyncMode.NOSYNC);
-  private static final CacheLimits OFF = new CacheLimits(0, 0, 0, 0, 0, 0, 0, 0, Integer.MAX_VALUE);
-  static final CacheLimits TINY = new CacheLimits(5_000, 5_000, 1_000, 1_000, 100, 300, 2, 1, 1);
+  private static final CacheLimits OFF =
+      new CacheLimits(0, 0, 0, 0, 0, 0, 0, 0, Integer.MAX_VALUE, 0, 2);
+  static final CacheLimits TINY =
+      new CacheLimits(5_000, 5_000, 1_000, 1_000, 100, 300, 2, 1, 1, 3_000, 2);
 
   @TempDir Path dir;
   private boolean triesMemory;
@@ -162,6 +171,7 @@ final class CacheLimitsTest {
     for (byte[] key : List.of(keys.get(0), key(random.nextInt(KEYS)))) {
       answers.add(ask(store, seen -> Arrays.toString(seen.getAt(key, ts))));
     }
+    query(store, random, ts, answers);
     answers.add(store.scanRecords(range(random), 5));
     byte[] record = record(random);
     answers.add(ask(store, seen -> Arrays.toString(seen.getRecord(record))));
@@ -169,6 +179,30 @@ final class CacheLimitsTest {
     int limit = 1 + random.nextInt(40);
     int maxBytes = random.nextInt(5_000);
     answers.add(ask(store, seen -> seen.recentRecords(tail, limit, maxBytes)));
+  }
+
+  private static void query(StoreReader store, Random random, long ts, List<Object> answers) {
+    boolean reverse = random.nextBoolean();
+    KeyRange all = KeyRange.of(key(0), key(KEYS));
+    List<KeyRange> hundreds =
+        IntStream.of(0, 2, 3, 5).mapToObj(i -> KeyRange.prefix(new byte[] {(byte) i})).toList();
+    for (KeyQuery query :
+        List.of(
+            new KeyCount(List.of(KeyRange.all()), reverse, Long.MAX_VALUE),
+            new KeyCount(
+                List.of(KeyRange.from(key(random.nextInt(KEYS)))), reverse, Long.MAX_VALUE),
+            new KeyCount(hundreds, reverse, Long.MAX_VALUE),
+            new KeyGroups(all, reverse, 0, new ComponentLayout(1, false), KEYS),
+            new KeyMerge(hundreds, new int[] {1, 1, 1, 1}, reverse, true, null, 30))) {
+      KeyQuery.Answer answer = requireNonNull(store.queryAt(query, ts, () -> true));
+      answers.add(List.of(answer.entries(), Arrays.toString(answer.counts())));
+    }
+    KeyCount skip = new KeyCount(List.of(all), reverse, 1 + random.nextInt(KEYS));
+    byte[] stop = requireNonNull(store.queryAt(skip, ts, () -> true)).stop();
+    answers.add(
+        stop == null
+            ? List.of()
+            : store.entriesAt(Ranges.beyond(all, stop, reverse), reverse, 1, ts));
   }
 
   private <T> T ask(StoreReader store, Function<StoreReader, T> reading) {

@@ -25,6 +25,19 @@ public final class RelaxedStores {
     return RocksMvccStore.open(directory, options, null, CacheLimits.USUAL, durability, pace);
   }
 
+  /** A store that remembers counts in so many bytes, and in blocks of so many keys. */
+  public static RocksMvccStore openCounting(
+      Path directory, StoreOptions options, long bytes, int blockKeys) {
+    Durability durability = Durability.of(SyncModes.resolve(options));
+    return RocksMvccStore.open(
+        directory,
+        options,
+        null,
+        CacheLimits.USUAL.counting(bytes, blockKeys),
+        durability,
+        TombstoneWriter.Pace.USUAL);
+  }
+
   /** Writes the next tombstones of a prefix delete, if one stands. */
   public static void step(RocksMvccStore store) {
     boolean unused = store.live().tombstones().step();

@@ -4,6 +4,7 @@ package io.kvorum.testkit.cluster;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.lock.LeaseBatch;
 import io.kvorum.api.internal.lock.LeaseLog;
 import java.lang.reflect.InvocationTargetException;
@@ -65,7 +66,7 @@ final class Pauses {
    * @param hasLog false: a lease finds no state machine, and uses transactions
    */
   ReplicatedKv kv(boolean hasLog) {
-    return hasLog ? (ReplicatedKv) view(kv, ReplicatedKv.class, LeaseLog.Source.class) : view(kv);
+    return hasLog ? (ReplicatedKv) view(kv, ReplicatedKv.class, StoreInternals.class) : view(kv);
   }
 
   private ReplicatedKv view(Object store) {
@@ -93,7 +94,8 @@ final class Pauses {
     }
     if (store instanceof LeaseLog && arguments != null && method.getName().equals("submit")) {
       arguments[1] = shortened((LeaseBatch) Objects.requireNonNull(arguments[1]));
-    } else if (store instanceof LeaseLog || Set.of("watch", "owns").contains(method.getName())) {
+    } else if (store instanceof LeaseLog
+        || Set.of("watch", "owns", "belongTo").contains(method.getName())) {
       return invoke(store, method, arguments); // these never wait
     }
     @Nullable Object[] given = arguments;

@@ -5,6 +5,7 @@ import io.kvorum.api.ReplicatedKv;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** A user's own implementation of the interface. Its leases are kept by transactions. */
@@ -14,6 +15,26 @@ public final class Decorated {
 
   public static ReplicatedKv of(ReplicatedKv kv) {
     return of(kv, name -> {});
+  }
+
+  /** Also stands before its maps and listings, and before the views with another timeout. */
+  public static ReplicatedKv whole(ReplicatedKv kv) {
+    return whole(kv, name -> {});
+  }
+
+  public static ReplicatedKv whole(ReplicatedKv kv, Consumer<String> calls) {
+    InvocationHandler forward = Proxy.getInvocationHandler(of(kv, calls));
+    Set<String> views = Set.of("map", "entries", "counter", "sequence", "guardedBy");
+    InvocationHandler own =
+        (proxy, method, arguments) -> {
+          if (views.contains(method.getName())) {
+            return InvocationHandler.invokeDefault(proxy, method, arguments);
+          }
+          Object result = forward.invoke(proxy, method, arguments);
+          return result instanceof ReplicatedKv view ? whole(view, calls) : result;
+        };
+    Class<?>[] types = {ReplicatedKv.class};
+    return (ReplicatedKv) Proxy.newProxyInstance(types[0].getClassLoader(), types, own);
   }
 
   /** Also reports the name of each method that is called. */

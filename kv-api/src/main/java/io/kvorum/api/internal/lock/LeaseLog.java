@@ -13,15 +13,6 @@ import org.jspecify.annotations.Nullable;
  */
 public interface LeaseLog {
 
-  /** A {@link io.kvorum.api.ReplicatedKv} whose state machine keeps leases. */
-  interface Source {
-
-    LeaseLog leaseLog();
-
-    /** The timeout of each call of this view of the store. */
-    Duration timeout();
-  }
-
   /** Why a lease has lost locks. */
   enum Loss {
     /** The owner of the lease got no renewal confirmed in time. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Internal: cursors and ranges of keys. */
+/** Internal: cursors, ranges of keys, and the queries that count and merge them. */
 @NullMarked
 package io.kvorum.api.internal.range;
 

@@ -7,12 +7,10 @@ import io.kvorum.api.CommitEvent;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
-import io.kvorum.api.KvException;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
-import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RequestId;
@@ -23,23 +21,16 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
-import io.kvorum.api.internal.CallSteps;
-import io.kvorum.api.internal.IndexReads;
-import io.kvorum.api.internal.RangeSnapshots;
-import io.kvorum.api.internal.ReadCounts;
-import io.kvorum.api.internal.StoreLifeCycle;
+import io.kvorum.api.internal.ListingReads;
+import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.WrappedStore;
 import io.kvorum.api.internal.call.AsyncCall;
-import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.lock.LeaseLog;
-import io.kvorum.api.internal.range.CallCursor;
-import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.client.Routing.Piece;
 import io.kvorum.raft.internal.client.Routing.Target;
 import io.kvorum.raft.internal.client.group.GroupReads;
-import io.kvorum.raft.internal.client.group.GroupReads.Scan;
 import io.kvorum.raft.internal.client.group.GroupReads.Scanned;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.txn.CurrentTransaction;
@@ -47,8 +38,6 @@ import io.kvorum.raft.internal.client.txn.KeyOrder;
 import io.kvorum.raft.internal.client.txn.StoreReads;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.health.TimeObservers;
-import io.kvorum.raft.internal.group.read.NarrowTimestamp;
-import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -65,7 +54,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
@@ -82,17 +70,9 @@ import org.jspecify.annotations.Nullable;
  * The replicated store with one timeout: checks each call, times it, and sends it to the groups
  * that hold its keys. A call for one group of many costs what it costs in a store of one group.
  */
-public final class KvClient
-    implements ReplicatedKv,
-        StoreLifeCycle,
-        LeaseLog.Source,
-        CallSteps,
-        IndexReads,
-        RangeSnapshots,
-        ReadCounts {
+public final class KvClient implements ReplicatedKv, StoreInternals {
 
   private static final byte[] NO_BYTES = {};
-  private static final byte[] FIRST_KEY = {0};
 
   private volatile Router router;
   private volatile Transactions transactions;
@@ -118,14 +98,14 @@ public final class KvClient
   }
 
   /* Every call begins here, before it changes any shared state. */
-  private Deadline deadline() {
+  Deadline deadline() {
     StackReserve.check();
     Deadline ofCall = end;
     return ofCall == null ? threads.scheduler().deadline(timeout) : ofCall;
   }
 
   /* For the steps of a call that is timed as a whole. */
-  private KvClient within(Deadline deadline) {
+  KvClient within(Deadline deadline) {
     return new KvClient(router, threads, new TimeObservers(deadline.ticker()), timeout, deadline);
   }
 
@@ -160,7 +140,7 @@ public final class KvClient
     return threads.handOver(times.timeUntil(call, work, result -> result));
   }
 
-  private static <T> T await(CompletableFuture<T> answer, Deadline deadline) {
+  static <T> T await(CompletableFuture<T> answer, Deadline deadline) {
     return Waiting.until(deadline, answer, UnavailableException::new);
   }
 
@@ -201,7 +181,7 @@ public final class KvClient
     return times.time(call, () -> commit(mutations, deadline()));
   }
 
-  private Commit commit(List<Mutation> mutations, Deadline deadline) {
+  Commit commit(List<Mutation> mutations, Deadline deadline) {
     PlainWrite write = new PlainWrite(mutations);
     return router.call(
         deadline,
@@ -330,108 +310,19 @@ public final class KvClient
 
   // ---- prefixes ------------------------------------------------------------------------------
 
-  /* One commit if one group holds all such keys. If not, the keys are deleted in many commits,
-   * because a group can only report the deletion of a whole prefix. Returns the highest commit. */
   @Override
   public Commit deletePrefix(byte[] prefix) {
     transactions.refuseBeside("deletePrefix");
     return times.time(
-        Call.DELETE_PREFIX,
-        () -> {
-          Deadline deadline = deadline();
-          ArgumentChecks.prefix(prefix, null);
-          PrefixAudit audit = new PrefixAudit(router.group(), prefix, deadline);
-          Commit commit;
-          try {
-            commit =
-                router.call(
-                    deadline,
-                    routing -> {
-                      GroupWrites.Submitted whole = deleteWhole(routing, prefix, deadline);
-                      return whole == null ? deleteEach(prefix, audit, deadline) : whole.await();
-                    });
-          } catch (OutcomeUnknownException e) {
-            audit.await(null, e);
-            throw e;
-          }
-          audit.await(commit, null);
-          return commit;
-        });
+        Call.DELETE_PREFIX, () -> new PrefixDeleteCall(this, router, prefix, deadline()).run());
   }
 
   @Override
-  public CompletableFuture<Commit> deletePrefixAsync(byte[] given) {
+  public CompletableFuture<Commit> deletePrefixAsync(byte[] prefix) {
     transactions.refuseBeside("deletePrefixAsync");
     return async(
         Call.DELETE_PREFIX,
-        () -> {
-          ArgumentChecks.prefix(given, null);
-          byte[] prefix = given.clone();
-          Deadline deadline = deadline();
-          PrefixAudit audit = new PrefixAudit(router.group(), prefix, deadline);
-          return router
-              .callAsync(
-                  deadline,
-                  routing -> {
-                    GroupWrites.Submitted whole = deleteWhole(routing, prefix, deadline);
-                    return whole == null
-                        ? CompletableFuture.supplyAsync(
-                            () -> deleteEach(prefix, audit, deadline), threads.background())
-                        : whole.commit();
-                  })
-              .exceptionallyCompose(audit::afterFailure)
-              .thenCompose(audit::after)
-              .copy(); // a caller that cancels does not stop the delete, so not its report either
-        });
-  }
-
-  /* Null if several groups hold such keys. */
-  private static GroupWrites.@Nullable Submitted deleteWhole(
-      Routing routing, byte[] prefix, Deadline deadline) {
-    List<Piece> pieces = routing.pieces(KeyRange.prefix(prefix), ReadOptions.linearizable());
-    if (pieces.size() != 1) {
-      return null;
-    }
-    Target target = pieces.get(0).target();
-    return target.submit(until -> target.writes().deletePrefix(prefix, until), false, deadline);
-  }
-
-  /* Always deletes the first key, so that there is a commit to return. */
-  private Commit deleteEach(byte[] prefix, PrefixAudit audit, Deadline deadline) {
-    byte[] first = prefix.length == 0 ? FIRST_KEY : prefix;
-    try (MvccCursor cursor =
-        CallCursor.of(
-            within(deadline).openCursor(KeyRange.prefix(prefix), ReadOptions.linearizable()))) {
-      audit.deletesStateOf(cursor.readTimestamp());
-      return deleteRest(cursor, commit(List.of(new Mutation.Delete(first)), deadline), deadline);
-    }
-  }
-
-  private Commit deleteRest(MvccCursor cursor, Commit first, Deadline deadline) {
-    Commit highest = first;
-    try {
-      Batch deletes = new Batch();
-      GroupWrites group = null;
-      while (cursor.next()) {
-        GroupWrites next =
-            router.call(deadline, routing -> routing.targetOf(cursor.key()).writes());
-        if (!deletes.isEmpty() && (next != group || deletes.isFull())) {
-          highest = later(highest, commit(deletes.take(), deadline));
-        }
-        group = next;
-        deletes.add(new Mutation.Delete(cursor.key()));
-      }
-      return deletes.isEmpty() ? highest : later(highest, commit(deletes.take(), deadline));
-    } catch (KvException e) {
-      throw new OutcomeUnknownException(
-          "only some of the keys with the prefix were deleted; repeat the delete: "
-              + e.getMessage(),
-          e);
-    }
-  }
-
-  private static Commit later(Commit one, Commit other) {
-    return one.timestamp() >= other.timestamp() ? one : other;
+        () -> new PrefixDeleteCall(this, router, prefix, deadline()).start(threads.background()));
   }
 
   /** See {@code GroupClient.audit}; waits for it. */
@@ -586,41 +477,8 @@ public final class KvClient
     return times.time(Call.GET, () -> getAll(keys, options, deadline));
   }
 
-  @Override
-  public List<KeyValue> getAllWithTarget(List<byte[]> keys, byte[] targetPrefix) {
-    Deadline deadline = deadline();
-    return times.time(Call.GET, () -> getAllWithTarget(keys, targetPrefix, deadline));
-  }
-
-  /* A body must note each key before it is read, so it cannot leave the guess to a member. */
-  private List<KeyValue> getAllWithTarget(List<byte[]> keys, byte[] prefix, Deadline deadline) {
-    if (!CurrentTransaction.isRunning(router.storeId())) {
-      Optional<List<KeyValue>> found =
-          router.read(deadline, routing -> new Lookups(routing, deadline).atMember(keys, prefix));
-      if (found.isPresent()) {
-        return found.get();
-      }
-    }
-    List<byte[]> all =
-        router.read(deadline, routing -> new Lookups(routing, deadline).withGuess(keys, prefix));
-    return getAll(all, DefaultRead.OPTIONS, deadline);
-  }
-
-  @Override
-  public List<byte @Nullable []> leadingValues(List<byte[]> keys, long timestamp) {
-    keys.forEach(ArgumentChecks::readKey);
-    ReadOptions.At at = new ReadOptions.At(timestamp);
-    Deadline deadline = deadline();
-    StoreReads.ofKeys(router.storeId(), keys, at); // a body checks the keys of its listings
-    return times.time(
-        Call.GET,
-        () ->
-            router.read(
-                deadline, routing -> new Lookups(routing, deadline).leadingValues(keys, at)));
-  }
-
   /* A body may read each group at a timestamp of its own. */
-  private List<KeyValue> getAll(List<byte[]> keys, ReadOptions asked, Deadline deadline) {
+  List<KeyValue> getAll(List<byte[]> keys, ReadOptions asked, Deadline deadline) {
     Map<ReadOptions, List<byte[]>> reads = StoreReads.ofKeys(router.storeId(), keys, asked);
     List<KeyValue> found = new ArrayList<>();
     reads.forEach(
@@ -668,56 +526,11 @@ public final class KvClient
   }
 
   @Override
-  public long snapshotOf(KeyRange range, ReadOptions options) {
-    Deadline deadline = check(range, options);
-    StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, false, options);
-    return checked == null
-        ? await(router.findNarrow(ReadKeys.of(range), options, deadline), deadline).value()
-        : checked.continuesAt(
-            await(router.findNarrow(ReadKeys.of(range), checked.options(), deadline), deadline)
-                .value());
-  }
-
-  @Override
-  public @Nullable Narrow narrowSnapshotOf(List<KeyRange> keys, ReadOptions options) {
-    Deadline deadline = check(keys.get(0), options);
-    if (!router.group().isLocal()
-        || !ReadTimestamps.isNewest(options)
-        || StoreReads.isInBody(router.storeId())) {
-      return null;
-    }
-    return router.read(
-        deadline,
-        routing ->
-            routing instanceof OneRange own
-                ? new NarrowSnapshot(
-                    await(own.confirm(keys, options, deadline), deadline), deadline)
-                : null);
-  }
-
-  private record NarrowSnapshot(NarrowTimestamp confirmed, Deadline deadline) implements Narrow {
-    @Override
-    public long timestamp() {
-      return confirmed.value();
-    }
-
-    @Override
-    public boolean covers(List<KeyRange> keys) {
-      return confirmed.covers().test(new ReadKeys.Ranges(keys));
-    }
-
-    @Override
-    public long widened() {
-      return await(confirmed.widened().get(), deadline);
-    }
-  }
-
-  @Override
   public CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options) {
     return threads.handOver(router.find(ReadKeys.of(range), options, check(range, options)));
   }
 
-  private long timestampOf(KeyRange range, ReadOptions options, Deadline deadline) {
+  long timestampOf(KeyRange range, ReadOptions options, Deadline deadline) {
     return await(router.find(ReadKeys.of(range), options, deadline), deadline);
   }
 
@@ -727,7 +540,7 @@ public final class KvClient
     return deadline();
   }
 
-  private Deadline check(KeyRange range, ReadOptions options) {
+  Deadline check(KeyRange range, ReadOptions options) {
     ArgumentChecks.range(range);
     ArgumentChecks.notNull(options, "options");
     return deadline();
@@ -737,12 +550,16 @@ public final class KvClient
 
   @Override
   public List<KeyValue> scan(KeyRange range, int limit, ReadOptions options) {
-    return times.time(Call.SCAN, () -> read(range, false, limit, options, Kind.LIST).entries());
+    return times.time(
+        Call.SCAN,
+        () -> ranges().read(range, false, limit, options, RangeCalls.Kind.LIST).entries());
   }
 
   @Override
   public List<KeyValue> reverseScan(KeyRange range, int limit, ReadOptions options) {
-    return times.time(Call.SCAN, () -> read(range, true, limit, options, Kind.LIST).entries());
+    return times.time(
+        Call.SCAN,
+        () -> ranges().read(range, true, limit, options, RangeCalls.Kind.LIST).entries());
   }
 
   @Deprecated
@@ -751,7 +568,12 @@ public final class KvClient
     return times.time(
         Call.SCAN,
         () ->
-            page(read(range, reverse, oneMore(limit), options, Kind.PAGE), range, reverse, limit));
+            RangeCalls.page(
+                ranges()
+                    .read(range, reverse, RangeCalls.oneMore(limit), options, RangeCalls.Kind.PAGE),
+                range,
+                reverse,
+                limit));
   }
 
   @Override
@@ -766,7 +588,10 @@ public final class KvClient
       KeyRange range, int limit, ReadOptions options) {
     return async(
         Call.SCAN,
-        () -> readAsync(range, false, limit, options, Kind.LIST).thenApply(Scanned::entries));
+        () ->
+            ranges()
+                .readAsync(range, false, limit, options, RangeCalls.Kind.LIST)
+                .thenApply(Scanned::entries));
   }
 
   @Override
@@ -774,7 +599,10 @@ public final class KvClient
       KeyRange range, int limit, ReadOptions options) {
     return async(
         Call.SCAN,
-        () -> readAsync(range, true, limit, options, Kind.LIST).thenApply(Scanned::entries));
+        () ->
+            ranges()
+                .readAsync(range, true, limit, options, RangeCalls.Kind.LIST)
+                .thenApply(Scanned::entries));
   }
 
   @Deprecated
@@ -784,8 +612,9 @@ public final class KvClient
     return async(
         Call.SCAN,
         () ->
-            readAsync(range, reverse, oneMore(limit), options, Kind.PAGE)
-                .thenApply(found -> page(found, range, reverse, limit)));
+            ranges()
+                .readAsync(range, reverse, RangeCalls.oneMore(limit), options, RangeCalls.Kind.PAGE)
+                .thenApply(found -> RangeCalls.page(found, range, reverse, limit)));
   }
 
   @Override
@@ -804,163 +633,13 @@ public final class KvClient
           Deadline deadline = check(range, options);
           StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, reverse, options);
           return checked == null
-              ? openCursor(range, reverse, options, deadline)
-              : checked.following(openCursor(range, reverse, checked.options(), deadline));
+              ? ranges().openCursor(range, reverse, options, deadline)
+              : checked.following(ranges().openCursor(range, reverse, checked.options(), deadline));
         });
   }
 
-  private MvccCursor openCursor(
-      KeyRange range, boolean reverse, ReadOptions options, Deadline deadline) {
-    return router.read(
-        deadline,
-        routing -> {
-          List<Piece> pieces = routing.pieces(range, options);
-          if (pieces.size() == 1) {
-            return pieces.get(0).reads().openCursor(range, reverse, options, deadline);
-          }
-          long ts = timestampOf(range, options, deadline);
-          return new ChainedCursor(
-              ts,
-              inOrder(routing, range, reverse, ts),
-              piece ->
-                  piece.reads().openCursor(piece.keys(), reverse, ReadOptions.at(ts), deadline));
-        });
-  }
-
-  private Scanned read(KeyRange range, boolean reverse, int limit, ReadOptions options, Kind kind) {
-    Deadline deadline = check(range, options);
-    StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, reverse, options);
-    return checked == null
-        ? read(range, reverse, limit, options, kind, deadline)
-        : noted(
-            checked, read(range, reverse, limit, checked.options(), kind, deadline), limit, kind);
-  }
-
-  /* Where one group holds the whole range, it answers alone. */
-  private Scanned read(
-      KeyRange range,
-      boolean reverse,
-      int limit,
-      ReadOptions options,
-      Kind kind,
-      Deadline deadline) {
-    return router.read(
-        deadline,
-        routing -> {
-          List<Piece> pieces = routing.pieces(range, options);
-          if (pieces.size() == 1) {
-            return pieces
-                .get(0)
-                .reads()
-                .scan(new Scan(range, reverse, limit, kind == Kind.PAGE), options, deadline);
-          } else if (kind == Kind.PAGE || options instanceof ReadOptions.At) {
-            long ts = timestampOf(range, options, deadline);
-            return new Scanned(
-                scan(inOrder(routing, range, reverse, ts), reverse, limit, key -> ts, deadline),
-                ts);
-          }
-          ToLongFunction<byte[]> moment = routing.snapshotOf(List.of(range), options, deadline);
-          return new Scanned(scan(inOrder(pieces, reverse), reverse, limit, moment, deadline), 0);
-        });
-  }
-
-  private static Scanned noted(StoreReads.Scan checked, Scanned found, int limit, Kind kind) {
-    checked.found(found.entries(), limit);
-    if (kind == Kind.PAGE) {
-      checked.continuesAt(found.timestamp());
-    }
-    return found;
-  }
-
-  /** A page needs one timestamp of all its groups, for its token. A list reports no timestamp. */
-  private enum Kind {
-    LIST,
-    PAGE
-  }
-
-  private static List<KeyValue> scan(
-      List<Piece> pieces,
-      boolean reverse,
-      int limit,
-      ToLongFunction<byte[]> moment,
-      Deadline deadline) {
-    List<KeyValue> found = new ArrayList<>();
-    for (Piece piece : pieces) {
-      int left = limit - found.size();
-      if (left > 0) {
-        byte[] start = piece.keys().start();
-        ReadOptions at = ReadOptions.at(moment.applyAsLong(start == null ? NO_BYTES : start));
-        found.addAll(
-            piece
-                .reads()
-                .scan(new Scan(piece.keys(), reverse, left, false), at, deadline)
-                .entries());
-      }
-    }
-    return found;
-  }
-
-  private CompletableFuture<Scanned> readAsync(
-      KeyRange range, boolean reverse, int limit, ReadOptions options, Kind kind) {
-    Deadline deadline = check(range, options);
-    StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, reverse, options);
-    return checked == null
-        ? readAsync(range, reverse, limit, options, kind, deadline)
-        : readAsync(range, reverse, limit, checked.options(), kind, deadline)
-            .thenApply(found -> noted(checked, found, limit, kind));
-  }
-
-  /* A read over several groups waits for them, which no reader's thread may do. */
-  private CompletableFuture<Scanned> readAsync(
-      KeyRange range,
-      boolean reverse,
-      int limit,
-      ReadOptions options,
-      Kind kind,
-      Deadline deadline) {
-    return router.readAsync(
-        deadline,
-        routing -> {
-          List<Piece> pieces = routing.pieces(range, options);
-          return pieces.size() == 1
-              ? pieces
-                  .get(0)
-                  .reads()
-                  .scanAsync(new Scan(range, reverse, limit, kind == Kind.PAGE), options, deadline)
-              : CompletableFuture.supplyAsync(
-                  () -> read(range, reverse, limit, options, kind, deadline), threads.background());
-        });
-  }
-
-  private static List<Piece> inOrder(Routing routing, KeyRange range, boolean reverse, long ts) {
-    return inOrder(routing.pieces(range, ReadOptions.at(ts)), reverse);
-  }
-
-  private static List<Piece> inOrder(List<Piece> rising, boolean reverse) {
-    List<Piece> pieces = new ArrayList<>(rising);
-    if (reverse) {
-      Collections.reverse(pieces);
-    }
-    return pieces;
-  }
-
-  /* The entry after a page shows whether there is another page. */
-  private static int oneMore(int limit) {
-    if (limit < 1 || limit == Integer.MAX_VALUE) {
-      throw new InvalidArgumentException(
-          "a page's limit is " + limit + ", but must be between 1 and " + (Integer.MAX_VALUE - 1));
-    }
-    return limit + 1;
-  }
-
-  private static ScanPage page(Scanned scanned, KeyRange range, boolean reverse, int limit) {
-    List<KeyValue> found = scanned.entries();
-    if (found.size() <= limit) {
-      return new ScanPage(found, Optional.empty());
-    }
-    KeyRange rest = Ranges.after(range, found.get(limit - 1).key(), reverse);
-    return new ScanPage(
-        found.subList(0, limit), Optional.of(new ScanToken(rest, scanned.timestamp(), reverse)));
+  private RangeCalls ranges() {
+    return new RangeCalls(this, router, threads);
   }
 
   // ---- watches, maps, leases -----------------------------------------------------------------
@@ -1006,8 +685,13 @@ public final class KvClient
   }
 
   @Override
-  public Duration timeout() {
-    return timeout;
+  public boolean belongTo(ReplicatedKv kv) {
+    return kv == this;
+  }
+
+  @Override
+  public ListingReads listingReads() {
+    return new ListingCalls(this, router, times);
   }
 
   @Override
@@ -1018,6 +702,7 @@ public final class KvClient
   @Override
   public ReplicatedKv withTimeout(Duration newTimeout) {
     Deadline.checkTimeout(newTimeout, "timeout");
+    WrappedStore.reached(this);
     KvClient derived = new KvClient(router, threads, times, newTimeout, null);
     Set<KvClient> all = family;
     if (all != null) {

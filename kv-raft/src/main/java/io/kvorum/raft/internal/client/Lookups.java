@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The steps of {@link io.kvorum.api.internal.IndexReads} under one version of the routes. */
+/** The steps of {@link io.kvorum.api.internal.ListingReads} under one version of the routes. */
 record Lookups(Routing routing, Deadline deadline) {
 
   /** Below a member's page, so that a call asks for no second page just to fill up. */
@@ -53,10 +53,10 @@ record Lookups(Routing routing, Deadline deadline) {
     return all;
   }
 
-  /** See {@link io.kvorum.api.internal.IndexReads#leadingValues}. */
-  List<byte @Nullable []> leadingValues(List<byte[]> keys, ReadOptions.At at) {
+  /** See {@link io.kvorum.api.internal.ListingReads#leadingEntries}. */
+  List<@Nullable KeyValue> leadingEntries(List<byte[]> keys, ReadOptions.At at) {
     Map<ByteBuffer, Optional<KeyValue>> fetched = new HashMap<>();
-    List<byte @Nullable []> values = new ArrayList<>();
+    List<@Nullable KeyValue> values = new ArrayList<>();
     long bytes = 0;
     for (byte[] key : keys) {
       ByteBuffer wanted = ByteBuffer.wrap(key);
@@ -65,10 +65,9 @@ record Lookups(Routing routing, Deadline deadline) {
       } else if (!fetched.containsKey(wanted)) {
         fetchPage(keys.subList(values.size(), keys.size()), at, fetched);
       }
-      byte[] value =
-          fetched.getOrDefault(wanted, Optional.empty()).map(KeyValue::value).orElse(null);
-      values.add(value);
-      bytes += value == null ? 0 : value.length;
+      KeyValue entry = fetched.getOrDefault(wanted, Optional.empty()).orElse(null);
+      values.add(entry);
+      bytes += entry == null || entry.isLarge() ? 0 : entry.valueLength();
     }
     return values;
   }

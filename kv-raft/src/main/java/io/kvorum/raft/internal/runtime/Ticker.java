@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,5 +106,11 @@ public interface Ticker {
   /** A deadline that has passed. */
   default Deadline passed() {
     return new Deadline(nanos(), 0, this);
+  }
+
+  /** A condition that holds for so long from now. */
+  default BooleanSupplier lasting(long millis) {
+    long end = nanos() + TimeUnit.MILLISECONDS.toNanos(millis);
+    return () -> end - nanos() > 0;
   }
 }

@@ -2,7 +2,7 @@
 package io.kvorum.records.internal.queue;
 
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.StoreLifeCycle;
+import io.kvorum.api.internal.StoreInternals;
 import java.util.IdentityHashMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,7 +27,7 @@ public final class ProcessWorkers {
   }
 
   public static ProcessWorkers join(ReplicatedKv kv, String id) {
-    Object owner = StoreLifeCycle.ownerOf(kv);
+    Object owner = StoreInternals.of(kv).owner();
     synchronized (ALL) {
       ProcessWorkers process = ALL.computeIfAbsent(owner, ProcessWorkers::new);
       process.ids.add(id);

@@ -8,11 +8,14 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
-import io.kvorum.api.internal.Prefetching;
+import io.kvorum.api.internal.ListingOwner;
+import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JobFailure;
 import io.kvorum.records.internal.ProcessName;
@@ -588,6 +591,26 @@ public final class QueueStore {
     return true;
   }
 
+  /** A listing whose removal discards its letters. */
+  public KvListing<KvEntry<String, StoredDeadLetter>> listDeadLetters() {
+    return deadLetters
+        .entries()
+        .ownedBy(
+            new ListingOwner() {
+              @Override
+              public ReplicatedKv store() {
+                return kv;
+              }
+
+              @Override
+              public List<byte[]> remove(Transaction tx, byte[] key) {
+                checkOpen(tx);
+                String id = new String(key, UTF_8).substring(deadLetters.prefix().length());
+                return resolve(tx, JobIds.decode(id), false) ? List.of(key) : List.of();
+              }
+            });
+  }
+
   /** Runs a dead letter again, or discards it. */
   public boolean resolve(Transaction tx, String jobId, boolean runsAgain) {
     String id = JobIds.encode(jobId);
@@ -744,9 +767,7 @@ public final class QueueStore {
 
   /** Lets a client fetch keys in one request, before the transaction reads them one by one. */
   static void prefetch(Transaction tx, Stream<byte[]> keys) {
-    if (tx instanceof Prefetching ahead) {
-      ahead.prefetch(keys::toList, List.of());
-    }
+    TransactionInternals.of(tx).prefetch(keys::toList, List.of());
   }
 
   private static List<KeyValue> getAll(Transaction tx, Stream<byte[]> keys) {

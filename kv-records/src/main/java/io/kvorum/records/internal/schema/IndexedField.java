@@ -7,6 +7,7 @@ import io.kvorum.api.internal.codec.RecordEncoder;
 import io.kvorum.records.internal.Json;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -99,5 +100,13 @@ public record IndexedField(List<String> path, boolean isLower) {
       RecordEncoder.appendEscaped(
           key, type.sortKey(isLower ? LowerCase.of(Json.string(node)) : node));
     }
+  }
+
+  /** The value for which {@link #append} has written these bytes. */
+  public static @Nullable Object decode(byte[] bytes, Scalar<?> type) {
+    return bytes[0] == 0
+        ? null
+        : requireNonNull(type.order())
+            .decode(RecordEncoder.unescape(Arrays.copyOfRange(bytes, 1, bytes.length - 2)));
   }
 }

@@ -9,7 +9,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.RetryLoop;
-import io.kvorum.api.internal.StoreLifeCycle;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.internal.Arguments;
 import java.time.Duration;
@@ -55,7 +55,8 @@ public final class Opening<T> {
    * @param kind "table" or "queue"
    */
   public static <T> Opening<T> start(String kind, String name, ReplicatedKv kv, Supplier<T> open) {
-    Opening<T> opening = new Opening<>(kind + " \"" + name + "\"", StoreLifeCycle.timeoutOf(kv));
+    Opening<T> opening =
+        new Opening<>(kind + " \"" + name + "\"", StoreInternals.of(kv).callTimeout());
     RetryLoop.start("kvorum-open-" + name, kv, loop -> opening.attempt(open, loop));
     return opening;
   }

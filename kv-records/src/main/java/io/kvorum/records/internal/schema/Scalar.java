@@ -42,7 +42,7 @@ public record Scalar<T>(
     Class<T> type,
     Function<String, T> parser,
     Function<T, String> printer,
-    @Nullable Function<T, byte[]> order) {
+    @Nullable Codec<T> order) {
 
   private static final String ENUM = "enum";
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
@@ -52,26 +52,58 @@ public record Scalar<T>(
   private static final Map<String, Scalar<?>> BY_NAME = new HashMap<>();
 
   static {
-    add(String.class, text -> text, Codec.utf8()::encode);
-    add(UUID.class, UUID::fromString, Codec.uuid()::encode);
-    add(BigDecimal.class, BigDecimal::new, Codec.decimal()::encode);
-    add(BigInteger.class, BigInteger::new, n -> Codec.decimal().encode(new BigDecimal(n)));
-    primitive(boolean.class, Boolean.class, Boolean::valueOf, b -> new byte[] {(byte) (b ? 2 : 1)});
-    primitive(byte.class, Byte.class, Byte::valueOf, n -> int64(n));
-    primitive(short.class, Short.class, Short::valueOf, n -> int64(n));
-    primitive(int.class, Integer.class, Integer::valueOf, n -> int64(n));
-    primitive(long.class, Long.class, Long::valueOf, n -> int64(n));
-    primitive(float.class, Float.class, Float::valueOf, n -> Codec.float64().encode((double) n));
-    primitive(double.class, Double.class, Double::valueOf, Codec.float64()::encode);
-    add(Instant.class, Instant::parse, Scalar::instant);
-    add(OffsetDateTime.class, OffsetDateTime::parse, time -> instant(time.toInstant()));
-    add(ZonedDateTime.class, ZonedDateTime::parse, time -> instant(time.toInstant()));
-    add(LocalDateTime.class, LocalDateTime::parse, time -> instant(time.toInstant(ZoneOffset.UTC)));
-    add(LocalDate.class, LocalDate::parse, Codec.date()::encode);
-    add(LocalTime.class, LocalTime::parse, time -> int64(time.toNanoOfDay()));
-    add(Duration.class, Duration::parse, Codec.duration()::encode);
-    add(Year.class, text -> Year.of(Integer.parseInt(text)), year -> int64(year.getValue()));
-    add(MonthDay.class, MonthDay::parse, day -> Codec.utf8().encode(day.toString()));
+    Codec<Long> int64 = Codec.int64();
+    Codec<Instant> instant = Codec.instant();
+    add(String.class, text -> text, Codec.utf8());
+    add(UUID.class, UUID::fromString, Codec.uuid());
+    add(BigDecimal.class, BigDecimal::new, Codec.decimal());
+    add(
+        BigInteger.class,
+        BigInteger::new,
+        Codec.decimal().as(BigDecimal::toBigInteger, BigDecimal::new));
+    primitive(
+        boolean.class,
+        Boolean.class,
+        Boolean::valueOf,
+        Codec.bytes().as(bytes -> bytes[0] == 2, b -> new byte[] {(byte) (b ? 2 : 1)}));
+    primitive(byte.class, Byte.class, Byte::valueOf, int64.as(Long::byteValue, Byte::longValue));
+    primitive(
+        short.class, Short.class, Short::valueOf, int64.as(Long::shortValue, Short::longValue));
+    primitive(
+        int.class, Integer.class, Integer::valueOf, int64.as(Long::intValue, Integer::longValue));
+    primitive(long.class, Long.class, Long::valueOf, int64);
+    primitive(
+        float.class,
+        Float.class,
+        Float::valueOf,
+        Codec.float64().as(Double::floatValue, Float::doubleValue));
+    primitive(double.class, Double.class, Double::valueOf, Codec.float64());
+    add(Instant.class, Instant::parse, instant);
+    add(
+        OffsetDateTime.class,
+        OffsetDateTime::parse,
+        instant.as(time -> time.atOffset(ZoneOffset.UTC), OffsetDateTime::toInstant));
+    add(
+        ZonedDateTime.class,
+        ZonedDateTime::parse,
+        instant.as(time -> time.atZone(ZoneOffset.UTC), ZonedDateTime::toInstant));
+    add(
+        LocalDateTime.class,
+        LocalDateTime::parse,
+        instant.as(
+            time -> LocalDateTime.ofInstant(time, ZoneOffset.UTC),
+            time -> time.toInstant(ZoneOffset.UTC)));
+    add(LocalDate.class, LocalDate::parse, Codec.date());
+    add(
+        LocalTime.class,
+        LocalTime::parse,
+        int64.as(LocalTime::ofNanoOfDay, LocalTime::toNanoOfDay));
+    add(Duration.class, Duration::parse, Codec.duration());
+    add(
+        Year.class,
+        text -> Year.of(Integer.parseInt(text)),
+        int64.as(n -> Year.of(n.intValue()), year -> (long) year.getValue()));
+    add(MonthDay.class, MonthDay::parse, Codec.utf8().as(MonthDay::parse, MonthDay::toString));
     add(OffsetTime.class, OffsetTime::parse, null);
     add(Period.class, Period::parse, null);
     add(ZoneId.class, ZoneId::of, null);
@@ -81,13 +113,13 @@ public record Scalar<T>(
         YearMonth.class,
         YearMonth::parse,
         MONTH::format,
-        month -> Codec.date().encode(month.atDay(1)));
+        Codec.date().as(YearMonth::from, month -> month.atDay(1)));
     register(
         byte[].class,
         byte[].class,
         Base64.getDecoder()::decode,
         Base64.getEncoder()::encodeToString,
-        bytes -> bytes);
+        Codec.bytes());
     BY_NAME.put(ENUM, BY_CLASS.get(String.class));
   }
 
@@ -136,7 +168,7 @@ public record Scalar<T>(
   }
 
   public byte[] sortKey(Object node) {
-    return requireNonNull(order).apply(fromJson(node));
+    return requireNonNull(order).encode(fromJson(node));
   }
 
   private static <E> Scalar<E> ofEnum(Class<E> type) {
@@ -153,17 +185,16 @@ public record Scalar<T>(
           }
           return constant;
         };
-    return new Scalar<>(ENUM, type, parser, printer, printer.andThen(Codec.utf8()::encode));
+    return new Scalar<>(ENUM, type, parser, printer, Codec.utf8().as(parser, printer));
   }
 
   private static <T> void primitive(
-      Class<T> primitive, Class<T> boxed, Function<String, T> parser, Function<T, byte[]> order) {
+      Class<T> primitive, Class<T> boxed, Function<String, T> parser, Codec<T> order) {
     add(boxed, parser, order);
     register(primitive, boxed, parser, Object::toString, order);
   }
 
-  private static <T> void add(
-      Class<T> type, Function<String, T> parser, @Nullable Function<T, byte[]> order) {
+  private static <T> void add(Class<T> type, Function<String, T> parser, @Nullable Codec<T> order) {
     register(type, type, parser, Object::toString, order);
   }
 
@@ -172,17 +203,9 @@ public record Scalar<T>(
       Class<T> type,
       Function<String, T> parser,
       Function<T, String> printer,
-      @Nullable Function<T, byte[]> order) {
+      @Nullable Codec<T> order) {
     Scalar<T> scalar = new Scalar<>(declared.getSimpleName(), type, parser, printer, order);
     BY_CLASS.put(declared, scalar);
     BY_NAME.put(scalar.name(), scalar);
-  }
-
-  private static byte[] int64(long number) {
-    return Codec.int64().encode(number);
-  }
-
-  private static byte[] instant(Instant time) {
-    return Codec.instant().encode(time);
   }
 }

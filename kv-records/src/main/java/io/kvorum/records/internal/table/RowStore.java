@@ -15,7 +15,8 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ListingIndex;
-import io.kvorum.api.internal.Prefetching;
+import io.kvorum.api.internal.ListingOwner;
+import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.StaleSnapshotException;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
@@ -23,7 +24,9 @@ import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.DeclaredIndex;
 import io.kvorum.records.internal.schema.Index;
+import io.kvorum.records.internal.schema.IndexedField;
 import io.kvorum.records.internal.schema.RowCodec;
+import io.kvorum.records.internal.schema.Scalar;
 import io.kvorum.records.internal.schema.Schema;
 import io.kvorum.records.internal.schema.Shape;
 import io.kvorum.records.internal.schema.StoredText;
@@ -39,6 +42,7 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -53,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  * transaction that goes on; (4) a lookup skips such an entry. An entry can outlive its row for a
  * moment if the two expire in different groups.
  */
-public final class RowStore {
+public final class RowStore implements ListingOwner {
 
   /** Computes the tree to store from the current shape and the stored tree, if there is one. */
   public interface Edit {
@@ -188,8 +192,7 @@ public final class RowStore {
         });
     int fetched = 1;
     while (fetched < rows.size()
-        && !(tx instanceof Prefetching ahead
-            && ahead.needsRequest(rowKey(rows.get(fetched).primaryKey())))) {
+        && !TransactionInternals.of(tx).needsRequest(rowKey(rows.get(fetched).primaryKey()))) {
       fetched++;
     }
     List<Encoded> leading = rows.subList(0, fetched);
@@ -221,11 +224,10 @@ public final class RowStore {
   }
 
   private void prefetch(Transaction tx, Supplier<Stream<byte[]>> keys) {
-    if (tx instanceof Prefetching ahead) {
-      ahead.prefetch(
-          () -> keys.get().filter(key -> key.length <= MvccStore.MAX_KEY_BYTES).toList(),
-          List.of(schemaKey));
-    }
+    TransactionInternals.of(tx)
+        .prefetch(
+            () -> keys.get().filter(key -> key.length <= MvccStore.MAX_KEY_BYTES).toList(),
+            List.of(schemaKey));
   }
 
   public Row read(Transaction tx, byte[] primaryKey) {
@@ -262,6 +264,17 @@ public final class RowStore {
       action.accept(row);
     }
     return row.exists();
+  }
+
+  @Override
+  public ReplicatedKv store() {
+    return kv;
+  }
+
+  @Override
+  public List<byte[]> remove(Transaction tx, byte[] key) {
+    Row row = read(tx, primaryKey(key));
+    return row.exists() ? row.remove() : List.of();
   }
 
   /** Refuses an exclusive entry that belongs to another row. */
@@ -329,11 +342,11 @@ public final class RowStore {
             .readyIn(lastSeen)
             .or(() -> declared.readyIn(schema(tx == null ? kv.get(schemaKey) : tx.get(schemaKey))))
             .orElseThrow(() -> dropped(declared.name()));
-    return new Lookup(declared::encode, codec::parse, index);
+    return new Lookup(declared::encode, i -> declared.types().get(i).scalar(), codec::parse, index);
   }
 
   public ListingIndex lookup(Index index, ValueEncoder encoder) {
-    return new Lookup(encoder, Json::parse, index);
+    return new Lookup(encoder, i -> index.fields().get(i).typeIn(lastSeen.row), Json::parse, index);
   }
 
   private SchemaException dropped(String index) {
@@ -475,7 +488,8 @@ public final class RowStore {
       write(tree, tree, requireNonNull(stored), expiry);
     }
 
-    public void remove() {
+    /** Returns the keys of the row and its entries. */
+    public List<byte[]> remove() {
       prefetch(tx, () -> exclusiveKeys(primaryKey, () -> Json.parse(requireNonNull(stored))));
       List<Index.Entry> entries = new ArrayList<>();
       for (Index index : schema.indexes.values()) {
@@ -485,6 +499,7 @@ public final class RowStore {
       entries.forEach(this::reserve);
       rawRows.in(tx).remove(primaryKey);
       entries.forEach(entry -> tx.delete(entry.key()));
+      return Stream.concat(Stream.of(key), entries.stream().map(Index.Entry::key)).toList();
     }
 
     /* Through the map, which checks the guard of a guarded store. */
@@ -527,12 +542,18 @@ public final class RowStore {
   /** An index as a listing reads it: the rows are its targets, and the schema is its state. */
   private final class Lookup implements ListingIndex {
     private final ValueEncoder encoder;
+    private final IntFunction<Scalar<?>> types;
     private final Function<byte[], Map<String, Object>> parser;
     private final Index index;
 
-    Lookup(ValueEncoder encoder, Function<byte[], Map<String, Object>> parser, Index index) {
+    Lookup(
+        ValueEncoder encoder,
+        IntFunction<Scalar<?>> types,
+        Function<byte[], Map<String, Object>> parser,
+        Index index) {
       this.parser = parser;
       this.encoder = encoder;
+      this.types = types;
       this.index = index;
     }
 
@@ -549,6 +570,26 @@ public final class RowStore {
     @Override
     public byte[] encode(int first, List<@Nullable Object> values) {
       return encoder.encode(first, values);
+    }
+
+    @Override
+    public @Nullable Object decode(int component, byte[] bytes) {
+      return IndexedField.decode(bytes, types.apply(component));
+    }
+
+    @Override
+    public int components() {
+      return index.fields().size();
+    }
+
+    @Override
+    public int elementComponent() {
+      return index.elementComponent();
+    }
+
+    @Override
+    public boolean isUnique() {
+      return index.isUnique();
     }
 
     @Override

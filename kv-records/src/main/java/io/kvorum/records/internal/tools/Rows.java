@@ -177,7 +177,7 @@ public final class Rows {
 
   /** The rows in the order of their primary keys. */
   public KvListing<Row> list() {
-    return store.kv.entries(range()).with(options).map(this::row);
+    return store.kv.entries(range()).ownedBy(store).with(options).map(this::row);
   }
 
   /** A value of the key field as {@code from} and {@code to} of {@link #list} take it. */
@@ -203,6 +203,7 @@ public final class Rows {
     return store
         .rawRows
         .entriesBy(store.lookup(index, (first, values) -> encode(index, first, values)))
+        .ownedBy(store)
         .with(options)
         .map(entry -> row(new KeyValue(store.rowKey(entry.getKey()), entry.getValue())));
   }

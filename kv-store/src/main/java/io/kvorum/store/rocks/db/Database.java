@@ -171,6 +171,11 @@ public final class Database implements RecordReader, AutoCloseable {
     return new RecordIterator(db, failStop, skipped, snapshot, from, to, true, 0);
   }
 
+  /** As {@link #skippingAtMost}, at a snapshot. */
+  public RecordIterator records(Snapshot snapshot, byte[] from, byte[] to, int maxSkipped) {
+    return new RecordIterator(db, failStop, skipped, snapshot, from, to, true, maxSkipped);
+  }
+
   /** A reader that waits for no disk, see {@link CachedRecords}. */
   public RecordReader cached() {
     return cached;

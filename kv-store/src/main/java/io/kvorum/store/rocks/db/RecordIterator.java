@@ -104,6 +104,11 @@ public final class RecordIterator implements AutoCloseable {
     return working().value();
   }
 
+  /** Copies as much of the value as fits. */
+  public void beginningOfValue(byte[] into) {
+    int unused = working().value(into);
+  }
+
   /** The length of the value, which is not copied. */
   public int valueLength() {
     return working().value(new byte[0]);

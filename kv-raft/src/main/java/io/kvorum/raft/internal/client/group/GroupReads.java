@@ -9,6 +9,8 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.api.internal.ListingReads;
+import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.TimestampSource;
@@ -69,6 +71,9 @@ public class GroupReads {
   /** Entries, and the timestamp at which they were read. */
   public record Scanned(List<KeyValue> entries, long timestamp) {}
 
+  /** One step of a query, its timestamp, and the value of its state key. */
+  public record Queried(KeyQuery.Answer answer, long timestamp, byte @Nullable [] state) {}
+
   /** The same store, read at timestamps that are found in another way. */
   public final GroupReads with(TimestampSource other) {
     return new GroupReads(store, large, other, readers, lifecycle);
@@ -124,6 +129,21 @@ public class GroupReads {
     return store
         .apply(deadline)
         .openCursor(range, await(find(range, options, deadline), deadline), reverse);
+  }
+
+  /** See {@link ListingReads#query}. The group must hold the scope. */
+  public @Nullable Queried query(
+      KeyQuery query,
+      KeyRange scope,
+      byte @Nullable [] stateKey,
+      ReadOptions options,
+      Deadline deadline) {
+    long ts = awaitNarrow(ReadKeys.of(scope), options, deadline);
+    StoreReader now = store.apply(deadline);
+    byte[] state = stateKey == null ? null : now.getAt(stateKey, ts);
+    KeyQuery.Answer answer =
+        now.queryAt(query, ts, deadline.ticker().lasting(KeyQuery.STEP_MILLIS));
+    return answer == null ? null : new Queried(answer, ts, state);
   }
 
   private Scanned scanAt(Scan scan, long ts, Deadline deadline) {

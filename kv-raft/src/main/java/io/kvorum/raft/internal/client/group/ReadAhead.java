@@ -15,7 +15,7 @@ public interface ReadAhead {
    * Reads as many of the keys as one round trip allows, and at least the first.
    *
    * @param targetPrefix asks for the target of the first key too, see {@link
-   *     io.kvorum.api.internal.IndexReads}. The group must hold all keys with this prefix
+   *     io.kvorum.api.internal.ListingReads}. The group must hold all keys with this prefix
    */
   Page firstPage(List<byte[]> keys, byte @Nullable [] targetPrefix, long ts);
 }

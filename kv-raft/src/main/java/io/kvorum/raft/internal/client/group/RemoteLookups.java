@@ -6,7 +6,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.List;
 
-/** The reads of a remote group that serve {@link io.kvorum.api.internal.IndexReads}. */
+/** The reads of a remote group that serve {@link io.kvorum.api.internal.ListingReads}. */
 public interface RemoteLookups {
 
   /** The member guesses the target. The group must hold all keys with the prefix. */

@@ -7,6 +7,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.StoredEntry;
+import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.LargeReads;
@@ -16,6 +17,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.Protos;
+import io.kvorum.raft.internal.net.protocol.QueryProtos;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -146,5 +148,41 @@ final class RemoteReads extends GroupReads implements RemoteLookups {
             .setReverse(reverse)
             .setMarkLeased(marksLeased);
     return new RemoteCursor(members, read, deadline, deadline::anew);
+  }
+
+  @Override
+  public @Nullable Queried query(
+      KeyQuery query,
+      KeyRange scope,
+      byte @Nullable [] stateKey,
+      ReadOptions options,
+      Deadline deadline) {
+    return query(
+        members,
+        timestamps.read(options, deadline).setKeysOnly(true),
+        query,
+        scope,
+        stateKey,
+        deadline);
+  }
+
+  /** Sends a query with a scan for no entries. A member of an earlier release answers only that. */
+  static @Nullable Queried query(
+      Failover members,
+      ReadProto.Builder read,
+      KeyQuery query,
+      KeyRange scope,
+      byte @Nullable [] stateKey,
+      Deadline deadline) {
+    read.setKeys(Protos.range(scope)).setQuery(QueryProtos.query(query));
+    if (stateKey != null) {
+      read.setKey(Protos.bytes(stateKey));
+    }
+    ResultProto result = members.await(CallProto.Builder::setScan, read, deadline);
+    long ts = members.reached(result.getTimestamp());
+    byte[] state = result.getEntriesCount() == 0 ? null : Protos.value(result.getEntries(0));
+    return result.hasQueryAnswer()
+        ? new Queried(QueryProtos.answer(result.getQueryAnswer()), ts, state)
+        : null;
   }
 }

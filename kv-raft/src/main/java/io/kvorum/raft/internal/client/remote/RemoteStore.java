@@ -10,7 +10,9 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
+import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
+import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.ReadAhead;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
@@ -25,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -140,6 +143,19 @@ final class RemoteStore implements StoreReader, ReadAhead {
         Protos.applied(ts).setKeys(Protos.range(range)).setReverse(reverse),
         ofQuestion.get(),
         ofStep);
+  }
+
+  @Override
+  public KeyQuery.@Nullable Answer queryAt(KeyQuery query, long ts, BooleanSupplier hasTime) {
+    GroupReads.Queried found =
+        RemoteReads.query(
+            members,
+            Protos.applied(ts),
+            query,
+            Ranges.span(query.ranges()),
+            null,
+            ofQuestion.get());
+    return found == null ? null : found.answer();
   }
 
   @Override

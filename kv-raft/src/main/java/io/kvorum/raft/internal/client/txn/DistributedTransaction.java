@@ -9,6 +9,9 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.range.KeyCount;
+import io.kvorum.api.internal.range.KeyQuery;
+import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -212,6 +215,20 @@ public final class DistributedTransaction extends TransactionAttempt {
       found.addAll(part(part.group()).scan(part.range(), limit - found.size(), reverse));
     }
     return found;
+  }
+
+  @Override
+  public KeyQuery.@Nullable Answer count(KeyCount query) {
+    thread.check();
+    List<Routes.Part> pieces = routes.parts(Ranges.span(query.ranges()));
+    Routes.Part first = pieces.get(query.reverse() ? pieces.size() - 1 : 0);
+    return query.stepTo(
+        Ranges.farBound(first.range(), query.reverse()), part(first.group())::count);
+  }
+
+  @Override
+  public boolean isOfShardedStore() {
+    return true;
   }
 
   @Override

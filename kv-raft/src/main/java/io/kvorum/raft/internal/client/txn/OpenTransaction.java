@@ -11,6 +11,8 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.range.KeyCount;
+import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.fsm.interpret.InterpreterLimits;
@@ -49,6 +51,9 @@ import org.jspecify.annotations.Nullable;
 public final class OpenTransaction extends TransactionAttempt {
 
   private static final byte[] NOTHING = {};
+
+  /** The entries of one step of a count that must scan. */
+  private static final int SCANNED_KEYS = 64;
 
   private final StoreReader store;
   private final SnapshotCache snapshot;
@@ -323,6 +328,10 @@ public final class OpenTransaction extends TransactionAttempt {
 
   @Override
   public byte @Nullable [] get(byte[] key) {
+    return get(key, false);
+  }
+
+  byte @Nullable [] get(byte[] key, boolean isCovered) {
     thread.check();
     ArgumentChecks.readKey(key);
     resolve(key);
@@ -332,8 +341,9 @@ public final class OpenTransaction extends TransactionAttempt {
       throw new LargeValueException(key, copy.length());
     } else if (own != null) {
       return copy(MergedScan.visible(own, readTs));
+    } else if (!isCovered) {
+      read(key);
     }
-    read(key);
     return snapshot.get(key);
   }
 
@@ -547,6 +557,51 @@ public final class OpenTransaction extends TransactionAttempt {
     progress.passed().forEach(this::remember);
     unfinishedScans--;
     return found;
+  }
+
+  @Override
+  public boolean isOfShardedStore() {
+    return false;
+  }
+
+  /* The store counts its keys, and the own writes correct that. They must not pass the limit. */
+  @Override
+  public KeyQuery.@Nullable Answer count(KeyCount query) {
+    thread.check();
+    long puts = 0;
+    for (KeyRange range : query.ranges()) {
+      List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
+      puts += visibleWrites(range);
+    }
+    if (query.limit() <= puts) {
+      return query.stepTo(Ranges.farBound(query.range(0), query.reverse()), this::countByScan);
+    }
+    unfinishedScans++;
+    KeyCount stored = query.atMost(Math.min(query.limit() - puts, InterpreterLimits.RANGE_KEYS));
+    KeyQuery.Answer answer = snapshot.count(stored, ticker.lasting(KeyQuery.STEP_MILLIS));
+    for (int i = 0; answer != null && i < answer.counts().length; i++) {
+      KeyRange passed = query.passed(i, answer);
+      remember(new ReadRanges.Range(passed, (int) answer.counts()[i], query.range(i)));
+      answer.counts()[i] +=
+          visibleWrites(passed)
+              - snapshot.countPresent(List.copyOf(Ranges.within(writes, passed).keySet()));
+    }
+    unfinishedScans--;
+    return answer;
+  }
+
+  private long visibleWrites(KeyRange range) {
+    return Ranges.within(writes, range).values().stream()
+        .filter(own -> MergedScan.visible(own, readTs) != null)
+        .count();
+  }
+
+  private KeyQuery.Answer countByScan(KeyCount query) {
+    int limit = (int) Math.min(query.limit(), SCANNED_KEYS);
+    List<KeyValue> found = scan(query.range(0), limit, query.reverse());
+    byte[] stop =
+        found.size() < limit ? null : Ranges.behind(found.get(limit - 1).key(), query.reverse());
+    return new KeyQuery.Answer(List.of(), new long[] {found.size()}, stop, snapshot.firstExpiry());
   }
 
   /** See {@link #count(KeyRange, Predicate)}. */

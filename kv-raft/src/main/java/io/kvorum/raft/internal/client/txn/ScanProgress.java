@@ -43,6 +43,12 @@ final class ScanProgress {
     isComplete = true;
   }
 
+  /** The whole range has so many keys, which the state machine can check at once. */
+  synchronized void passAll(int keys) {
+    count = keys;
+    isComplete = true;
+  }
+
   /** The passed part, in pieces that the state machine can check. */
   synchronized List<ReadRanges.Range> passed() {
     List<ReadRanges.Range> all = new ArrayList<>(full);

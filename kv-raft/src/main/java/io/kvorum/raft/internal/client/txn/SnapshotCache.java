@@ -7,6 +7,8 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.api.internal.range.KeyCount;
+import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.raft.internal.client.group.ReadAhead;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -16,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -144,6 +147,28 @@ final class SnapshotCache {
       }
     }
     return count;
+  }
+
+  /** See {@link StoreReader#queryAt}. */
+  KeyQuery.@Nullable Answer count(KeyCount query, BooleanSupplier hasTime) {
+    store.checkDeadline();
+    KeyQuery.Answer answer = store.queryAt(query, readTs, hasTime);
+    if (answer != null) {
+      firstExpiry = Math.min(firstExpiry, answer.firstExpiry());
+    }
+    return answer;
+  }
+
+  /** How many of these keys have a value. Holds no more of them than the cache does. */
+  int countPresent(List<byte[]> keys) {
+    int present = 0;
+    for (int i = 0; i < keys.size(); i++) {
+      if (store.isRemote() && !has(keys.get(i))) {
+        prefetch(keys.subList(i, Math.min(keys.size(), i + MAX_SCANNED)), List.of());
+      }
+      present += find(keys.get(i)).isPresent() ? 1 : 0;
+    }
+    return present;
   }
 
   /** Releases the memory, because a run may wait long for its commit. */

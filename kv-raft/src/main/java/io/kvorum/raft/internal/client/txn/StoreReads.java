@@ -176,6 +176,11 @@ public final class StoreReads {
       }
     }
 
+    /** Notes that all keys of the range were counted. */
+    public void counted(int keys) {
+      progress.passAll(keys);
+    }
+
     /** Notes the keys of a cursor as it moves. */
     public MvccCursor following(MvccCursor cursor) {
       return new CheckedCursor(cursor, this, progress);

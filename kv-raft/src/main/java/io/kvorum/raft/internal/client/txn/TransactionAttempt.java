@@ -7,8 +7,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.DeferredUpdates;
-import io.kvorum.api.internal.Prefetching;
+import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -24,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * One run of a transaction's body, in one group or over several. It belongs to the thread that made
  * it, see {@link ThreadConfinement}.
  */
-public abstract sealed class TransactionAttempt implements Transaction, DeferredUpdates, Prefetching
+public abstract sealed class TransactionAttempt implements Transaction, TransactionInternals
     permits OpenTransaction, DistributedTransaction {
 
   /** Opens values as streams. */
@@ -102,6 +101,22 @@ public abstract sealed class TransactionAttempt implements Transaction, Deferred
       count += piece.getValue().countInGroup(piece.getKey(), filter);
     }
     return count;
+  }
+
+  @Override
+  public final boolean belongTo(Transaction tx) {
+    return tx == this;
+  }
+
+  @Override
+  public final boolean canDefer() {
+    return true;
+  }
+
+  @Override
+  public final byte @Nullable [] getCovered(byte[] key) {
+    thread.check();
+    return partFor(key).get(key, true);
   }
 
   @Override

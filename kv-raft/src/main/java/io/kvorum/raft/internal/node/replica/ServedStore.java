@@ -10,8 +10,10 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +90,11 @@ final class ServedStore implements StoreReader {
   @Override
   public List<KeyValue> reverseScanAt(KeyRange range, int limit, long ts) {
     return read(() -> store.reverseScanAt(range, limit, ts));
+  }
+
+  @Override
+  public KeyQuery.@Nullable Answer queryAt(KeyQuery query, long ts, BooleanSupplier hasTime) {
+    return read(() -> store.queryAt(query, ts, hasTime));
   }
 
   @Override

@@ -16,6 +16,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.CachedReader;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
+import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
@@ -30,6 +31,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto.Scope;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.Protos;
+import io.kvorum.raft.internal.net.protocol.QueryProtos;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
@@ -342,6 +344,14 @@ public final class ReadCalls implements AutoCloseable {
 
   /* A client can go on without a handle, unless it has asked for nothing else. */
   private ResultProto.Builder scan(StoreReader seen, Caller caller, ReadProto read, long ts) {
+    KeyQuery query = QueryProtos.query(read);
+    if (query != null) {
+      long millis = Math.min(KeyQuery.STEP_MILLIS, read.getTimeoutMillis() / 4);
+      return (read.getKey().isEmpty() ? at(ts) : get(seen, read, ts))
+          .setQueryAnswer(
+              QueryProtos.answer(
+                  Objects.requireNonNull(seen.queryAt(query, ts, scheduler.lasting(millis)))));
+    }
     KeyRange range = Protos.range(read.getKeys());
     Pages pages = new Pages(seen.openCursor(range, ts, read.getReverse()));
     boolean isKept = false;

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import java.time.Duration;
+
+/** Ends one long read of a listing: at an interrupt, and at its deadline if it has one. */
+final class ListingTime {
+  /** A shorter read ends by itself, also in a thread that cleans up after an interrupt. */
+  private static final int SHORT_READ = 1_000;
+
+  private final long timeoutNanos;
+  private final long begun;
+  private long entries;
+
+  private ListingTime(long timeoutNanos, long begun) {
+    this.timeoutNanos = timeoutNanos;
+    this.begun = begun;
+  }
+
+  static ListingTime unlimited() {
+    return new ListingTime(Long.MAX_VALUE, 0);
+  }
+
+  static ListingTime of(Duration timeout) {
+    return new ListingTime(timeout.toNanos(), System.nanoTime());
+  }
+
+  boolean isOver() {
+    return timeoutNanos != Long.MAX_VALUE && System.nanoTime() - begun > timeoutNanos;
+  }
+
+  void checkAtEntry() {
+    if (++entries > SHORT_READ || isOver()) {
+      check();
+    }
+  }
+
+  /** Between two steps. */
+  void check() {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new UnavailableException("the thread was interrupted while it read a listing", null);
+    } else if (isOver()) {
+      throw new UnavailableException(
+          "the listing timed out before it had found its items; narrow it with an index or"
+              + " bounds, or use stream(), which has a timeout for each step",
+          null);
+    }
+  }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.internal;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.Update;
+import io.kvorum.api.internal.range.KeyCount;
+import io.kvorum.api.internal.range.KeyQuery;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All that Kvorum's modules ask of a transaction beyond {@link Transaction}. Kvorum's own
+ * transactions implement it, and {@link WrappedTransaction} answers for any other.
+ */
+public interface TransactionInternals {
+
+  static TransactionInternals of(Transaction tx) {
+    return tx instanceof TransactionInternals own && own.belongTo(tx)
+        ? own
+        : new WrappedTransaction(tx);
+  }
+
+  /** Whether this is that very transaction. A proxy of all its interfaces is not. */
+  boolean belongTo(Transaction tx);
+
+  /**
+   * Fetches keys that the body is about to read, if they are on other nodes. They do not join the
+   * read set. Each group is asked once, for as many of the leading keys as fit into about a MiB.
+   *
+   * @param optional fetched only if they need no request of their own
+   */
+  void prefetch(Supplier<List<byte[]>> keys, List<byte[]> optional);
+
+  /** As {@link #prefetch}, for a key and its target, see {@link ListingReads#getAllWithTarget}. */
+  void prefetchWithTarget(byte[] key, byte[] targetPrefix, List<byte[]> optional);
+
+  /** Whether a read of this key would ask another node. */
+  boolean needsRequest(byte[] key);
+
+  /** Reads a key of a range that the transaction depends on already. Takes no room in it. */
+  byte @Nullable [] getCovered(byte[] key);
+
+  /** Counts the keys that a scan would return and that pass the filter. Holds one page at most. */
+  long count(KeyRange range, Predicate<byte[]> filter);
+
+  /**
+   * Takes one step of a count, with the body's writes. The commit checks the keys that it has
+   * passed. Null if the caller must scan instead.
+   */
+  KeyQuery.@Nullable Answer count(KeyCount query);
+
+  boolean isOfShardedStore();
+
+  boolean canDefer();
+
+  /**
+   * Leaves updates to the commit, as {@link Transaction#update} does. Only if {@link #canDefer}.
+   *
+   * @param updates adds, minima and maxima of one key, and all updates of that key
+   * @return for use after the commit: the state of the key before these updates
+   */
+  Supplier<Mutation> defer(List<Update> updates);
+}
