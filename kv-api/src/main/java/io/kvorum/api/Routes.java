@@ -85,7 +85,9 @@ public final class Routes {
     String group = groupOf(start);
     List<Part> parts = new ArrayList<>();
     for (Map.Entry<byte[], String> next : groups.tailMap(start, false).entrySet()) {
-      if (!next.getValue().equals(group) && range.contains(next.getKey())) {
+      if (!range.contains(next.getKey())) {
+        break;
+      } else if (!next.getValue().equals(group)) {
         parts.add(new Part(KeyRange.of(from, next.getKey()), group));
         from = next.getKey();
         group = next.getValue();

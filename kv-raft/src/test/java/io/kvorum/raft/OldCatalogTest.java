@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.Routes;
@@ -24,6 +25,7 @@ import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.rocks.RocksMvccStore;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -66,6 +69,35 @@ class OldCatalogTest {
         late.close();
       }
     }
+  }
+
+  /** Each read follows one that has taught the client the group's ranges. */
+  @Test
+  void aClientsTransactionInOneGroupMissesNeitherAMoveNorADecision(@TempDir Path dir)
+      throws IOException {
+    try (ThreeNodes nodes = new ThreeNodes(dir)) {
+      KvNode node = nodes.start(nodes.described(1).group(nodes.members(1)));
+      Replica participant = node.groups().add("a", nodes.members(1)).replica();
+      Replica coordinator = node.groups().add("d", nodes.members(1)).replica();
+      node.groups().all().values().forEach(group -> group.awaitLeader(BOUND));
+      node.groups().route(Routes.all("a"));
+      try (KvorumClient client = KvorumClient.builder().seeds(nodes.address(1)).start()) {
+        ReplicatedKv kv = client.sharded();
+        assertThat(readInTransaction(kv, Z)).isNull();
+        node.groups().move(KeyRange.from(Z), "d", BOUND);
+        byte[] moved = "zz".getBytes(UTF_8);
+        node.groups().sharded().put(moved, NEW);
+        assertThat(readInTransaction(kv, moved)).isEqualTo(NEW);
+
+        assertThat(readInTransaction(kv, A)).isNull();
+        decide(coordinator, participant);
+        assertThat(readInTransaction(kv, A)).isEqualTo(NEW);
+      }
+    }
+  }
+
+  private static byte @Nullable [] readInTransaction(ReplicatedKv kv, byte[] key) {
+    return kv.transact(tx -> Optional.ofNullable(tx.get(key))).orElse(null);
   }
 
   @Test

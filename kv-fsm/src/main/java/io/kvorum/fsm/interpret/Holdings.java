@@ -85,12 +85,26 @@ public record Holdings(long move, List<Part> parts) {
 
   /** Whether a write of the key is for this group. */
   public boolean holds(byte[] key) {
-    for (Part part : parts) {
-      if (part.range().contains(key)) {
-        return part.state() == State.HELD;
+    int place = firstEndingAfter(key);
+    return place < parts.size()
+        && parts.get(place).state() == State.HELD
+        && parts.get(place).range().contains(key);
+  }
+
+  /* A binary search, because a group may have a part for each of its tenants. */
+  private int firstEndingAfter(byte[] key) {
+    int low = 0;
+    int high = parts.size();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      byte[] end = parts.get(middle).range().end();
+      if (end != null && Arrays.compareUnsigned(end, key) <= 0) {
+        low = middle + 1;
+      } else {
+        high = middle;
       }
     }
-    return false;
+    return low;
   }
 
   /**
@@ -113,12 +127,9 @@ public record Holdings(long move, List<Part> parts) {
     }
     byte[] start = range.start();
     byte[] next = start == null ? FIRST_KEY : start;
-    for (Part part : parts) {
+    for (Part part : parts.subList(firstEndingAfter(next), parts.size())) {
       byte[] from = part.range().start();
       byte[] to = part.range().end();
-      if (to != null && Arrays.compareUnsigned(to, next) <= 0) {
-        continue; // it lies before
-      }
       if (!kind.test(part) || (from != null && Arrays.compareUnsigned(from, next) > 0)) {
         return next;
       }

@@ -94,7 +94,24 @@ public final class StateReads {
    * @param lastCommitTs of the transaction that has committed last; 0: none has
    * @param holdingsTs changes with the {@link #held holdings}; 0: there are none
    */
-  public record TwoPhases(int prepared, long lastCommitTs, long holdingsTs) {}
+  public record TwoPhases(int prepared, long lastCommitTs, long holdingsTs) {
+
+    /** The key of the state record that holds these figures. */
+    public static byte[] key() {
+      return RecordKeys.totals();
+    }
+
+    /** From the value of that record. */
+    public static TwoPhases of(byte[] totals) {
+      return new TwoPhases(
+          Totals.prepared(totals), Totals.lastPhaseTwo(totals), Totals.holdingsTs(totals));
+    }
+
+    /** Whether an earlier state, at this timestamp, lacks no part of a decided transaction. */
+    public boolean areSettledAt(long ts) {
+      return prepared == 0 && lastCommitTs <= ts;
+    }
+  }
 
   /** The ceiling of closed timestamps; at 0 if there is none. */
   public static Ceiling ceiling(StoreReader store) {
@@ -124,10 +141,7 @@ public final class StateReads {
   /** The state of the two-phase transactions. */
   public static TwoPhases twoPhases(StoreReader store) {
     byte[] totals = store.getRecord(RecordKeys.totals());
-    return totals == null
-        ? new TwoPhases(0, 0, 0)
-        : new TwoPhases(
-            Totals.prepared(totals), Totals.lastPhaseTwo(totals), Totals.holdingsTs(totals));
+    return totals == null ? new TwoPhases(0, 0, 0) : TwoPhases.of(totals);
   }
 
   /**

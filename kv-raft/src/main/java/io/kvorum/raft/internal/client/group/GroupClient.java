@@ -6,7 +6,9 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.fsm.interpret.ReadKeys;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.AuditEvent;
@@ -16,6 +18,7 @@ import io.kvorum.raft.internal.group.watch.CommitSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -54,6 +57,20 @@ public interface GroupClient {
 
   /** Finds timestamps of this group alone. */
   TimestampSource timestamps();
+
+  /**
+   * The timestamp of a default read of all keys.
+   *
+   * @param phases read after the timestamp was found; empty if they did not come with it
+   */
+  record Newest(long ts, Optional<StateReads.TwoPhases> phases) {}
+
+  /** Finds the snapshot of a transaction in a sharded store, with one request at most. */
+  default CompletableFuture<Newest> newestWithPhases(Deadline deadline) {
+    return timestamps()
+        .find(ReadKeys.all(), DefaultRead.OPTIONS, deadline)
+        .thenApply(ts -> new Newest(ts, Optional.empty()));
+  }
 
   GroupWrites writes();
 

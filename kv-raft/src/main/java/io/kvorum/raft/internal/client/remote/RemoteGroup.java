@@ -9,9 +9,11 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
@@ -44,6 +46,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto.Scope;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.protocol.Status;
@@ -411,6 +414,25 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   @Override
   public TimestampSource timestamps() {
     return reads.timestamps();
+  }
+
+  @Override
+  public CompletableFuture<Newest> newestWithPhases(Deadline deadline) {
+    ReadProto.Builder read =
+        Protos.read(DefaultRead.OPTIONS)
+            .setScope(Scope.GROUP)
+            .setKey(Protos.bytes(StateReads.TwoPhases.key()));
+    return members
+        .read(CallProto.Builder::setTimestamp, read, deadline)
+        .thenApply(Failover.Answered::result)
+        .thenApply(
+            result ->
+                new Newest(
+                    members.reached(result.getTimestamp()),
+                    result.getEntriesList().stream()
+                        .findAny()
+                        .map(Protos::value)
+                        .map(StateReads.TwoPhases::of)));
   }
 
   @Override

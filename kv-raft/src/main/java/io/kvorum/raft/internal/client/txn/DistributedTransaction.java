@@ -53,6 +53,12 @@ public final class DistributedTransaction extends TransactionAttempt {
     boolean isConfirmed(String group);
 
     /**
+     * Whether {@link #begin} has also shown that the group held these keys, and lacked no part of a
+     * decided transaction.
+     */
+    boolean isFinal(String group, List<KeyRange> read);
+
+    /**
      * The timestamp at which the transaction reads all groups; 0 if it reads them at different
      * timestamps.
      */
@@ -87,6 +93,14 @@ public final class DistributedTransaction extends TransactionAttempt {
   /** Whether the body was told a timestamp at which it has not read: it must run again. */
   public boolean isMistaken() {
     return isMistaken;
+  }
+
+  /** Whether the body has read only one group, in a state that counts without a further check. */
+  public boolean needsNoConfirmation() {
+    return parts.size() == 1
+        && !isMistaken
+        && !hasReadAhead()
+        && snapshots.isFinal(parts.firstKey(), part(parts.firstKey()).readSet());
   }
 
   @Override

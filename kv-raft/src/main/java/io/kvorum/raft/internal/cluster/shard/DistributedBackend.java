@@ -7,6 +7,7 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.fsm.interpret.ReadKeys;
+import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.txn.Committer;
 import io.kvorum.raft.internal.client.txn.DistributedTransaction;
@@ -24,13 +25,12 @@ import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.store.ArgumentChecks;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -106,7 +106,7 @@ final class DistributedBackend
 
     private final Start start;
     private final Deadline deadline;
-    private final Set<String> confirmed = new HashSet<>();
+    private final Map<String, GroupClient.Newest> confirmed = new HashMap<>();
 
     Reads(Start start, Deadline deadline) {
       this.start = start;
@@ -140,13 +140,30 @@ final class DistributedBackend
         return Waiting.until(
             deadline, shard.access().unconfirmedTimestamp(deadline), UnavailableException::new);
       }
-      confirmed.add(group);
-      return newest(shard, deadline);
+      // No lock is checked: the keys are not known yet.
+      GroupClient.Newest newest =
+          Waiting.until(
+              deadline, shard.access().newestWithPhases(deadline), UnavailableException::new);
+      confirmed.put(group, newest);
+      return newest.ts();
     }
 
     @Override
     public boolean isConfirmed(String group) {
-      return start.cut() != 0 || confirmed.contains(group);
+      return start.cut() != 0 || confirmed.containsKey(group);
+    }
+
+    @Override
+    public boolean isFinal(String group, List<KeyRange> read) {
+      GroupClient.Newest begun = confirmed.get(group);
+      return begun != null
+          && begun
+              .phases()
+              .filter(phases -> phases.areSettledAt(begun.ts()))
+              .filter(
+                  phases ->
+                      shards.get(group).held().wereReadable(read, begun.ts(), phases.holdingsTs()))
+              .isPresent();
     }
 
     @Override
@@ -155,31 +172,21 @@ final class DistributedBackend
     }
   }
 
-  /* No lock is checked: the keys are not known yet. */
-  private static long newest(Shard shard, Deadline deadline) {
-    return Waiting.until(
-        deadline,
-        shard.access().timestamps().find(ReadKeys.all(), DefaultRead.OPTIONS, deadline),
-        UnavailableException::new);
-  }
-
   @Override
   public CompletableFuture<Optional<Start>> confirm(
       Start start, DistributedTransaction run, Deadline deadline) {
+    if (run.needsNoConfirmation()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
     return newest(start, run, deadline)
         .thenCompose(
             newest ->
                 readsTheSame(run, start, newest, deadline).thenApply(yes -> yes ? start : newest))
-        .thenComposeAsync( // it may ask other nodes
-            newest -> {
-              if (!newest.equals(start)) {
-                return CompletableFuture.completedFuture(Optional.of(newest));
-              }
-              return isHeld(run, deadline)
-                  ? CompletableFuture.completedFuture(Optional.<Start>empty())
-                  : moved(start, deadline);
-            },
-            shards.threads().background())
+        .thenCompose(
+            newest ->
+                newest.equals(start)
+                    ? checkHeld(run, deadline).thenApply(held -> Optional.<Start>empty())
+                    : CompletableFuture.completedFuture(Optional.of(newest)))
         .exceptionallyCompose(
             error ->
                 WrongShardException.isReasonOf(error)
@@ -267,19 +274,20 @@ final class DistributedBackend
     return shards.router().newest(deadline).thenApply(ts -> new Start(shards.table(), ts));
   }
 
-  /* Whether each group did hold the keys that were read there. */
-  private boolean isHeld(DistributedTransaction run, Deadline deadline) {
-    return run.parts().entrySet().stream()
-        .allMatch(
-            part -> {
-              Shard shard = shards.get(part.getKey());
-              List<KeyRange> read = part.getValue().readSet();
-              return read.isEmpty()
-                  || shard
-                      .held()
-                      .areReadable(
-                          read, part.getValue().snapshotTs(), shard.access().store(deadline));
-            });
+  /* Fails with WrongShardException unless each group did hold the keys that were read there. */
+  private CompletableFuture<?> checkHeld(DistributedTransaction run, Deadline deadline) {
+    CompletableFuture<?> all = CompletableFuture.completedFuture(true);
+    for (Map.Entry<String, OpenTransaction> part : run.parts().entrySet()) {
+      List<KeyRange> read = part.getValue().readSet();
+      long ts = part.getValue().snapshotTs();
+      if (!read.isEmpty()) {
+        all =
+            all.thenCompose(
+                soFar ->
+                    shards.snapshots().checkHeld(shards.get(part.getKey()), read, ts, deadline));
+      }
+    }
+    return all;
   }
 
   /* Some keys are on their way: the body runs again where they are, or nearly so. */

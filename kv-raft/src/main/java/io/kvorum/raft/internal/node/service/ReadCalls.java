@@ -92,9 +92,7 @@ public final class ReadCalls implements AutoCloseable {
 
   /** Adds its handlers. */
   public void register(Dispatcher dispatcher) {
-    dispatcher.onCall(
-        KindCase.TIMESTAMP,
-        call -> find(call.getTimestamp(), null).thenApply(ts -> at(ts).build()));
+    dispatcher.onCall(KindCase.TIMESTAMP, (call, caller) -> timestamp(caller, call.getTimestamp()));
     dispatcher.onCall(KindCase.GET, (call, caller) -> get(caller, call.getGet()));
     dispatcher.onCall(
         KindCase.SCAN,
@@ -125,6 +123,12 @@ public final class ReadCalls implements AutoCloseable {
     dispatcher.onCall(
         KindCase.NEXT,
         (call, caller) -> use(caller, call.getNext(), pages -> pages.next(PAGE_ENTRIES)));
+  }
+
+  private CompletableFuture<ResultProto> timestamp(Caller caller, ReadProto read) {
+    return read.getKey().isEmpty()
+        ? find(read, null).thenApply(ts -> at(ts).build())
+        : read(caller, read, null, (seen, same, ts) -> record(seen, read, ts).setTimestamp(ts));
   }
 
   private CompletableFuture<ResultProto> use(

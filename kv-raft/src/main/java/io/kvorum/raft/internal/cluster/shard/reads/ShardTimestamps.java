@@ -114,6 +114,25 @@ public final class ShardTimestamps implements TimestampSource {
             });
   }
 
+  /**
+   * The parts of transactions that a read could miss.
+   *
+   * @param prepared those that write its keys
+   * @param lastCommitTs of any part
+   */
+  private record Parts(Set<TransactionId> prepared, long lastCommitTs) {
+
+    static Parts at(long ts, ReadKeys keys, StoreReader store) {
+      StateReads.TwoPhases now = StateReads.twoPhases(store);
+      if (now.lastCommitTs() > ts || now.prepared() == 0) {
+        return new Parts(Set.of(), now.lastCommitTs());
+      }
+      Set<TransactionId> writers = new HashSet<>();
+      keys.ranges().forEach(range -> writers.addAll(StateReads.writersIn(store, range)));
+      return new Parts(writers, StateReads.twoPhases(store).lastCommitTs());
+    }
+  }
+
   /** One read that looks for its timestamp. */
   private final class Search {
 
@@ -152,32 +171,19 @@ public final class ShardTimestamps implements TimestampSource {
     }
 
     private CompletableFuture<Long> settled(long ts) {
-      StoreReader store = group.store();
-      return CachedReader.read(store, readers, StateReads::twoPhases)
-          .thenCompose(now -> settled(ts, now, store));
+      return CachedReader.read(group.store(), readers, store -> Parts.at(ts, keys, store))
+          .thenCompose(parts -> settled(ts, parts));
     }
 
-    private CompletableFuture<Long> settled(long ts, StateReads.TwoPhases now, StoreReader store) {
-      if (now.lastCommitTs() > ts) {
-        return after(now.lastCommitTs());
-      } else if (now.prepared() == 0) {
+    private CompletableFuture<Long> settled(long ts, Parts parts) {
+      if (parts.lastCommitTs() > ts) {
+        return after(parts.lastCommitTs());
+      } else if (parts.prepared().isEmpty()) {
         return CompletableFuture.completedFuture(ts);
       }
-      return CompletableFuture.completedFuture(ts)
-          .thenComposeAsync(
-              same -> {
-                Set<TransactionId> writers = writers(store);
-                long last = StateReads.twoPhases(store).lastCommitTs();
-                return last > ts ? CompletableFuture.completedFuture(last) : settle(writers);
-              },
-              readers)
+      return CompletableFuture.completedFuture(parts.prepared())
+          .thenComposeAsync(this::settle, readers)
           .thenCompose(last -> last > ts ? after(last) : CompletableFuture.completedFuture(ts));
-    }
-
-    private Set<TransactionId> writers(StoreReader store) {
-      Set<TransactionId> writers = new HashSet<>();
-      keys.ranges().forEach(range -> writers.addAll(StateReads.writersIn(store, range)));
-      return writers;
     }
 
     /* Goes on once the commit that was missing can be read here. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.shard.reads;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
@@ -17,6 +18,7 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -150,15 +152,22 @@ public final class Snapshots {
 
   private CompletableFuture<Long> held(
       Shard shard, KeySet keys, ReadOptions options, Deadline deadline) {
-    return shard
-        .timestamps()
-        .find(new ReadKeys.Ranges(keys.ranges()), options, deadline)
-        .thenCompose(
-            ts ->
-                shard
-                    .held()
-                    .checkReadable(
-                        keys.ranges(), ts, shard.access().store(deadline), readersOf(shard)));
+    List<KeyRange> ranges = keys.ranges();
+    return ranges.size() == 1 // the group checks one range itself, which saves a client a request
+        ? shard.timestamps().find(ReadKeys.of(ranges.get(0)), options, deadline)
+        : shard
+            .timestamps()
+            .find(new ReadKeys.Ranges(ranges), options, deadline)
+            .thenCompose(ts -> checkHeld(shard, ranges, ts, deadline));
+  }
+
+  /**
+   * Completes with a timestamp, or fails with {@link WrongShardException} unless the group can read
+   * the keys there.
+   */
+  public CompletableFuture<Long> checkHeld(
+      Shard shard, List<KeyRange> keys, long ts, Deadline deadline) {
+    return shard.held().checkReadable(keys, ts, shard.access().store(deadline), readersOf(shard));
   }
 
   /** Whether a group has held some keys, with no commit of them, from one timestamp to another. */

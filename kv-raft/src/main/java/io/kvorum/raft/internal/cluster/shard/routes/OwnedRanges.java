@@ -61,7 +61,19 @@ public final class OwnedRanges {
    * @param ofCall the store of the group, as the asking call sees it
    */
   public boolean areReadable(List<KeyRange> keys, long ts, StoreReader ofCall) {
-    return now(ofCall)
+    return allow(now(ofCall), keys, ts);
+  }
+
+  /**
+   * Whether the holdings with this stamp are known here, and let the keys be read. Reads nothing.
+   */
+  public boolean wereReadable(List<KeyRange> keys, long ts, long stamp) {
+    StateReads.Held last = known;
+    return last != null && last.stamp() == stamp && allow(last.holdings(), keys, ts);
+  }
+
+  private static boolean allow(Optional<Holdings> holdings, List<KeyRange> keys, long ts) {
+    return holdings
         .map(held -> keys.stream().allMatch(range -> held.isReadable(range, ts)))
         .orElse(true);
   }
