@@ -14,11 +14,14 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JarVersions;
 import io.kvorum.records.internal.schema.Binder;
 import io.kvorum.records.internal.schema.Binding;
 import io.kvorum.records.internal.schema.DeclaredIndex;
+import io.kvorum.records.internal.schema.IndexedField;
+import io.kvorum.records.internal.schema.OlderNodes;
 import io.kvorum.records.internal.schema.Opening;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
@@ -428,8 +431,13 @@ public final class Table<K, R extends Record> {
     private final String keyField;
     private final Class<K> keyType;
     private final Binder binder;
-    private final Map<String, Function<Binding.OfRecord, DeclaredIndex>> indexes =
-        new LinkedHashMap<>();
+    private final Map<String, Declaration> indexes = new LinkedHashMap<>();
+
+    private record Declaration(boolean isUnique, List<String> fields) {
+      boolean isPlain() {
+        return fields.stream().map(IndexedField::parse).allMatch(IndexedField::isPlain);
+      }
+    }
 
     private Builder(String name, Class<R> type, String keyField, Class<K> keyType) {
       this.name = Arguments.name(name);
@@ -528,10 +536,15 @@ public final class Table<K, R extends Record> {
      * @throws SchemaException if the record, the key or an index does not fit the stored schema
      * @throws DuplicateKeyException if the rows violate a new unique index, which is then dropped
      * @throws InvalidArgumentException if a field has an unsupported type, or does not exist
+     * @throws UpgradeIncompleteException if a node's release is too old for a new index
      */
     public Table<K, R> open(ReplicatedKv kv, Duration wait) {
-      Opened<K, R> table =
-          Arguments.notNull(kv, "kv").withTimeout(wait).transact(tx -> register(kv, tx));
+      ReplicatedKv patient = Arguments.notNull(kv, "kv").withTimeout(wait);
+      indexes.entrySet().stream()
+          .filter(index -> !index.getValue().isPlain())
+          .findFirst()
+          .ifPresent(index -> OlderNodes.checkNoneIsLockedOut(patient, name, index.getKey()));
+      Opened<K, R> table = patient.transact(tx -> register(kv, tx));
       IndexBuilder builder = new IndexBuilder(table.store);
       table.indexes.values().forEach(index -> builder.build(index, table.codec));
       builder.deleteDropped();
@@ -580,7 +593,9 @@ public final class Table<K, R extends Record> {
 
     private Map<String, DeclaredIndex> declareIndexes(Binding.OfRecord row) {
       Map<String, DeclaredIndex> declared = new LinkedHashMap<>();
-      indexes.forEach((index, definition) -> declared.put(index, definition.apply(row)));
+      indexes.forEach(
+          (index, given) ->
+              declared.put(index, DeclaredIndex.of(index, given.isUnique, given.fields, row)));
       return declared;
     }
 
@@ -593,7 +608,7 @@ public final class Table<K, R extends Record> {
         throw new InvalidArgumentException(
             "index \"" + index + "\" must be declared once, with at least one field");
       }
-      indexes.put(index, row -> DeclaredIndex.of(index, isUnique, paths, row));
+      indexes.put(index, new Declaration(isUnique, paths));
       return this;
     }
   }

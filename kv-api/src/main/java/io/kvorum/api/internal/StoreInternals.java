@@ -4,6 +4,7 @@ package io.kvorum.api.internal;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.lock.LeaseLog;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,9 @@ public interface StoreInternals extends ReadCounts {
 
   /** An object that all stores and views of one node or client share, and no others. */
   Object owner();
+
+  /** Asks all nodes, and returns those whose release lacks this format of a table's schema. */
+  List<String> nodesWithoutTableFormat(int format);
 
   /** A view of the store whose calls all end within one timeout from now. */
   ReplicatedKv withOneDeadline();

@@ -71,6 +71,11 @@ public final class WrappedStore implements StoreInternals {
   }
 
   @Override
+  public List<String> nodesWithoutTableFormat(int format) {
+    return wrapped().map(store -> store.nodesWithoutTableFormat(format)).orElse(List.of());
+  }
+
+  @Override
   public Duration callTimeout() {
     return wrapped().map(StoreInternals::callTimeout).orElse(USUAL_TIMEOUT);
   }

@@ -41,6 +41,17 @@ record Release(Path jars) {
 
   /** Runs a program on these jars, which must succeed, and returns its output. */
   String run(Path folder, String program, String... own) throws IOException, InterruptedException {
+    return run(folder, true, program, own);
+  }
+
+  /** Runs a program on these jars, which must fail, and returns its standard error. */
+  String refusal(Path folder, String program, String... own)
+      throws IOException, InterruptedException {
+    return run(folder, false, program, own);
+  }
+
+  private String run(Path folder, boolean succeeds, String program, String... own)
+      throws IOException, InterruptedException {
     Path out = Files.createTempFile(folder, "out", ".txt");
     Path err = Files.createTempFile(folder, "err", ".txt");
     Process process =
@@ -52,10 +63,10 @@ record Release(Path jars) {
             .start();
     try {
       assertThat(process.waitFor(PATIENCE_MINUTES, TimeUnit.MINUTES)).as("it has ended").isTrue();
-      assertThat(process.exitValue())
+      assertThat(process.exitValue() == 0)
           .as("%s%s", Files.readString(out), Files.readString(err))
-          .isZero();
-      return Files.readString(out);
+          .isEqualTo(succeeds);
+      return Files.readString(succeeds ? out : err);
     } finally {
       process.destroyForcibly();
     }

@@ -96,6 +96,9 @@ class IndexFormsTest {
     assertThat(ids(posts.entriesBy("i").under("x").from("b"))).containsExactly("b");
     assertThat(ids(posts.entriesBy("i").under((Object) null))).containsExactly("b");
 
+    assertThat(posts.entriesBy("i").count()).isEqualTo(4);
+    atomically(kv, tx -> assertThat(ids(posts.in(tx).entriesBy("i"))).hasSize(4));
+
     posts.put(post("a", "z", "y"));
     posts.remove("b");
     assertThat(ids(posts.entriesBy("i").from("y"))).containsExactly("a", "a");

@@ -120,6 +120,11 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   }
 
   @Override
+  public List<String> nodesWithoutTableFormat(int format) {
+    return router.group().writes().nodesWithoutTableFormat(format, deadline());
+  }
+
+  @Override
   public Duration callTimeout() {
     return timeout;
   }

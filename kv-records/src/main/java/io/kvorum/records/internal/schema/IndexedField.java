@@ -40,7 +40,7 @@ public record IndexedField(List<String> path, boolean isLower) {
   }
 
   /** Whether releases before 0.8 can maintain an index on this field. */
-  boolean isPlain() {
+  public boolean isPlain() {
     return !isLower && !hasElements();
   }
 

@@ -1,5 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Stored schemas, and the conversion between records and the JSON that a schema describes. */
+/**
+ * Stored schemas, and the conversion between records and the JSON that a schema describes.
+ *
+ * <h2>Stored format, versions 1 and 2</h2>
+ *
+ * <p>The keys of a table or queue begin with its name and a slash. Text is UTF-8. The keys beside
+ * the schema are specified in {@link io.kvorum.records.internal.table} and {@link
+ * io.kvorum.records.internal.queue}.
+ *
+ * <pre>{@code
+ * schema             {"format": 1 | 2, "id": UUID, "kind": "table" | "queue", "row": shape,
+ *                     "key": field, "indexes": {NAME: index}, "lastIndex": ID, "dropped": [ID],
+ *                     "formerIds": [UUID], "order": "by key" | "none"}
+ *   shape := {"type": NAME, "of": shape, "fields": {NAME: shape}, "aliases": [NAME],
+ *             "constants": [NAME], "default": JSON}
+ *   index := {"id": ID, "fields": [path | {"lower": path}], "unique": BOOLEAN, "ready": BOOLEAN}
+ *   path  := [NAME | "[]"], where "[]" leads from a list or set to its elements
+ * }</pre>
+ *
+ * <p>The format is 2 exactly while an index has "[]" or "lower". Releases before 0.8 refuse it.
+ *
+ * <p>While {@code kv undo} writes the keys, the schema has a first field {@code "undo"}, with the
+ * value {@code "reset"} or {@code "revert"} ({@code "merge"} in release 0.5), and {@code
+ * "undoOwner"} identifies the run: a UUID, which a space and the words of the command, as a JSON
+ * array, may follow. {@code kv import} sets the value {@code "import"}. Every call that reads the
+ * schema is then refused. {@code "formerIds"} are those of deleted tables that an undo has merged
+ * into this one.
+ *
+ * <p>In JSON, times are ISO 8601 strings, enum constants their names, byte arrays Base64, and
+ * infinities and NaN strings. An empty {@code Optional} is null. A type's name in a shape is only
+ * compared, and never used to load a class.
+ */
 @NullMarked
 package io.kvorum.records.internal.schema;
 

@@ -13,7 +13,7 @@ public record Defect(Kind kind, String index, String row, String detail) {
   /** What is wrong. */
   public enum Kind {
     MISSING_ENTRY,
-    /** An index entry that no row confirms. Lookups skip it. */
+    /** An index entry that no row confirms. Lookups skip it, but a count may not. */
     STALE_ENTRY,
     WRONG_EXPIRY,
     /** Two rows have the same values in a unique index, which finds only the other row. */

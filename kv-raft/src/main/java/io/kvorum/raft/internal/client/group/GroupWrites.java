@@ -320,6 +320,11 @@ public final class GroupWrites {
     return level.has(wanted);
   }
 
+  /** See {@link GroupLevel#nodesWithoutTableFormat}. */
+  public List<String> nodesWithoutTableFormat(int format, Deadline deadline) {
+    return level.nodesWithoutTableFormat(format, deadline);
+  }
+
   /** Waits until the group has a feature level; throws as {@link GroupLevel#reach} fails. */
   public void awaitLevel(int wanted, Deadline deadline) {
     Void unused = Waiting.until(deadline, level.reach(wanted, deadline), UnavailableException::new);

@@ -152,7 +152,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
             limits.commandBytes(),
             limits.sessionTimeToLive(),
             times -> {});
-    this.level = GroupLevel.remote(new RemoteLevel(members), scheduler);
+    this.level =
+        GroupLevel.remote(new RemoteLevel(members), this::nodes, this::askMembers, scheduler);
     this.writes =
         new GroupWrites(
             submitter,

@@ -42,6 +42,7 @@ public final class GroupLevel {
   private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(20); // only a leader lacks
   private static final long FOLLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50); // sends no request
   private static final long ANSWER_MILLIS = 1_000;
+  private static final long RELEASE_MILLIS = 3_000; // asked only once, perhaps on a new connection
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /** How long after its first election a group may take to rise: several rounds, and the raise. */
@@ -144,13 +145,14 @@ public final class GroupLevel {
   }
 
   /** The level of a group on other nodes; these nodes raise the level. */
-  public static GroupLevel remote(Stored stored, Scheduler scheduler) {
+  public static GroupLevel remote(
+      Stored stored, Supplier<Set<String>> nodes, Peers peers, Scheduler scheduler) {
     return new GroupLevel(
         "",
         stored,
         Limit.NONE,
-        Set::of,
-        (peer, request) -> CompletableFuture.failedFuture(new IllegalStateException(peer)),
+        nodes,
+        peers,
         () -> false,
         to -> CompletableFuture.completedFuture(null),
         scheduler);
@@ -164,6 +166,26 @@ public final class GroupLevel {
   /** The members that keep the group below the newest level, each with its reason; may be empty. */
   public String obstacles() {
     return has(FeatureLevel.NEWEST) ? "" : describe(below(FeatureLevel.NEWEST));
+  }
+
+  /**
+   * The nodes that answer with a release that lacks this format of tables; blocks. The format is no
+   * feature level, because a table can leave it again.
+   */
+  public List<String> nodesWithoutTableFormat(int format, Deadline deadline) {
+    if (limit instanceof Limit.Follow follow) {
+      return follow.first().nodesWithoutTableFormat(format, deadline);
+    }
+    long millis = Math.min(RELEASE_MILLIS, deadline.remainingMillis() / 2);
+    MemberLookup lookup = new MemberLookup(peers, scheduler, Math.max(1, millis));
+    var asked = others.get().stream().map(lookup::ask).toList();
+    return asked.stream()
+        .flatMap(each -> Waiting.until(deadline, each, UnavailableException::new).answer().stream())
+        .filter(answer -> answer.tableFormat() < format)
+        .map(PeerAnswer.Members::self)
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   /** Starts the polling; call once. Polling ends with the timer. */

@@ -177,14 +177,23 @@ public sealed interface PeerAnswer {
    * @param members by name
    * @param start of the answering replica, as in {@link PeerRequest.HandshakeRequest}; empty if it
    *     is of release 0.3 or older
+   * @param tableFormat the newest format of a table's schema that its release knows; 0 before 0.8
    */
   record Members(
-      UUID group, String self, int level, SortedMap<String, GroupMember> members, String start)
+      UUID group,
+      String self,
+      int level,
+      SortedMap<String, GroupMember> members,
+      String start,
+      int tableFormat)
       implements PeerAnswer {
 
-    /** Without a start. */
+    /** The table format of this release. */
+    public static final int TABLE_FORMAT = 2;
+
+    /** As a replica of release 0.3 answers. */
     public Members(UUID group, String self, int level, SortedMap<String, GroupMember> members) {
-      this(group, self, level, members, "");
+      this(group, self, level, members, "", 0);
     }
 
     /** Whether the answering replica leads. A follower's list may be outdated. */

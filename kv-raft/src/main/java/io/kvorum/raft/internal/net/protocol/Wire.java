@@ -402,6 +402,7 @@ public final class Wire {
             .setGroup(id(response.group()))
             .setSelf(response.self())
             .setLevel(response.level())
+            .setTableFormat(response.tableFormat())
             .setIncarnation(response.start());
     for (GroupMember member : response.members().values()) {
       MembersProto.Member.Builder one =
@@ -514,7 +515,12 @@ public final class Wire {
       throw new IOException("malformed member list: the group id is missing");
     }
     return new PeerAnswer.Members(
-        group, name(proto.getSelf()), proto.getLevel(), members, name(proto.getIncarnation()));
+        group,
+        name(proto.getSelf()),
+        proto.getLevel(),
+        members,
+        name(proto.getIncarnation()),
+        proto.getTableFormat());
   }
 
   // ---- frames --------------------------------------------------------------------------------

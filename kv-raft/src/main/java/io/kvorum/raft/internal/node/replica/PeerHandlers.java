@@ -107,7 +107,8 @@ record PeerHandlers(
         replica.server().self(),
         FeatureLevel.NEWEST,
         replica.membership().memberView().seen(),
-        replica.context().directory().identity().start().toString());
+        replica.context().directory().identity().start().toString(),
+        PeerAnswer.Members.TABLE_FORMAT);
   }
 
   private static CompletableFuture<PeerAnswer> done(CompletableFuture<?> work) {

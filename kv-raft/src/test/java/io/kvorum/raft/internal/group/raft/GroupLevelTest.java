@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -153,7 +154,11 @@ final class GroupLevelTest {
   void aFurtherGroupFollowsTheFirstOne() {
     AtomicInteger first = new AtomicInteger(1);
     answers("n2", THIS_RELEASE);
-    level = of(new GroupLevel.Limit.Follow(GroupLevel.remote(first::get, scheduler)));
+    level =
+        of(
+            new GroupLevel.Limit.Follow(
+                GroupLevel.remote(
+                    first::get, Set::of, (peer, request) -> new CompletableFuture<>(), scheduler)));
     level.start();
     for (int next = 1; next <= FeatureLevel.NEWEST; next++) {
       first.set(next);
