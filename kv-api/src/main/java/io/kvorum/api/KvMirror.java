@@ -5,6 +5,7 @@ import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.api.internal.time.HostTime;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
@@ -106,7 +107,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
   private final Object following = new Object();
 
   private volatile KvMap<K, V> map;
-  private volatile long freshNanos;
+  private volatile HostTime freshAt = HostTime.now();
   private volatile @Nullable Throwable trouble;
 
   /*
@@ -126,9 +127,9 @@ public final class KvMirror<K, V> implements AutoCloseable {
   /**
    * What was the newest timestamp, and when.
    *
-   * @param nanos before it was asked for
+   * @param asked before it was asked for
    */
-  private record Question(long timestamp, long nanos) {}
+  private record Question(long timestamp, HostTime asked) {}
 
   KvMirror(KvMap<K, V> map, int limit) {
     StackReserve.check();
@@ -211,10 +212,11 @@ public final class KvMirror<K, V> implements AutoCloseable {
   /**
    * Returns an upper bound of the mirror's staleness. The mirror shows every write that any replica
    * acknowledged longer ago than this. The age is a second or two as long as the store can be
-   * reached.
+   * reached. It includes a suspend of this host, and for that second also a forward step of its
+   * wall clock.
    */
   public Duration age() {
-    return Duration.ofNanos(System.nanoTime() - freshNanos);
+    return Duration.ofNanos(HostTime.now().maxNanosSince(freshAt));
   }
 
   /**
@@ -266,12 +268,12 @@ public final class KvMirror<K, V> implements AutoCloseable {
   /**
    * Records the newest timestamp that the store has reported.
    *
-   * @param askedNanos the time just before the request was sent
+   * @param asked the time just before the request was sent
    */
-  synchronized void answered(MirrorThreads asker, long newest, long askedNanos) {
+  synchronized void answered(MirrorThreads asker, long newest, HostTime asked) {
     // An earlier question stays open until the copy has come that far.
     if (asker == threads && !isClosed && question == null && timestamp >= 0) {
-      question = new Question(newest, Math.max(askedNanos - freshNanos, 0) + freshNanos);
+      question = new Question(newest, asked.isAfter(freshAt) ? asked : freshAt);
       reached(timestamp);
     }
   }
@@ -285,7 +287,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     timestamp = now;
     Question open = question;
     if (open != null && open.timestamp() <= now) {
-      freshNanos = open.nanos();
+      freshAt = open.asked();
       question = null;
     }
     notifyAll();
@@ -427,7 +429,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     synchronized (this) {
       mustLoad = true; // until it is complete
     }
-    long begun = System.nanoTime();
+    HostTime begun = HostTime.now();
     long loadedTs = from.kv().readTimestamp(from.format().range(), ReadOptions.linearizable());
     try (MvccCursor cursor =
         CallCursor.of(
@@ -447,7 +449,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     }
     synchronized (this) {
       mustLoad = false;
-      freshNanos = begun;
+      freshAt = begun;
       trouble = null;
       position = loadedTs;
     }

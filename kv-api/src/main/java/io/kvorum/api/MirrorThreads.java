@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.time.HostTime;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -84,7 +85,7 @@ final class MirrorThreads {
   /* Without an answer, whatever the reason, the mirrors grow older: that is how they tell. */
   private void ask() {
     growIfStuck();
-    long asked = System.nanoTime();
+    HostTime asked = HostTime.now();
     members().stream()
         .collect(Collectors.groupingBy(KvMirror::range))
         .forEach(

@@ -49,9 +49,9 @@ public sealed interface ReadOptions {
    *
    * <p>This read makes assumptions that {@link #linearizable()} does not need. The monotonic clocks
    * of two hosts differ in rate by less than a quarter, and keep running while a process is paused.
-   * No replica is restarted with a shorter election timeout before the longer timeout has passed.
-   * All replicas run 0.4 or later. If one of these assumptions fails, a read may miss writes that
-   * another node has just acknowledged.
+   * The wall clock of a suspended host counts the suspend. No replica is restarted with a shorter
+   * election timeout before the longer timeout has passed. All replicas run 0.4 or later. If one of
+   * these assumptions fails, a read may miss writes that another node has just acknowledged.
    */
   static ReadOptions lease() {
     return Lease.INSTANCE;
@@ -80,7 +80,7 @@ public sealed interface ReadOptions {
 
   /**
    * Sees every write that any replica acknowledged at least {@code maxAge} before the call, and
-   * perhaps newer ones. The age is measured with this process's monotonic clock.
+   * perhaps newer ones. The age includes a suspend of the host, if its wall clock has counted it.
    *
    * @param maxAge 0 or more
    */

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.StackReserve;
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.queue.Attempt;
 import io.kvorum.records.internal.queue.Backlog;
@@ -84,7 +85,7 @@ public final class Workers implements AutoCloseable {
   private Workers(QueueStore queue, int count, Runner runner) {
     this.queue = queue;
     this.runner = runner;
-    plan = new WorkPlan(id, count, queue.settings, this::interrupt, System.nanoTime());
+    plan = new WorkPlan(id, count, queue.settings, this::interrupt, HostTime.now());
     backlog = new Backlog(queue, id, () -> locked(this::wakeDispatcher));
     dispatcher = new Thread(this::dispatch, "kvorum-queue-" + queue.name);
     dispatcher.setDaemon(false);
@@ -216,7 +217,7 @@ public final class Workers implements AutoCloseable {
 
   private @Nullable Attempt awaitJob() {
     while (!plan.isStopping() && threads.contains(Thread.currentThread())) {
-      Attempt attempt = plan.start(System.nanoTime(), lost::isAtLimit);
+      Attempt attempt = plan.start(HostTime.now(), lost::isAtLimit);
       if (attempt != null) {
         Thread.interrupted(); // it was meant for the previous job
         handlers.put(attempt, Thread.currentThread());
@@ -319,7 +320,7 @@ public final class Workers implements AutoCloseable {
       beginStop(DEFAULT_GRACE);
     }
     hasChanged = false;
-    return plan.nextRound(System.nanoTime(), backlog::take, backlog.showsOwnRecord());
+    return plan.nextRound(HostTime.now(), backlog::take, backlog.showsOwnRecord());
   }
 
   private void commit(Round round, ProcessWorkers process) {

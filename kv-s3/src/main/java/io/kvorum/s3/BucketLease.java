@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
@@ -26,14 +27,15 @@ import org.slf4j.LoggerFactory;
  * <p>Invariants: (1) every write of the object is conditional on its ETag, so one holder follows
  * another. (2) A held lease is taken over only when the object is older than the term, by the
  * server's clock, or when this process has closed it. (3) {@link #check} passes only within half a
- * term of the begin of a successful renewal, by the holder's monotonic clock. No clocks of two
- * hosts are compared.
+ * term of the begin of a successful renewal, by both clocks of the holder. No clocks of two hosts
+ * are compared.
  */
 final class BucketLease implements BackupStorage.Lock {
 
   private static final Logger LOG = LoggerFactory.getLogger(BucketLease.class);
 
   static final Duration TERM = Duration.ofSeconds(16);
+  private static final long RELIED_ON_NANOS = TERM.toNanos() / 2;
   private static final String FREE = "free\n";
 
   private final Bucket bucket;
@@ -50,8 +52,8 @@ final class BucketLease implements BackupStorage.Lock {
   private String etag = "";
   private long renewals;
 
-  private volatile long renewedNanos; // when the last successful write began
-  private volatile long answeredNanos; // and when it ended
+  private volatile HostTime renewed; // when the last successful write began
+  private volatile HostTime answered; // and when it ended
 
   private volatile boolean isLost;
 
@@ -72,6 +74,8 @@ final class BucketLease implements BackupStorage.Lock {
     this.key = directory.prefix() + "LOCK";
 
     this.scheduler = scheduler;
+    this.renewed = scheduler.hostTime();
+    this.answered = renewed;
     this.held = held;
     this.formerHolders = formerHolders;
     this.holder = "held " + scheduler.uuid() + " ";
@@ -91,9 +95,9 @@ final class BucketLease implements BackupStorage.Lock {
         .isPresent()) {
       throw inUse();
     }
-    renewedNanos = scheduler.nanos();
+    renewed = scheduler.hostTime();
     etag = write(this::nextContent, old.map(Bucket.SmallObject::etag)).orElseThrow(this::inUse);
-    answeredNanos = scheduler.nanos();
+    answered = scheduler.hostTime();
 
     held.add(this);
     renewer.start();
@@ -136,13 +140,13 @@ final class BucketLease implements BackupStorage.Lock {
   }
 
   private synchronized void renew() throws IOException {
-    long begin = scheduler.nanos();
+    HostTime begin = scheduler.hostTime();
     if (!isLost && !renewer.isStopping()) {
       Optional<String> written = write(this::nextContent, Optional.of(etag));
       if (written.isPresent()) {
         etag = written.get();
-        renewedNanos = begin;
-        answeredNanos = scheduler.nanos();
+        renewed = begin;
+        answered = scheduler.hostTime();
 
       } else {
         isLost = true;
@@ -163,21 +167,21 @@ final class BucketLease implements BackupStorage.Lock {
 
   @Override
   public void check() throws IOException {
-    if (!isRecent(renewedNanos)) {
+    if (!isRecent()) {
       renew();
     }
     if (isLost) {
       throw new StoreLockedException(
           "another writer has taken over the lock of " + directory, null);
-    } else if (!isRecent(renewedNanos) && !renewer.isStopping()) {
+    } else if (!isRecent() && !renewer.isStopping()) {
       throw new UnavailableException(
           "could not renew the lock of " + directory + " in time: the bucket responds too slowly",
           null);
     }
   }
 
-  private boolean isRecent(long nanos) {
-    return scheduler.nanos() - nanos < TERM.toNanos() / 2;
+  private boolean isRecent() {
+    return scheduler.hostTime().maxNanosSince(renewed) < RELIED_ON_NANOS;
   }
 
   private StoreLockedException inUse() {
@@ -195,7 +199,7 @@ final class BucketLease implements BackupStorage.Lock {
     renewer.stop();
     if (held.remove(this) && !isLost) {
       formerHolders.put(key, holder);
-      if (isRecent(answeredNanos)) {
+      if (scheduler.hostTime().minNanosSince(answered) < RELIED_ON_NANOS) {
         release();
       }
     }

@@ -223,7 +223,10 @@ public final class S3Folder implements AutoCloseable {
      * @throws InvalidArgumentException if no region is named or found
      */
     public S3Folder open() {
-      Scheduler scheduler = Scheduler.SYSTEM;
+      return open(Scheduler.SYSTEM);
+    }
+
+    S3Folder open(Scheduler scheduler) {
       Bucket requests =
           new Bucket(client(), bucket, encryptionKey, new Outages(patience, scheduler));
       return new S3Folder(

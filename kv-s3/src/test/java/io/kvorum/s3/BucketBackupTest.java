@@ -30,10 +30,13 @@ import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -45,8 +48,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -370,6 +375,31 @@ class BucketBackupTest {
       }
       assertThat(Files.readString(next.path().resolve("END"))).isEqualTo("old");
       first.lock(old.path()).close();
+    }
+  }
+
+  @Test
+  void aWriterWhoseWallClockHasJumpedAsksForItsLease() throws IOException {
+    AtomicLong wallMillis = new AtomicLong();
+    Ticker ticker =
+        (Ticker)
+            Proxy.newProxyInstance(
+                Ticker.class.getClassLoader(),
+                new Class<?>[] {Ticker.class},
+                (proxy, method, arguments) ->
+                    method.getName().equals("epochMillis")
+                        ? wallMillis.get()
+                        : method.invoke(Ticker.SYSTEM, arguments));
+    Scheduler host =
+        new Scheduler("host", ticker, (task, nanos) -> new CompletableFuture<>(), new Random(1));
+    try (S3Folder bucket = server().folder("suspended").open(host);
+        BackupStorage.Lock lock = BackupStorage.of(bucket.path()).lock(bucket.path())) {
+      wallMillis.addAndGet(60_000);
+      lock.check(); // a mere step
+
+      server().put("suspended/LOCK", bytes("held by another writer\n"));
+      wallMillis.addAndGet(60_000);
+      assertThatThrownBy(lock::check).isInstanceOf(StoreLockedException.class);
     }
   }
 

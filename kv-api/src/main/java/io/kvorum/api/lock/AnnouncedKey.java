@@ -118,7 +118,7 @@ final class AnnouncedKey extends Entry {
   }
 
   @Override
-  void tick(long now) {
+  void tick() {
     if (!isWritten && renewer.isTimedOut(begun)) {
       String why = "the store did not answer in time";
       written.completeExceptionally(

@@ -163,7 +163,7 @@ final class Claim extends Entry {
   private void held(StepResult answer, Validity validity) {
     if (lock != null) {
       lock.validFor(validity);
-    } else if (!validity.lasts()) {
+    } else if (validity.hasEnded()) {
       trouble =
           new UnavailableException(
               "cannot acquire the lock: it was granted too late, and its lease may already have"
@@ -172,6 +172,9 @@ final class Claim extends Entry {
       queued = null;
       renewer.send(this);
       failed(trouble);
+    } else if (!validity.lasts()) { // the host may have been suspended since the grant
+      queued = null;
+      renewer.send(this);
     } else {
       HeldLock held = new HeldLock(this, answer.seat(), answer.timestamp(), validity);
       lock = held;
@@ -254,8 +257,8 @@ final class Claim extends Entry {
   // ---- time ----------------------------------------------------------------------------------
 
   @Override
-  void tick(long now) {
-    if (lock != null && !lock.isHeld()) {
+  void tick() {
+    if (lock != null && !lock.mayBeHeld()) {
       lose(Loss.NOT_RENEWED);
     } else if (lock == null && renewer.hasStopped()) {
       giveUp(new UnavailableException("the replica has stopped", trouble));
@@ -277,7 +280,7 @@ final class Claim extends Entry {
       return;
     } else if (trouble != null) {
       failed(trouble);
-    } else if (queued != null && !queued.lasts()) {
+    } else if (queued != null && queued.hasEnded()) {
       giveUp(new UnavailableException("the store could not be reached", renewer.trouble()));
     } else if (since != 0) {
       giveUp(busy());

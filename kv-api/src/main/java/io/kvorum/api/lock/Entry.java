@@ -5,6 +5,7 @@ import io.kvorum.api.Guard;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.lock.LeaseStep;
 import io.kvorum.api.internal.lock.StepResult;
+import io.kvorum.api.internal.time.HostTime;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -45,10 +46,11 @@ abstract sealed class Entry permits Claim, AnnouncedKey {
   int failures;
 
   /** When the entry's last step was sent. */
-  long sent;
+  HostTime sent;
 
   Entry(LeaseRenewer renewer, UUID id) {
     this.renewer = renewer;
+    this.sent = renewer.now();
     this.id = id;
   }
 
@@ -84,7 +86,7 @@ abstract sealed class Entry permits Claim, AnnouncedKey {
   void detached(boolean hasExpired) {}
 
   /** Called many times in each time to live. */
-  abstract void tick(long now);
+  abstract void tick();
 
   /** The lease is being closed; the entry must leave. */
   abstract void close();

@@ -10,8 +10,11 @@ import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.lock.LockKeys.Seat;
 import io.kvorum.api.internal.lock.LockKeys.SeatKey;
+import io.kvorum.api.internal.time.HostTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A lock, a permit of a semaphore or a leadership, while it is held. The lock belongs to this
@@ -44,6 +47,11 @@ public final class HeldLock implements Guard, AutoCloseable {
     RELEASED
   }
 
+  /** How long a renewal may take to end a doubt: enough for an election. */
+  private static final long MAX_DOUBT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final long MAX_POLL_MILLIS = 100;
+
   private final Claim claim;
   private final SeatKey seat;
   private final long token;
@@ -52,6 +60,9 @@ public final class HeldLock implements Guard, AutoCloseable {
   private final List<Runnable> listeners = new ArrayList<>();
   private Validity validity;
   private State state = State.HELD;
+
+  /** Set while only the wall clock is past the validity: it was stepped, or the host suspended. */
+  private @Nullable HostTime inDoubtSince;
 
   HeldLock(Claim claim, int seat, long token, Validity validity) {
     this.claim = claim;
@@ -78,10 +89,41 @@ public final class HeldLock implements Guard, AutoCloseable {
    * the lock to another holder, and never turns true again. After a release that an operator has
    * forced, the result turns false within a third of the time to live; guarded writes are refused
    * at once.
+   *
+   * <p>The call does not wait, unless the wall clock has jumped past the end of the lease. The host
+   * may then have been suspended, so the call waits for one renewal, ignoring interrupts. Without
+   * an answer in ten seconds the lock is lost.
    */
   public synchronized boolean isHeld() {
-    if (state == State.HELD && !validity.lasts()) {
-      state = State.OVERDUE;
+    boolean isInterrupted = false;
+    long millis = 1;
+    while (mayBeHeld() && inDoubtSince != null) {
+      claim.renewer.renewIfDue();
+      try {
+        wait(millis); // the validity is shared, and does not know its locks
+      } catch (InterruptedException e) {
+        isInterrupted = true;
+      }
+      millis = Math.min(2 * millis, MAX_POLL_MILLIS);
+    }
+    if (isInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+    return state == State.HELD;
+  }
+
+  /** As {@link #isHeld}, but true while in doubt. Never waits. */
+  synchronized boolean mayBeHeld() {
+    if (validity.lasts()) {
+      inDoubtSince = null;
+    } else if (state == State.HELD) {
+      HostTime now = claim.renewer.now();
+      if (inDoubtSince == null) {
+        inDoubtSince = now;
+      }
+      if (validity.hasEnded() || now.minNanosSince(inDoubtSince) >= MAX_DOUBT_NANOS) {
+        state = State.OVERDUE;
+      }
     }
     return state == State.HELD;
   }
@@ -117,8 +159,8 @@ public final class HeldLock implements Guard, AutoCloseable {
    */
   @Override
   public void check(Transaction transaction) {
-    Seat found = isHeld() ? LockTable.seat(transaction, seat) : null;
-    if (found == null && isHeld() && !claim.renewer.kv.owns(transaction)) {
+    Seat found = mayBeHeld() ? LockTable.seat(transaction, seat) : null;
+    if (found == null && mayBeHeld() && !claim.renewer.kv.owns(transaction)) {
       throw new InvalidArgumentException(
           "the lock \"" + name() + "\" belongs to another store, so it cannot guard this write");
     } else if (found == null || !found.owner().equals(claim.id)) {
@@ -150,7 +192,7 @@ public final class HeldLock implements Guard, AutoCloseable {
 
   /** From now on these renewals keep the lock. A renewal that comes too late does not revive it. */
   synchronized void validFor(Validity renewals) {
-    if (isHeld()) {
+    if (mayBeHeld()) {
       validity = renewals;
     }
   }

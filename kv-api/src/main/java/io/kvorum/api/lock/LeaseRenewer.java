@@ -16,6 +16,7 @@ import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.internal.lock.LeaseLog.Loss;
 import io.kvorum.api.internal.lock.LeaseStep;
 import io.kvorum.api.internal.lock.StepResult;
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.api.internal.time.SkippedTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -86,7 +87,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   private final Map<Loss, List<String>> losses = new EnumMap<>(Loss.class);
   private @Nullable RuntimeException trouble;
   private long troubleAt;
-  private long announcementsChecked;
+  private HostTime announcementsChecked;
   private boolean isEnding;
 
   LeaseRenewer(ReplicatedKv kv, Duration timeToLive) {
@@ -358,19 +359,26 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     look(now());
   }
 
-  /** The clock of renewals and validities, in nanoseconds. Any thread. */
-  long now() {
-    return System.nanoTime() + skipped.nanos();
+  /** The clock of renewals and validities. Any thread. */
+  HostTime now() {
+    return HostTime.now().plusNanos(skipped.nanos());
+  }
+
+  /** Sends the renewals that are due, ahead of the next tick. Any thread. */
+  void renewIfDue() {
+    run(() -> look(now()));
   }
 
   @Override
   public CompletableFuture<Void> renewNow() {
     CompletableFuture<Void> settled = new CompletableFuture<>();
-    run(() -> settle(now() + timeToLive.toNanos(), settled)); // by then every renewal is due
+    run(
+        () ->
+            settle(now().plusNanos(timeToLive.toNanos()), settled)); // by then every renewal is due
     return settled.applyToEither(closed, nothing -> null);
   }
 
-  private void settle(long now, CompletableFuture<Void> settled) {
+  private void settle(HostTime now, CompletableFuture<Void> settled) {
     look(now);
     boolean isBusy =
         groups.values().stream().anyMatch(LogChannel::isUnderWay)
@@ -382,11 +390,11 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     }
   }
 
-  private void look(long now) {
+  private void look(HostTime now) {
     Set<LogChannel> inUse = new HashSet<>();
     for (Entry entry : List.copyOf(entries.values())) {
       if (!entry.isLeaving) {
-        entry.tick(now);
+        entry.tick();
       } else if (isTimedOut(entry.leavingSince)) {
         entry.left.complete(null); // the caller returns; the retries continue
       }
@@ -422,8 +430,8 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     }
   }
 
-  boolean isRenewalDue(long last, long now) {
-    return now - last >= timeToLive.toNanos() / RENEWALS_PER_LIFE;
+  boolean isRenewalDue(HostTime last, HostTime now) {
+    return now.maxNanosSince(last) >= timeToLive.toNanos() / RENEWALS_PER_LIFE;
   }
 
   /**

@@ -9,6 +9,7 @@ import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.internal.lock.LeaseReply;
 import io.kvorum.api.internal.lock.LeaseStep;
 import io.kvorum.api.internal.lock.StepResult;
+import io.kvorum.api.internal.time.HostTime;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ final class LogChannel implements Channel {
   private Validity validity;
   private long sequence;
   private long acknowledged;
-  private long confirmedSent;
+  private HostTime confirmedSent;
   private boolean isUnderWay;
   private boolean wantsRenewal;
 
@@ -55,6 +56,7 @@ final class LogChannel implements Channel {
     this.renewer = renewer;
     this.log = log;
     this.group = group;
+    this.confirmedSent = renewer.now();
     this.validity = new Validity(renewer::now);
     Duration half = renewer.timeToLive.dividedBy(2);
     this.timeout = Collections.min(List.of(Collections.max(List.of(half, SHORTEST)), LONGEST));
@@ -69,7 +71,7 @@ final class LogChannel implements Channel {
   }
 
   /** Renews the lease if that is due; called while the channel has entries. */
-  void renew(long now) {
+  void renew(HostTime now) {
     if (!isUnderWay && renewer.isRenewalDue(confirmedSent, now)) {
       wantsRenewal = true;
       send();
@@ -116,7 +118,7 @@ final class LogChannel implements Channel {
       return;
     }
     LeaseBatch batch = batch(steps, ends);
-    long sent = renewer.now();
+    HostTime sent = renewer.now();
     isUnderWay = true;
     wantsRenewal = false;
     addsNothing = false;
@@ -171,7 +173,7 @@ final class LogChannel implements Channel {
   private void ended(
       LeaseBatch batch,
       List<Entry> entries,
-      long sent,
+      HostTime sent,
       @Nullable LeaseReply reply,
       @Nullable Throwable error) {
     if (reply == null) {
@@ -222,7 +224,7 @@ final class LogChannel implements Channel {
     }
   }
 
-  private void applied(LeaseBatch batch, List<Entry> entries, long sent, LeaseReply reply) {
+  private void applied(LeaseBatch batch, List<Entry> entries, HostTime sent, LeaseReply reply) {
     acknowledged = batch.sequence();
     confirmedSent = sent;
     for (StepResult notice : reply.notices()) { // first: this renewal does not cover them

@@ -18,6 +18,7 @@ import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.internal.lock.LockKeys.SeatKey;
 import io.kvorum.api.internal.lock.StepResult;
 import io.kvorum.api.internal.lock.StepResult.Kind;
+import io.kvorum.api.internal.time.HostTime;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -128,7 +129,7 @@ final class TransactionChannel implements Channel {
 
   private void transact(ReplicatedKv store, List<Entry> entries, Runnable freePlace) {
     List<LeaseStep> steps = entries.stream().map(renewer::stepOf).toList();
-    AtomicLong begun = new AtomicLong();
+    AtomicReference<HostTime> begun = new AtomicReference<>();
     AtomicLong commitTs = new AtomicLong();
     AtomicReference<List<StepResult>> lastRun = new AtomicReference<>(List.of());
     CompletableFuture<?> unused =
@@ -160,7 +161,12 @@ final class TransactionChannel implements Channel {
                                 Objects.requireNonNull(lastRun.get()),
                                 LeaseRenewer.cause(error));
                           } else {
-                            answered(entries, steps, results, begun.get(), commitTs.get());
+                            answered(
+                                entries,
+                                steps,
+                                results,
+                                Objects.requireNonNull(begun.get()),
+                                commitTs.get());
                           }
                           send();
                         }));
@@ -189,7 +195,11 @@ final class TransactionChannel implements Channel {
   }
 
   private void answered(
-      List<Entry> entries, List<LeaseStep> steps, List<StepResult> results, long begun, long ts) {
+      List<Entry> entries,
+      List<LeaseStep> steps,
+      List<StepResult> results,
+      HostTime begun,
+      long ts) {
     Validity validity = new Validity(renewer::now).renewed(begun, renewer.timeToLive, ts);
     for (int i = 0; i < entries.size(); i++) {
       StepResult result = results.get(i);

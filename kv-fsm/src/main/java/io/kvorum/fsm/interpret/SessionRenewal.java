@@ -23,7 +23,7 @@ import java.util.TreeMap;
  * walk. So then the steps are leaps, during which leases stand still.
  */
 
-/** Makes the command that carries the open sessions over an outage. */
+/** Makes the command that carries the open sessions over an outage, or over a step of the clock. */
 public final class SessionRenewal {
 
   /** A shorter time without an entry is never an outage. */
@@ -43,6 +43,8 @@ public final class SessionRenewal {
     }
   }
 
+  private record Walk(long start, List<Request> requests) {}
+
   private SessionRenewal() {}
 
   /**
@@ -60,6 +62,24 @@ public final class SessionRenewal {
    * @param term of the leader that proposes it
    */
   public static Optional<Command> of(StoreReader store, long term, long epochMillis) {
+    Walk walk = walk(store, kindOfSteps(store, term), epochMillis);
+    return walk.requests().isEmpty()
+        ? Optional.empty()
+        : Optional.of(new Command(walk.start(), walk.requests()));
+  }
+
+  /** The requests that take the log to a time while its leases stand still; none without leases. */
+  public static List<Request> leap(StoreReader store, long epochMillis) {
+    if (store.scanRecords(RecordKeys.all(RecordKeys.LEASE), 1).isEmpty()) {
+      return List.of();
+    }
+    List<Request> requests =
+        new ArrayList<>(walk(store, Request.Clock.Kind.LEAP, epochMillis).requests());
+    requests.add(new Request.Clock(LogTime.ofMillis(epochMillis), Request.Clock.Kind.LEAP));
+    return requests;
+  }
+
+  private static Walk walk(StoreReader store, Request.Clock.Kind kind, long epochMillis) {
     // Above the ceiling, because the leader may have closed the timestamps up to there.
     long start = Math.max(store.lastCommitTs(), StateReads.ceiling(store).ts() + 1);
     long from = LogTime.millisOf(start);
@@ -86,13 +106,13 @@ public final class SessionRenewal {
         times.forEach(time -> steps.computeIfAbsent(time, first -> new ArrayList<>()).add(renewal));
       }
     }
-    Request.Clock.Kind kind = kindOfSteps(store, term);
+
     steps.forEach(
         (time, renewals) -> {
           requests.add(new Request.Clock(LogTime.ofMillis(time), kind));
           requests.addAll(renewals);
         });
-    return requests.isEmpty() ? Optional.empty() : Optional.of(new Command(start, requests));
+    return new Walk(start, requests);
   }
 
   private static Request.Clock.Kind kindOfSteps(StoreReader store, long term) {

@@ -69,6 +69,16 @@ final class Clients {
     }
   }
 
+  /** Suspends the host of a client, if one runs, until the result is run. */
+  Runnable suspendOne() {
+    if (running.isEmpty()) {
+      return () -> {};
+    }
+    Running drawn = List.copyOf(running.values()).get(kernel.random().nextInt(running.size()));
+    drawn.endpoint.process().suspend();
+    return drawn.endpoint.process()::resume;
+  }
+
   /** Closes all clients in order. */
   void stop() {
     for (Running ending : running.values()) {

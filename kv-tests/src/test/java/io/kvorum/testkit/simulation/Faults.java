@@ -64,7 +64,9 @@ final class Faults {
                           var unused = machine.stop();
                         })),
             new Kind("crash of a client", 1, machine -> crashClient()),
-            new Kind("pause", 2, this::pause),
+            new Kind("pause", 2, machine -> hold(machine, SimProcess::pause)),
+            new Kind("suspend", 2, machine -> hold(machine, SimProcess::suspend)),
+            new Kind("suspend of a client", 1, machine -> clients.suspendOne()),
             new Kind("isolation", 2, machine -> cut(machine, others(machine), true, true)),
             new Kind("nothing reaches", 2, machine -> cut(machine, others(machine), true, false)),
             new Kind("nothing leaves", 1, machine -> cut(machine, others(machine), false, true)),
@@ -92,7 +94,7 @@ final class Faults {
             new Kind("failing call sites", 1, machine -> machine.disk.failSomeSites()),
             new Kind("wrong clock", 1, this::shiftClock))) {
       kernel.expect("fault: " + kind.name);
-      if (List.of("pause", "isolation").contains(kind.name)) {
+      if (List.of("pause", "suspend", "isolation").contains(kind.name)) {
         deposing.add(kind);
       }
       if (kinds.isEmpty() || random.nextInt(3) > 0) {
@@ -222,12 +224,12 @@ final class Faults {
     return () -> clients.start(machine);
   }
 
-  private Runnable pause(Machine machine) {
+  private Runnable hold(Machine machine, Consumer<SimProcess> how) {
     Machine.Life life = machine.life();
     if (life == null) {
       return () -> {};
     }
-    life.process.pause();
+    how.accept(life.process);
     return life.process::resume;
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.queue;
 
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.records.internal.queue.QueueStore.Claim;
 import io.kvorum.records.internal.queue.QueueStore.Claimed;
 import io.kvorum.records.internal.queue.QueueStore.Outcome;
@@ -24,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which jobs one set of workers claims, starts, abandons and settles, and when the workers
- * have stopped. It uses no thread, clock or store; each time is an argument, in nanoseconds. Not
- * thread-safe.
+ * have stopped. It uses no thread, clock or store; each time is an argument. The lease is measured
+ * in {@link HostTime}, and all else in monotonic nanoseconds. Not thread-safe.
  *
  * <p>Invariants: (1) a slot is taken from before its claim until its settlement has committed; (2)
  * the claim of a taken slot is in the current round, unstarted, running or ended.
@@ -63,7 +64,7 @@ public final class WorkPlan {
   public record Round(
       String worker,
       long number,
-      long sentAt,
+      HostTime sentAt,
       List<Settlement> settlements,
       Map<String, Claim> claims,
       boolean holdsSuspect,
@@ -76,7 +77,7 @@ public final class WorkPlan {
    */
   public record Answer(long previousRound, List<Claimed> claimed, boolean hasLeft) {}
 
-  private record Unstarted(Claimed job, long sentAt, long receivedAt) {}
+  private record Unstarted(Claimed job, HostTime sentAt, long receivedAt) {}
 
   private final String worker;
   private final int threads;
@@ -101,7 +102,7 @@ public final class WorkPlan {
   private long roundNumber;
   private long storedRound; // 0 if the last committed round has deleted the record
   private boolean mayHaveRecord;
-  private long lastHeartbeat;
+  private HostTime lastHeartbeat;
   private long nextAudit;
 
   // Failures of the store, and the stop.
@@ -119,15 +120,15 @@ public final class WorkPlan {
       int threads,
       QueueSettings settings,
       ObjLongConsumer<Attempt> interrupt,
-      long now) {
+      HostTime now) {
     this.worker = worker;
     this.threads = threads;
     this.interrupt = interrupt;
     leaseNanos = settings.lease().toNanos();
     timeout = settings.timeout();
     lastHeartbeat = now;
-    lastSuccess = now;
-    nextAudit = now + leaseNanos;
+    lastSuccess = now.nanos();
+    nextAudit = now.nanos() + leaseNanos;
   }
 
   // Attempts
@@ -138,12 +139,12 @@ public final class WorkPlan {
    *
    * @param hangsTooOften whether too many attempts of the job with this id still hang
    */
-  public @Nullable Attempt start(long now, Predicate<String> hangsTooOften) {
+  public @Nullable Attempt start(HostTime now, Predicate<String> hangsTooOften) {
     releaseUnstarted(now);
     for (Unstarted next = unstarted.poll(); next != null; next = unstarted.poll()) {
       Claimed job = next.job();
       if (!hangsTooOften.test(job.ticket().id())) {
-        Attempt attempt = new Attempt(job, now);
+        Attempt attempt = new Attempt(job, now.nanos());
         running.add(attempt);
         busyThreads++;
         return attempt;
@@ -204,11 +205,11 @@ public final class WorkPlan {
   }
 
   /* After a pause as long as the lease, another process may have run the job and its successors. */
-  private void releaseUnstarted(long now) {
+  private void releaseUnstarted(HostTime now) {
     for (Unstarted first = unstarted.peek(); first != null; first = unstarted.peek()) {
       if (!isStopping
-          && now - first.receivedAt() < MAX_UNSTARTED_NANOS
-          && now - first.sentAt() < leaseNanos) {
+          && now.nanos() - first.receivedAt() < MAX_UNSTARTED_NANOS
+          && now.maxNanosSince(first.sentAt()) < leaseNanos) {
         return;
       }
       ended.add(Settlement.release(unstarted.remove().job().claim()));
@@ -234,9 +235,9 @@ public final class WorkPlan {
    *     may have brought it back while they were idle
    */
   public @Nullable Round nextRound(
-      long now, IntFunction<List<String>> take, boolean isRecordWatched) {
+      HostTime now, IntFunction<List<String>> take, boolean isRecordWatched) {
     releaseUnstarted(now);
-    abandonOverdue(now);
+    abandonOverdue(now.nanos());
     List<Settlement> settlements = ended.stream().limit(QueueStore.BATCH).toList();
     Map<String, Claim> claims = new LinkedHashMap<>();
     roundNumber++;
@@ -248,7 +249,8 @@ public final class WorkPlan {
     // Idle workers delete their record in place of a heartbeat, and then write nothing.
     boolean isHeartbeatDue =
         (mayHaveRecord || isRecordWatched)
-            && (now - lastHeartbeat >= leaseNanos / 3 || (isStopping && slots.isEmpty()));
+            && (now.maxNanosSince(lastHeartbeat) >= leaseNanos / 3
+                || (isStopping && slots.isEmpty()));
     if (settlements.isEmpty() && claims.isEmpty() && !isHeartbeatDue) {
       return null;
     }
@@ -284,7 +286,7 @@ public final class WorkPlan {
     mayHaveRecord = !answer.hasLeft();
     lastHeartbeat = round.sentAt();
     meanRoundNanos =
-        average(meanRoundNanos, Math.min(now - round.sentAt(), MAX_UNSTARTED_NANOS / 4));
+        average(meanRoundNanos, Math.min(now - round.sentAt().nanos(), MAX_UNSTARTED_NANOS / 4));
     round.settlements().forEach(first -> free(ended.remove().claim()));
     round.claims().values().forEach(this::free);
     if (!isContinuous) {

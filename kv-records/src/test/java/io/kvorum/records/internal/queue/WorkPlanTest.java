@@ -4,6 +4,7 @@ package io.kvorum.records.internal.queue;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.records.internal.queue.QueueStore.Claim;
 import io.kvorum.records.internal.queue.QueueStore.Claimed;
 import io.kvorum.records.internal.queue.QueueStore.Outcome;
@@ -31,17 +32,22 @@ class WorkPlanTest {
   private long now = Long.MAX_VALUE - SECOND; // nanoTime may overflow
   private final WorkPlan plan =
       new WorkPlan(
-          "w", 2, QueueSettings.DEFAULTS, (attempt, time) -> interrupted.add(attempt), now);
+          "w", 2, QueueSettings.DEFAULTS, (attempt, time) -> interrupted.add(attempt), time());
 
+  private long wallMillis;
   private int waiting;
   private int payloadBytes;
   private int losses;
   private long storedRound;
   private boolean isRecordWatched;
 
+  private HostTime time() {
+    return new HostTime(now, wallMillis + (now - Long.MAX_VALUE) / MILLI);
+  }
+
   private @Nullable Round plan() {
     return plan.nextRound(
-        now,
+        time(),
         wanted ->
             Stream.generate(() -> "job" + waiting--).limit(Math.min(wanted, waiting)).toList(),
         isRecordWatched);
@@ -69,7 +75,7 @@ class WorkPlanTest {
   }
 
   private Attempt start() {
-    return requireNonNull(plan.start(now, id -> false));
+    return requireNonNull(plan.start(time(), id -> false));
   }
 
   private Attempt startOneJob() {
@@ -121,8 +127,22 @@ class WorkPlanTest {
     commitRound();
     start();
     now += SECOND;
-    assertThat(plan.start(now, id -> false)).isNull();
+    assertThat(plan.start(time(), id -> false)).isNull();
     assertThat(outcomes(commitRound())).containsExactly(Outcome.RELEASED);
+  }
+
+  @Test
+  void afterASuspendAnUnstartedJobGoesBackAndTheStoreDecidesOnARunningOne() {
+    waiting = 2;
+    commitRound();
+    start();
+    wallMillis += 3_600_000;
+    assertThat(plan.start(time(), id -> false)).isNull();
+    assertThat(outcomes(commitRound())).containsExactly(Outcome.RELEASED);
+    assertThat(plan()).isNull();
+    wallMillis += 3_600_000;
+    assertThat(outcomes(commitRound())).as("a heartbeat").isEmpty();
+    assertThat(interrupted).isEmpty();
   }
 
   @Test

@@ -9,7 +9,11 @@ import org.jspecify.annotations.Nullable;
 /** A task that runs, or a thread that wakes, at a simulated time. It can only be cancelled. */
 final class Alarm implements Future<@Nullable Void>, Comparable<Alarm> {
 
-  final long due;
+  long due;
+
+  /** The suspended time of its process that {@link #due} allows for. */
+  long suspendedNanos;
+
   final SimProcess process;
   final boolean isPreemptible;
   final @Nullable SimThread sleeper;
@@ -22,6 +26,7 @@ final class Alarm implements Future<@Nullable Void>, Comparable<Alarm> {
     this.due = due;
     this.sequence = sequence;
     this.process = process;
+    this.suspendedNanos = process.suspendedNanos();
     this.task = task;
     this.isPreemptible = isPreemptible;
     this.sleeper = null;
@@ -31,6 +36,7 @@ final class Alarm implements Future<@Nullable Void>, Comparable<Alarm> {
     this.due = due;
     this.sequence = sequence;
     this.process = sleeper.process;
+    this.suspendedNanos = process.suspendedNanos();
     this.isPreemptible = false;
     this.sleeper = sleeper;
   }

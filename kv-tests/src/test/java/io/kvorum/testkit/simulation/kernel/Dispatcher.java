@@ -159,6 +159,8 @@ final class Dispatcher extends JdkHooks {
     }
     ready.addAll(process.heldThreads);
     process.heldThreads.clear();
+    alarms.addAll(process.heldAlarms);
+    process.heldAlarms.clear();
   }
 
   // Blocking
@@ -294,7 +296,14 @@ final class Dispatcher extends JdkHooks {
       if (alarm.isCancelled()) {
         continue;
       }
-      if (alarm.sleeper != null) {
+      long postponed = alarm.process.suspendedNanos() - alarm.suspendedNanos;
+      if (alarm.process.isSuspended) {
+        alarm.process.heldAlarms.add(alarm);
+      } else if (postponed > 0) {
+        alarm.due += postponed;
+        alarm.suspendedNanos += postponed;
+        alarms.add(alarm);
+      } else if (alarm.sleeper != null) {
         wake(alarm.sleeper);
       } else {
         dueTasks.add(alarm);
@@ -479,8 +488,8 @@ final class Dispatcher extends JdkHooks {
   }
 
   @Override
-  protected long trueNanos() {
-    return now;
+  protected long awakeNanos() {
+    return running.process.awakeNanos();
   }
 
   @Override

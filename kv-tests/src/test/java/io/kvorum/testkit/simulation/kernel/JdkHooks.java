@@ -37,7 +37,7 @@ public abstract class JdkHooks {
 
   protected abstract void onLeave(Object monitor);
 
-  protected abstract long trueNanos();
+  protected abstract long awakeNanos();
 
   protected abstract long randomSeed();
 
@@ -105,7 +105,7 @@ public abstract class JdkHooks {
   }
 
   public static long nanoTime() {
-    return hasTurn() ? current.trueNanos() : System.nanoTime();
+    return hasTurn() ? current.awakeNanos() : System.nanoTime();
   }
 
   public static long nextSeed(long real) {

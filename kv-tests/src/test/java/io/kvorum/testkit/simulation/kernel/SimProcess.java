@@ -32,6 +32,8 @@ public final class SimProcess {
   final StaticPools staticPools = new StaticPools();
   final Deque<Alarm> heldTasks = new ArrayDeque<>();
   final List<SimThread> heldThreads = new ArrayList<>();
+  final List<Alarm> heldAlarms = new ArrayList<>();
+  boolean isSuspended;
   boolean isPaused;
   long stalledNanos;
   Function<Integer, @Nullable DiskFailure> fileErrors = site -> null;
@@ -43,6 +45,8 @@ public final class SimProcess {
   private int slowPerMille;
   private long pauseBegan;
   private long pausedNanos;
+  private long suspendBegan;
+  private long suspendedNanos;
 
   SimProcess(Dispatcher dispatcher, String name, int number, Random random) {
     this.dispatcher = dispatcher;
@@ -107,7 +111,18 @@ public final class SimProcess {
     isPaused = true;
   }
 
+  /** As {@link #pause}, but its timers and monotonic clock stand still. Its wall clock goes on. */
+  public void suspend() {
+    pause();
+    if (!isSuspended) {
+      suspendBegan = dispatcher.now;
+    }
+    isSuspended = true;
+  }
+
   public void resume() {
+    suspendedNanos = suspendedNanos();
+    isSuspended = false;
     pausedNanos += isPaused ? dispatcher.now - pauseBegan : 0;
     isPaused = false;
     dispatcher.resume(this);
@@ -151,8 +166,17 @@ public final class SimProcess {
         random);
   }
 
+  /** The true time since the seed began, without this process's suspends. */
+  public long awakeNanos() {
+    return dispatcher.now - suspendedNanos();
+  }
+
+  long suspendedNanos() {
+    return suspendedNanos + (isSuspended ? dispatcher.now - suspendBegan : 0);
+  }
+
   long nanoTime() {
-    long elapsed = dispatcher.readClock();
+    long elapsed = dispatcher.readClock() - suspendedNanos();
     return nanoOrigin + elapsed - elapsed * slowPerMille / 1_000;
   }
 

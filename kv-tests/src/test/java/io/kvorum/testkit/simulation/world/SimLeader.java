@@ -17,7 +17,6 @@ import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.rules.CommitRule;
 import io.kvorum.raft.internal.group.rules.Replication;
 import io.kvorum.raft.internal.runtime.Transit;
-import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.world.RaftMessage.Ack;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,7 +57,7 @@ final class SimLeader {
     long counted = -1; // as far as the limit allows
 
     long commit = -1;
-    long heardNanos = kernel.nanos();
+    long heardNanos = replica.nanos();
     long copiedNanos = -COPY_NANOS;
     @Nullable HeldCheckpoint copy;
 
@@ -79,7 +78,7 @@ final class SimLeader {
 
     boolean isSending() {
       return unanswered >= 0
-          && new Transit(waitsSince, longest << timeouts).isSlow(kernel.nanos())
+          && new Transit(waitsSince, longest << timeouts).isSlow(replica.nanos())
           && !replication.isAway();
     }
 
@@ -90,12 +89,12 @@ final class SimLeader {
     }
 
     void tick() {
-      if (unanswered >= 0 && kernel.nanos() - waitsSince >= patienceNanos()) {
+      if (unanswered >= 0 && replica.nanos() - waitsSince >= patienceNanos()) {
         unanswered = -1;
         timeouts = Math.min(timeouts + 1, MAX_DOUBLINGS);
         replication.lost();
       }
-      replication.sendHeartbeat(kernel.nanos());
+      replication.sendHeartbeat(replica.nanos());
       pass();
     }
 
@@ -106,7 +105,7 @@ final class SimLeader {
         } else if (next < log.firstIndex() || position(next - 1) == null) {
           sendCheckpoint(this);
         } else {
-          replication.send(kernel.nanos());
+          replication.send(replica.nanos());
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -123,7 +122,7 @@ final class SimLeader {
     private void transmit(long previous, List<LogEntryProto> entries, long committed) {
       long call = calls++;
       if (!entries.isEmpty()) {
-        waitsSince = unanswered < 0 ? kernel.nanos() : waitsSince;
+        waitsSince = unanswered < 0 ? replica.nanos() : waitsSince;
         unanswered = call;
       }
       Map<String, Long> commits = new HashMap<>(replica.heardCommits);
@@ -142,7 +141,7 @@ final class SimLeader {
 
     private void learn(long call, boolean isHeartbeat, Ack ack) {
       if (!isHeartbeat) {
-        waitsSince = kernel.nanos();
+        waitsSince = replica.nanos();
         unanswered = call == unanswered ? -1 : unanswered;
       }
       if (!ack.isSuccess()) {
@@ -151,7 +150,7 @@ final class SimLeader {
         replication.confirmedHeartbeat(call, ack.commitIndex());
       } else {
         matched(ack.index());
-        timeouts = replication.confirmed(call, ack.index(), kernel.nanos()) ? 0 : timeouts;
+        timeouts = replication.confirmed(call, ack.index(), replica.nanos()) ? 0 : timeouts;
         if (copy != null && ack.index() > copy.snapshot().getIndex()) {
           release();
         }
@@ -166,7 +165,7 @@ final class SimLeader {
               replica.becomeFollower(ack.term());
             } else if (isCurrent()) {
               matched(Replication.NONE);
-              heardNanos = kernel.nanos();
+              heardNanos = replica.nanos();
               commit = Math.max(commit, ack.commitIndex());
               replica.heardCommits.merge(name, ack.commitIndex(), Math::max);
               reading.accept(ack);
@@ -311,7 +310,6 @@ final class SimLeader {
     }
   }
 
-  private final Kernel kernel = Kernel.current();
   private final SimReplica replica;
   private final SimLog log;
   private final long term;
@@ -448,7 +446,7 @@ final class SimLeader {
   }
 
   private long silentMillis(Follower follower) {
-    return NANOSECONDS.toMillis(kernel.nanos() - follower.heardNanos);
+    return NANOSECONDS.toMillis(replica.nanos() - follower.heardNanos);
   }
 
   private void sendEntries() {
@@ -456,10 +454,10 @@ final class SimLeader {
   }
 
   private void sendCheckpoint(Follower follower) throws IOException {
-    if (kernel.nanos() - follower.copiedNanos < COPY_NANOS || follower.isSilent(1)) {
+    if (replica.nanos() - follower.copiedNanos < COPY_NANOS || follower.isSilent(1)) {
       return;
     }
-    follower.copiedNanos = kernel.nanos();
+    follower.copiedNanos = replica.nanos();
     HeldCheckpoint held = replica.applier.hold(follower.name);
     follower.release();
     follower.copy = held;
@@ -584,7 +582,7 @@ final class SimLeader {
   void abandon(String newcomer) {
     Follower follower = followers.get(newcomer);
     if (follower != null && !members.containsKey(newcomer)) {
-      follower.heardNanos = kernel.nanos() - STAGING_NANOS - 1;
+      follower.heardNanos = replica.nanos() - STAGING_NANOS - 1;
       later(0, this::advance);
     }
   }
@@ -614,7 +612,7 @@ final class SimLeader {
   private void stage(Change begun) {
     List<Follower> newcomers =
         followers.values().stream().filter(each -> !members.containsKey(each.name)).toList();
-    if (newcomers.stream().anyMatch(each -> kernel.nanos() - each.heardNanos > STAGING_NANOS)) {
+    if (newcomers.stream().anyMatch(each -> replica.nanos() - each.heardNanos > STAGING_NANOS)) {
       change = null;
       findFollowers();
       begun.end.completeExceptionally(

@@ -88,7 +88,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
   private @Nullable String leader;
   private @Nullable Object election; // the round in which this replica stands
   private Runnable onLeader = () -> {};
-  private long heardNanos = kernel.nanos();
+  private long heardNanos;
   private int timerRound;
   private boolean isTimerHeld = true;
   private boolean hasKnownLeader;
@@ -102,6 +102,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
 
   SimReplica(SimRaft node, NodeContext host, KvStateMachine machine) throws IOException {
     this.node = node;
+    this.heardNanos = nanos();
     this.settings = host.group();
     this.id = settings.id();
     Path directory = Files.createDirectories(host.directory().log(settings));
@@ -142,6 +143,11 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
     if (!hasStopped) {
       log.purge(index);
     }
+  }
+
+  /** The clock of Raft's timeouts, which omits a suspend. */
+  long nanos() {
+    return node.endpoint().process.awakeNanos();
   }
 
   /** Runs a task in this replica's process, unless the replica has ended by then. */
@@ -253,7 +259,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
     if (election != null) {
       becomeFollower(log.term);
     }
-    heardNanos = kernel.nanos();
+    heardNanos = nanos();
     setLeader(newLeader);
   }
 
@@ -440,7 +446,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
         () -> {
           if (round != timerRound) {
             return;
-          } else if (isTimerHeld || isInstalling || kernel.nanos() - heardNanos < timeout) {
+          } else if (isTimerHeld || isInstalling || nanos() - heardNanos < timeout) {
             restartTimer(0);
           } else {
             stand(true);
@@ -461,7 +467,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
       log.votedFor = null;
     }
     if (!wasFollower) {
-      heardNanos = kernel.nanos();
+      heardNanos = nanos();
       restartTimer(former == null ? 0 : MILLISECONDS.toNanos(electionMaxMillis()));
     }
     if (former != null) {
@@ -581,7 +587,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
     VoteRule.Decision decision = VoteRule.decide(request, this);
     if (decision.entersTerm()) {
       becomeFollower(request.term());
-      heardNanos = kernel.nanos();
+      heardNanos = nanos();
       if (decision.grants()) {
         log.votedFor = request.candidate();
       }
@@ -621,7 +627,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
 
   @Override
   public long silentMillis() {
-    return NANOSECONDS.toMillis(kernel.nanos() - heardNanos);
+    return NANOSECONDS.toMillis(nanos() - heardNanos);
   }
 
   @Override

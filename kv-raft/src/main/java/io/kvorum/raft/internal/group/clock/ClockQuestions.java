@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.clock;
 
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -11,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Asks the other replicas for their clocks, every ten seconds. In the first ten seconds, each turn
- * asks the replicas that have not answered yet, so that a replica knows their clocks when it begins
- * to lead. One turn at a time; never blocks.
+ * Asks the other replicas for their clocks, every ten seconds, and after this host may have been
+ * suspended. In the first ten seconds, each turn asks the replicas that have not answered yet, so
+ * that a replica knows their clocks when it begins to lead. One turn at a time; never blocks.
  */
 public final class ClockQuestions {
 
@@ -25,7 +26,7 @@ public final class ClockQuestions {
   private final Ticker ticker;
   private final Set<String> answered = ConcurrentHashMap.newKeySet();
   private final long begun;
-  private long asked;
+  private HostTime asked;
 
   /**
    * @param others the other replicas that vote
@@ -37,20 +38,27 @@ public final class ClockQuestions {
     this.others = others;
     this.peers = peers;
     this.ticker = ticker;
-    this.begun = ticker.nanos();
-    this.asked = begun;
+    this.asked = ticker.hostTime();
+    this.begun = asked.nanos();
   }
 
-  /** Takes a turn: asks if it is time, and compares the known clocks. */
-  public void turn() {
-    long now = ticker.nanos();
-    if (now - begun < PERIOD_NANOS) {
+  /**
+   * Takes a turn: asks if it is time, and compares the known clocks.
+   *
+   * @param mayStep see {@link GroupClock#compare(boolean)}
+   */
+  public void turn(boolean mayStep) {
+    HostTime now = ticker.hostTime();
+    long uncounted = now.maxNanosSince(asked) - now.minNanosSince(asked);
+    boolean mayHaveSlept = TimeUnit.NANOSECONDS.toMillis(uncounted) > GroupClock.TOLERANCE_MILLIS;
+    if (!mayHaveSlept && now.nanos() - begun < PERIOD_NANOS) {
       others.get().stream().filter(replica -> !answered.contains(replica)).forEach(this::ask);
-    } else if (Math.floorDiv(now, PERIOD_NANOS) != Math.floorDiv(asked, PERIOD_NANOS)) {
+    } else if (mayHaveSlept
+        || Math.floorDiv(now.nanos(), PERIOD_NANOS) != Math.floorDiv(asked.nanos(), PERIOD_NANOS)) {
       asked = now; // all groups of a node ask in the same turn
       others.get().forEach(this::ask);
     }
-    clock.compare();
+    clock.compare(mayStep);
   }
 
   private void ask(String replica) {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,7 @@ public final class GroupClock {
 
   // guarded by this
   private final Map<String, Reading> others = new HashMap<>();
+  private @Nullable Reading pending;
   private boolean isOff;
   private long offSince;
 
@@ -146,7 +148,17 @@ public final class GroupClock {
   }
 
   /** Compares the clocks; to be called often. */
-  public synchronized void compare() {
+  public void compare() {
+    compare(true);
+  }
+
+  /**
+   * As {@link #compare()}.
+   *
+   * @param mayStep whether this clock may step ahead by more than the tolerance; if not, the step
+   *     stays {@linkplain #pendingStep pending}
+   */
+  synchronized void compare(boolean mayStep) {
     long now = nanoTime.getAsLong();
     long own = epochMillis.getAsLong();
     long expected = agreed.at(now);
@@ -159,8 +171,20 @@ public final class GroupClock {
     }
     clocks.sort(null);
     long time = isAlone && !mayLead(own, expected, now) ? expected : clocks.get(clocks.size() / 2);
+    boolean isHeldBack = !mayStep && time - expected > TOLERANCE_MILLIS;
+    pending = isHeldBack ? new Reading(time, now, 0) : null;
+    if (isHeldBack) {
+      return;
+    }
     agreed = new Reading(time, now, 0);
     tell(own - time, now, isAlone);
+  }
+
+  /** The time that this clock would tell now, if the last comparison has held a step back. */
+  public synchronized OptionalLong pendingStep() {
+    return pending == null
+        ? OptionalLong.empty()
+        : OptionalLong.of(pending.at(nanoTime.getAsLong()) + skippedMillis());
   }
 
   /* Whether an unconfirmed clock is followed. */

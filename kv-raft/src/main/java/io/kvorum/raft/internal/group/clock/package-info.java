@@ -12,6 +12,9 @@
  * confirms is followed once it has been consistent for ten seconds: a host that was suspended comes
  * back with a leap that is right.
  *
+ * <p>When a leader's clock has to step ahead, no time passes for the owners of leases. So the log
+ * leaps there first, which extends the leases, and the clock follows.
+ *
  * <p>The time of the log never falls, regardless of the clocks: the state machine ensures that.
  * Where the log is ahead of the clocks, as after the only clock of a group was set back, the leader
  * lets time pass at half speed until the clocks have caught up.

@@ -14,6 +14,7 @@ import io.kvorum.raft.internal.runtime.Worker;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -108,7 +109,7 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
   /** Starts the polling; call once. */
   public void start() {
     nextRaise = scheduler.nanos();
-    clocks.turn();
+    clocks.turn(/* mayStep= */ true);
     scheduler.every(POLL_PERIOD.toNanos(), this::poll);
     clock.skipped().replicas().add(this);
   }
@@ -163,10 +164,11 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
     if (worker.isStopping()) {
       return;
     }
-    clocks.turn();
+    clocks.turn(/* mayStep= */ !server.isReadyLeader());
     Quiet known = quiet;
     long millis = clock.millis();
-    if (known == null
+    if (clock.pendingStep().isPresent()
+        || known == null
         || known.index() != applied.getAsLong()
         || known.leads() != server.isReadyLeader()
         || millis < known.fromMillis()
@@ -219,6 +221,11 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
       return false;
     }
     if (!proposal.isDone()) {
+      return true;
+    }
+    OptionalLong step = clock.pendingStep();
+    if (step.isPresent()) { // if the leap fails, the next look finds the same step
+      proposal = log.leapTo(step.getAsLong()).thenRun(clock::compare);
       return true;
     }
     clock.logIsAt(LogTime.millisOf(newest));

@@ -12,6 +12,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -77,6 +78,17 @@ public final class OutageGate {
   public CompletableFuture<Reply> propose(Request request) {
     return CompletableFuture.completedFuture(new MaintenanceCommand(Commands.of(request), 0))
         .thenComposeAsync(this::propose, scheduler::offEventLoop);
+  }
+
+  /** Carries the leases to a time that the clock is about to step to. May wait for the disk. */
+  CompletableFuture<?> leapTo(long millis) {
+    List<Request> leap = SessionRenewal.leap(store, millis);
+    return leap.isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : scheduler.orTimeout(
+            propose(new MaintenanceCommand(Commands.of(leap), 0)),
+            PROPOSAL_SECONDS,
+            TimeUnit.SECONDS);
   }
 
   /** Whether a quiet group needs an entry, so that its silence is not taken for an outage. */

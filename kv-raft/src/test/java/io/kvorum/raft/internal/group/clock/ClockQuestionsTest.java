@@ -39,10 +39,10 @@ final class ClockQuestionsTest {
               return Objects.requireNonNull(answers.get(replica));
             },
             Scheduler.SYSTEM);
-    questions.turn();
+    questions.turn(true);
     assertThat(asked).containsExactlyInAnyOrder("n2", "n3", "n4");
-    questions.turn();
-    questions.turn();
+    questions.turn(true);
+    questions.turn(true);
     assertThat(asked.subList(3, asked.size())).containsExactly("n4", "n4");
     assertThat(clock.millis()).isEqualTo(HOUR);
   }
