@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Keys are on the way from group a to group b, which takes nothing any more from some step on. */
 @Timeout(120)
 @Tag("slow")
+@Tag("gate")
 final class RefusedMoveTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
