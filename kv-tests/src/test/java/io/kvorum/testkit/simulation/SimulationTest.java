@@ -42,13 +42,18 @@ final class SimulationTest {
 
   @Test
   @Tag("gate")
-  void seedsPassAndGiveTheSameHashInAnotherJvm() {
+  void seedsPassAndGiveTheSameHashInAnotherJvmThatLogsEverything() {
     Run all = SimulationJvm.of(Scenario.class).run(first, SEEDS);
     assertThat(all.hasPassed()).as(all.output()).isTrue();
 
     long later = first + SEEDS - REPEATED;
     Path jdk = Path.of(System.getProperty("kvorum.otherJdk", System.getProperty("java.home")));
-    Run again = SimulationJvm.of(Scenario.class).javaHome(jdk).run(later, REPEATED);
+    Run again =
+        SimulationJvm.of(Scenario.class)
+            .javaHome(jdk)
+            .option("-Dkvorum.simulation.log=TRACE")
+            .option("-Dkvorum.simulation.calls=true")
+            .run(later, REPEATED);
     assertThat(again.hashes())
         .hasSize(REPEATED)
         .isEqualTo(all.hashes().subMap(later, later + REPEATED));

@@ -6,17 +6,26 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
+import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import ch.qos.logback.core.spi.FilterReply;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
 
 /**
  * Writes the product's log into the timeline. The property {@code kvorum.simulation.log} lowers the
  * level from {@code WARN}.
+ *
+ * <p>The level must not change the schedule. So code that asks whether a level is enabled is always
+ * told yes, and lines are formatted unobserved.
  */
 final class ProductLog extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
   private static final String NAME = "timeline";
+  private static final Level LEVEL =
+      Level.toLevel(System.getProperty("kvorum.simulation.log"), Level.WARN);
 
   private ProductLog() {}
 
@@ -30,13 +39,14 @@ final class ProductLog extends UnsynchronizedAppenderBase<ILoggingEvent> {
       log.setContext(context);
       log.start();
       root.addAppender(log);
-      root.setLevel(Level.toLevel(System.getProperty("kvorum.simulation.log"), Level.WARN));
+      root.setLevel(LEVEL);
+      context.addTurboFilter(new AlwaysEnabled());
     }
   }
 
   @Override
   protected void append(ILoggingEvent event) {
-    if (JdkHooks.hasTurn()) {
+    if (JdkHooks.hasTurn() && event.getLevel().isGreaterOrEqual(LEVEL)) {
       Kernel kernel = Kernel.current();
       kernel.unobserved(() -> kernel.remark(line(event)));
     }
@@ -54,5 +64,19 @@ final class ProductLog extends UnsynchronizedAppenderBase<ILoggingEvent> {
       }
     }
     return line.toString();
+  }
+
+  /** Logback passes no text when it only asks. */
+  private static final class AlwaysEnabled extends TurboFilter {
+    @Override
+    public FilterReply decide(
+        Marker marker,
+        Logger logger,
+        Level level,
+        @Nullable String text,
+        Object[] arguments,
+        Throwable cause) {
+      return text == null ? FilterReply.ACCEPT : FilterReply.NEUTRAL;
+    }
   }
 }
