@@ -79,6 +79,7 @@ final class ClocksTest {
         hosts.suspend(hosts.machine(false));
         hosts.stepAndReturn(hosts.machine(true), 3_600_000);
         hosts.stepAndReturn(hosts.machine(false), -3_600_000);
+        hosts.suspendAll();
         hosts.suspendAndCutOff(hosts.machine(false));
       }
       hosts.step(hosts.cluster.machines, 60_000);
@@ -147,6 +148,15 @@ final class ClocksTest {
       mend.run();
       settle();
       Operator.at(sleeper, node -> lease.close());
+    }
+
+    private void suspendAll() {
+      cluster.machines.forEach(machine -> process(machine).suspend());
+      sleep(60_000);
+      cluster.machines.forEach(machine -> process(machine).resume());
+      sleep(700);
+      long ts = at(machine(true), kv -> map(kv).put("k", 0L)).timestamp();
+      assertThat(kernel.epochMillis() - LogTime.millisOf(ts)).as(UNNOTICED).isLessThan(1_000);
     }
 
     private void stepAndReturn(Machine machine, long millis) {

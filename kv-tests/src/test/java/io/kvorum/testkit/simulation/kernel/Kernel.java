@@ -118,6 +118,11 @@ public final class Kernel {
     return dispatcher.now;
   }
 
+  /** The time of a right wall clock. */
+  public long epochMillis() {
+    return SimProcess.EPOCH_MILLIS + TimeUnit.NANOSECONDS.toMillis(nanos());
+  }
+
   /** Sleeps for the whole time, even if the thread is interrupted. */
   public void sleep(long nanos) {
     dispatcher.block(Wait.KERNEL, null, nanos);
@@ -206,7 +211,7 @@ public final class Kernel {
     unobserved(() -> Probes.add(what, method));
   }
 
-  /** Also hands the receiver of each call to the reaction, which must not block. */
+  /** Also hands the receiver of each call to the reaction, which runs as part of the method. */
   public void countCalls(String what, String method, Consumer<Object> reaction) {
     countCalls(what, method);
     callReactions.put(what, reaction);

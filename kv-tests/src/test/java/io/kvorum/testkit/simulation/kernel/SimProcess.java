@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class SimProcess {
 
   /** The wall clock when a seed begins: 2027-01-01, 00:00 UTC. */
-  private static final long EPOCH_MILLIS = 1_798_761_600_000L;
+  static final long EPOCH_MILLIS = 1_798_761_600_000L;
 
   final int number;
   final Random random;
@@ -171,7 +171,8 @@ public final class SimProcess {
     return dispatcher.now - suspendedNanos();
   }
 
-  long suspendedNanos() {
+  /** The sum of its suspends, up to now. */
+  public long suspendedNanos() {
     return suspendedNanos + (isSuspended ? dispatcher.now - suspendBegan : 0);
   }
 

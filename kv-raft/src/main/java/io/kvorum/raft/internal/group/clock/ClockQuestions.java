@@ -12,9 +12,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Asks the other replicas for their clocks, every ten seconds, and after this host may have been
- * suspended. In the first ten seconds, each turn asks the replicas that have not answered yet, so
- * that a replica knows their clocks when it begins to lead. One turn at a time; never blocks.
+ * Asks the other replicas for their clocks, every ten seconds. In the first ten seconds, each turn
+ * asks the replicas that have not answered yet, so that a replica knows their clocks when it begins
+ * to lead. A suspend of this host makes all answers useless, so the questions then begin anew. One
+ * turn at a time; never blocks.
  */
 public final class ClockQuestions {
 
@@ -25,7 +26,7 @@ public final class ClockQuestions {
   private final Peers peers;
   private final Ticker ticker;
   private final Set<String> answered = ConcurrentHashMap.newKeySet();
-  private final long begun;
+  private long begun;
   private HostTime asked;
 
   /**
@@ -50,11 +51,15 @@ public final class ClockQuestions {
   public void turn(boolean mayStep) {
     HostTime now = ticker.hostTime();
     long uncounted = now.maxNanosSince(asked) - now.minNanosSince(asked);
-    boolean mayHaveSlept = TimeUnit.NANOSECONDS.toMillis(uncounted) > GroupClock.TOLERANCE_MILLIS;
-    if (!mayHaveSlept && now.nanos() - begun < PERIOD_NANOS) {
+    if (TimeUnit.NANOSECONDS.toMillis(uncounted) > GroupClock.TOLERANCE_MILLIS) {
+      answered.clear();
+      asked = now;
+      begun = now.nanos();
+    }
+    if (now.nanos() - begun < PERIOD_NANOS) {
       others.get().stream().filter(replica -> !answered.contains(replica)).forEach(this::ask);
-    } else if (mayHaveSlept
-        || Math.floorDiv(now.nanos(), PERIOD_NANOS) != Math.floorDiv(asked.nanos(), PERIOD_NANOS)) {
+    } else if (Math.floorDiv(now.nanos(), PERIOD_NANOS)
+        != Math.floorDiv(asked.nanos(), PERIOD_NANOS)) {
       asked = now; // all groups of a node ask in the same turn
       others.get().forEach(this::ask);
     }
