@@ -8,6 +8,7 @@ import io.kvorum.testkit.simulation.Callers.Caller;
 import io.kvorum.testkit.simulation.Callers.Client;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
+import io.kvorum.testkit.simulation.world.Ledger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -60,6 +61,7 @@ final class Load {
   final boolean isAlone;
 
   final Promises promises;
+  final ReadBacks readBacks;
   final Starvation starvation;
 
   private final Callers callers;
@@ -74,6 +76,7 @@ final class Load {
   private int actions;
   private @Nullable Workload sprinting;
   private long nextBurstNanos;
+  private long earlyExpiriesUntil;
   private int visitors;
   private int visitorNames;
 
@@ -82,12 +85,20 @@ final class Load {
     this.callers = callers;
     this.limits = limits;
     random = new Random(kernel.random().nextLong());
-    maySplitAnywhere = random.nextInt(5) == 0;
+    maySplitAnywhere =
+        random.nextInt(5) == 0 && !Registers.class.getSimpleName().equals(Mix.CHOSEN);
     shortTimeoutPercent = oneOf(0, 5, 30);
     kernel.onCount("fault: wrong clock", this::mayLoseOldVersions); // it lets time leap
+    kernel.onCount(
+        Ledger.TIME_LAGS,
+        () -> {
+          mayLoseOldVersions();
+          earlyExpiriesUntil = kernel.nanos() + SETTLING_NANOS;
+        });
     starvation = new Starvation(kernel, isAtOldLevel);
     promises = new Promises(this);
-    isAlone = random.nextInt(8) == 0;
+    readBacks = new ReadBacks(this);
+    isAlone = random.nextInt(8) == 0 || Mix.CHOSEN != null;
     mix = new Mix(this, isAlone);
     meanGapNanos = (isAlone ? 25 : oneOf(80, 150, 300)) * MILLI;
     kernel.note("LOAD " + mix + ", every " + meanGapNanos / MILLI + " ms");
@@ -101,6 +112,11 @@ final class Load {
   /** Begins an action at every caller, now. */
   void everywhere(Consumer<Session> action) {
     callers.live().forEach(caller -> rush(caller, action));
+  }
+
+  /** Runs an action at some caller, with long timeouts, and waits for it. */
+  void anywhere(Consumer<Session> action) {
+    checkSideBySide(List.of(session -> attempt(action, session)));
   }
 
   private void rush(Caller caller, Consumer<Session> action) {
@@ -297,6 +313,11 @@ final class Load {
   /** Whether the watermark may have passed a commit of this seed. */
   boolean forgets() {
     return mayLoseOldVersions || limits.retention().toNanos() < kernel.nanos();
+  }
+
+  /** Whether log time has lately lagged, so that a lock that transactions keep may end early. */
+  boolean mayExpireEarly() {
+    return kernel.nanos() < earlyExpiriesUntil;
   }
 
   /** A further client in the calling process. */

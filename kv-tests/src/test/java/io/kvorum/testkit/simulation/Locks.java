@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
 /**
  * Holders of a lock, a leadership and the permits of a semaphore. No more holders believe in a lock
@@ -165,7 +166,7 @@ final class Locks implements Workload {
       }
       if (lock.equals(election)) {
         Optional<String> leader = session.guarded("leader", () -> lease.leader(lock.name));
-        load.check(
+        checkExclusion(
             leader.equals(Optional.of(session.name())) || !held.isHeld(),
             () -> session.name() + " leads, but the election names " + leader);
       }
@@ -230,7 +231,7 @@ final class Locks implements Workload {
       lock.holders.remove(held);
       load.check(!session.isQuietSince(began), () -> "without a fault, " + lock.name + " was lost");
     } else if (!session.hasCrashed()) {
-      load.check(
+      checkExclusion(
           lock.permits > 1 || highest == held.token(),
           () -> "the lock " + lock.name + " is held with " + held.token() + " and " + highest);
       checkOthers(lock, held);
@@ -253,11 +254,15 @@ final class Locks implements Workload {
                       if (!held.isHeld() || holder.hasCrashed()) {
                         lock.holders.remove(held);
                       } else {
-                        load.check(
+                        checkExclusion(
                             ++believers[0] <= lock.permits,
                             () -> lock.name + " has too many holders, one with " + newest.token());
                       }
                     }));
+  }
+
+  private void checkExclusion(boolean holds, Supplier<String> violation) {
+    load.check(holds || load.mayExpireEarly(), violation);
   }
 
   private void raise(Session session, Lock lock, HeldLock held) {

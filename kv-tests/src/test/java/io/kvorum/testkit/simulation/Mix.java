@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The workloads of a seed, each with a weight. */
 final class Mix {
@@ -34,8 +35,13 @@ final class Mix {
           new Kind(Rosters.class, mix -> new Rosters(mix.load), 0, 2, 4),
           new Kind(LargeValues.class, mix -> new LargeValues(mix.load), 0, 2, 3),
           new Kind(Promises.class, mix -> mix.load.promises, 0, 1),
+          new Kind(ReadBacks.class, mix -> mix.load.readBacks, 0, 1, 2),
+          new Kind(Articles.class, mix -> new Articles(mix.load), 0, 2, 5),
           new Kind(Tables.class, mix -> new Tables(mix.load), 0, 0, 6),
           new Kind(Queues.class, mix -> new Queues(mix.load), 0, 0, 6));
+
+  /** The name of the workload that each seed is to run alone, if any. */
+  static final @Nullable String CHOSEN = System.getProperty("kvorum.simulation.workload");
 
   final List<Workload> all = new ArrayList<>();
 
@@ -56,15 +62,23 @@ final class Mix {
             .filter(kind -> !(load.maySplitAnywhere && kind.type == Registers.class))
             .filter(kind -> !(isAlone && kind.type == Sleepers.class))
             .toList();
-    Kind alone = isAlone ? possible.get(load.random.nextInt(possible.size())) : null;
-    for (Kind kind : possible) {
+    Kind drawn = isAlone ? possible.get(load.random.nextInt(possible.size())) : null;
+    Kind alone = CHOSEN == null ? drawn : named(CHOSEN);
+    for (Kind kind : isAlone ? KINDS : possible) {
       int weight = isAlone ? (kind.equals(alone) ? 1 : 0) : load.oneOf(kind.weights);
-      if (weight > 0) {
+      if (weight > 0 || kind.type == ReadBacks.class) { // every seed makes their tour
         Workload workload = kind.maker.apply(this);
         all.add(workload);
         weighted.addAll(Collections.nCopies(weight, workload));
       }
     }
+  }
+
+  private static Kind named(String name) {
+    return KINDS.stream()
+        .filter(kind -> kind.type.getSimpleName().equals(name))
+        .findFirst()
+        .orElseThrow(() -> new IllegalArgumentException("there is no workload " + name));
   }
 
   Workload any() {

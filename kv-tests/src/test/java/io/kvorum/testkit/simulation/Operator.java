@@ -153,6 +153,11 @@ final class Operator {
             .join();
   }
 
+  /** Moves a range to another group, and waits for that. */
+  void move(KeyRange range) {
+    insist("moving " + range, node -> move(node, range));
+  }
+
   void insist(String what, Consumer<KvNode> call) {
     kernel.note("OPERATOR " + what);
     boolean unused =

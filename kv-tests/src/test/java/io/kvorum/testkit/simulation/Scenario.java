@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /**
  * The scenario that {@code .ci/simulate} runs for each seed: a cluster forms, and then goes through
@@ -42,6 +44,7 @@ final class Scenario {
   private final Faults faults;
   private final BadDays badDays;
   private final Replicas replicas;
+  private final FailingMoves moves = new FailingMoves();
   private boolean mayStrike;
 
   private Scenario(Kernel kernel) {
@@ -51,7 +54,7 @@ final class Scenario {
         new Deployment(Shape.draw(random), Limits.draw(random), new SimNetwork(kernel));
     deployment.holdsLevel = random.nextInt(4) == 0;
     deployment.heldLevel -= random.nextInt(2);
-    deployment.localReadsPercent = List.of(0, 0, 70, 100).get(random.nextInt(4));
+    deployment.localReadsPercent = List.of(0, 70, 100).get(random.nextInt(3));
     deployment.driftPerMille = List.of(0, 10).get(random.nextInt(2));
     this.clients = new Clients(deployment, deployment.callers);
     this.load = new Load(kernel, deployment.callers, deployment.limits, deployment::isAtOldLevel);
@@ -98,7 +101,19 @@ final class Scenario {
     load.quiet(true);
     load.start();
     load.checkPromises(!deployment.holdsLevel);
-    stayQuiet(MILLISECONDS.toNanos(random.nextInt(random.nextInt(4) == 0 ? 10_000 : 2_000)));
+    long quietUntil =
+        kernel.nanos()
+            + MILLISECONDS.toNanos(random.nextInt(random.nextInt(4) == 0 ? 10_000 : 2_000));
+    CompletableFuture<Boolean> tour =
+        SimProcess.current()
+            .spawn(
+                "tour",
+                () -> {
+                  load.readBacks.tour();
+                  return true;
+                });
+    stayQuiet(() -> kernel.nanos() < quietUntil || !tour.isDone());
+    var unused = tour.join();
     load.quiet(false);
     if (random.nextInt(4) == 0) {
       faults.fillAllDisks();
@@ -106,10 +121,13 @@ final class Scenario {
     if (!isSpreadEarly) {
       operator.spread();
     }
+    if (deployment.shape.groups() > 0 && random.nextInt(3) > 0) {
+      repeatMoveAfterWrites();
+    }
     for (int storms = random.nextInt(4) == 0 ? 2 : 1; storms > 0; storms--) {
       kernel.stalls().limit(LONG_STALL_NANOS);
       for (int sprints = load.isAlone ? 3 : 2; sprints > 0; sprints--) {
-        load.sprint(operator::stir);
+        load.sprint(borders -> moves.failNowAndThen(() -> operator.stir(borders)));
       }
       storm();
     }
@@ -132,6 +150,13 @@ final class Scenario {
     operator.finish();
     heal();
     operator.configure();
+  }
+
+  private void repeatMoveAfterWrites() {
+    ReadBacks keys = load.readBacks;
+    moves.failOnce(
+        () -> operator.move(ReadBacks.RANGE), keys.prepareWrites(), keys.prepareWrites());
+    load.anywhere(keys::checkAll);
   }
 
   private void retireGroup() {
@@ -207,9 +232,9 @@ final class Scenario {
   }
 
   /* Without a fault no transaction holds its locks for long, whatever its caller does. */
-  private void stayQuiet(long nanos) {
+  private void stayQuiet(BooleanSupplier goesOn) {
     Map<TransactionId, Long> since = new HashMap<>();
-    for (long end = kernel.nanos() + nanos; kernel.nanos() < end; ) {
+    while (goesOn.getAsBoolean()) {
       kernel.sleep(MILLISECONDS.toNanos(250));
       for (Machine machine : deployment.machines) {
         for (TransactionId id : Objects.requireNonNull(machine.life()).host.prepared()) {

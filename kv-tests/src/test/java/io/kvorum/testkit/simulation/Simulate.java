@@ -17,6 +17,7 @@ public final class Simulate {
         --log LEVEL       put the product's log into the timeline from this level; WARN at first
         --failures N      go on until N seeds have failed; 1 at first
         --plant NAME      plant a fault in the product
+        --workload NAME   run this workload alone and densely in each seed
         --scenario CLASS  run another scenario
         --jdk FOLDER      run on another JDK
         -D..., -X...      an option of the JVM""";
@@ -47,6 +48,7 @@ public final class Simulate {
         case "--failures" ->
             jvm.option(
                 "-Dkvorum.simulation.failures=" + Math.max(1, Integer.parseInt(take(words))));
+        case "--workload" -> jvm.option("-Dkvorum.simulation.workload=" + take(words));
         case "--plant" -> jvm.plant(take(words));
         case "--scenario" -> jvm.scenario(scenario(take(words)));
         case "--jdk" -> jvm.javaHome(Path.of(take(words)));

@@ -17,6 +17,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
 import io.kvorum.testkit.history.Latin;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -90,6 +91,7 @@ final class Tallies implements Workload {
       case 3 -> raiseBoth(session);
       case 4 -> compareAndSet(session, name);
       case 5, 10 -> draw(session);
+      case 12 -> readStale(session, name);
       case 11 -> add(session, name);
       case 6, 7 ->
           raise(
@@ -208,6 +210,14 @@ final class Tallies implements Workload {
     checkSeen("a read", name, number, began);
     confirm(name, number);
     return number;
+  }
+
+  /* The clock of a machine runs up to one percent slow. */
+  private void readStale(Session session, String name) {
+    Duration age = Duration.ofMillis(load.oneOf(0, 50, 1_000));
+    long newAsOf = load.kernel.nanos() - age.toNanos() * 102 / 100;
+    Long number = session.call("stale get", kv -> map(kv).get(name, ReadOptions.stale(age)));
+    checkSeen("a stale read", name, Objects.requireNonNullElse(number, 0L), newAsOf);
   }
 
   /** Checks a number that must be at least as new as the given moment. */

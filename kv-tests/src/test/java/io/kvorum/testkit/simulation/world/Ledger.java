@@ -2,6 +2,8 @@
 package io.kvorum.testkit.simulation.world;
 
 import io.kvorum.api.LogPosition;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.internal.group.log.StoredMembers;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import java.util.HashMap;
@@ -20,6 +22,11 @@ public final class Ledger {
 
   /** What the kernel counts for each new leader. */
   public static final String ELECTED = "step: a leader is elected";
+
+  /** Counted for each entry that a leader stamps before it has found out about its suspend. */
+  public static final String TIME_LAGS = "step: log time lags after a suspend";
+
+  private static final long LAG_MILLIS = 1_000;
 
   private static final class Group {
     final Map<Long, String> leaders = new HashMap<>();
@@ -75,6 +82,12 @@ public final class Ledger {
               + entry.getTerm());
     } else if (entry.getIndex() > group.newest.index()) {
       group.newest = new LogPosition(entry.getTerm(), entry.getIndex());
+    }
+    if (other == null && entry.hasStateMachineLogEntry() && where.process.suspendedNanos() > 0) {
+      long hint = Commands.decode(entry.getStateMachineLogEntry().getLogData()).clockHint();
+      if (Kernel.current().epochMillis() - LogTime.millisOf(hint) > LAG_MILLIS) {
+        Kernel.current().count(TIME_LAGS);
+      }
     }
     if (entry.hasConfigurationEntry() && entry.getIndex() > group.membersIndex) {
       group.membersIndex = entry.getIndex();
