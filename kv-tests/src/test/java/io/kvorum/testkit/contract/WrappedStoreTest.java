@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.KvListing;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
+import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.ThrowawayGroup;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A wrapper gives the results of its store, sees all reads and writes, and ends with its node. */
+@Tag("slow")
+@Tag("gate")
+class WrappedStoreTest {
+  record Item(int id, int kind) {}
+
+  private final ThrowawayGroup group = ThrowawayGroup.start(1, StableLeader::patient);
+
+  @AfterEach
+  void close() {
+    group.close();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> itKeepsTheContract() {
+    List<ReplicatedKv> wrapped = List.of(Decorated.whole(group.kv()));
+    return ReplicatedKvContract.promises().stream()
+        .map(
+            promise ->
+                DynamicTest.dynamicTest(
+                    promise.words(), () -> promise.check(wrapped, promise.words() + "/")));
+  }
+
+  @Test
+  void aSequenceWorksInABody() {
+    ReplicatedKv wrapped = Decorated.whole(group.kv());
+    long first = wrapped.transact(tx -> wrapped.sequence("ids", 10).next());
+    assertThat(first).isOne();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void noCallOfAListingGoesRoundIt(boolean hasAllInterfaces) {
+    AtomicBoolean denies = new AtomicBoolean();
+    Set<String> checked = Set.of("get", "getAll", "scan", "reverseScan", "openCursor", "transact");
+    InvocationHandler calls =
+        Proxy.getInvocationHandler(
+            Decorated.whole(
+                group.kv(),
+                name -> {
+                  if (denies.get() && checked.contains(name)) {
+                    throw new SecurityException();
+                  }
+                }));
+    Class<?>[] types =
+        hasAllInterfaces
+            ? group.kv().getClass().getInterfaces()
+            : new Class<?>[] {ReplicatedKv.class};
+    Table<Integer, Item> table =
+        Table.builder("t", Item.class, "id", Integer.class)
+            .uniqueIndex("kind", "kind")
+            .open((ReplicatedKv) Proxy.newProxyInstance(getClass().getClassLoader(), types, calls));
+    table.put(new Item(1, 1));
+    KvListing<?> index = table.entriesBy("kind");
+    assertThat(index.count()).isOne();
+
+    denies.set(true);
+    List<Supplier<?>> denied =
+        List.of(
+            table.entries()::count,
+            index::count,
+            index.skip(1)::count,
+            index.counts()::count,
+            index.underAny(List.of(1))::count,
+            () -> index.page(null, 1),
+            () -> Optional.ofNullable(table.getBy("kind", 1)),
+            index::removeAll);
+    assertThat(denied)
+        .allSatisfy(call -> assertThatThrownBy(call::get).isInstanceOf(SecurityException.class));
+  }
+
+  @Test
+  void itsWorkersEndWithTheNodeAndNotBefore() {
+    WorkQueue<Item> queue =
+        WorkQueue.builder("wrapped", Item.class).open(Decorated.whole(group.kv()));
+    try (Workers workers = queue.work(1, job -> {})) {
+      queue.enqueue(new Item(1, 1));
+      Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> queue.statistics().depth() == 0);
+      assertThat(hasWorkers()).isTrue();
+
+      group.node().close();
+      Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !hasWorkers());
+    }
+  }
+
+  private static boolean hasWorkers() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .anyMatch(thread -> thread.getName().startsWith("kvorum-queue-wrapped"));
+  }
+}
