@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.fail;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvListing;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.raft.KvNode;
@@ -24,6 +25,7 @@ import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.process.ReleasedTable.Post;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -113,6 +115,29 @@ class TableUpgradeTest {
       old.get();
       waiting.awaitOpen(PATIENCE);
       assertThat(aboutJava(waiting)).containsExactly("new", "node");
+    }
+  }
+
+  @Test
+  void aClientListsAtAnOldNode(@TempDir Path folder) throws Exception {
+    FutureTask<String> old = start(folder, "member", folder.toString(), "n1=" + addresses.get(0));
+    try (KvorumClient client = client(addresses.get(0))) {
+      ReplicatedKv kv = client.kv();
+      await(kv, old, "opened");
+      Table<String, Post> posts = posts().open(kv);
+      posts.putAll(List.of(post("a"), post("b"), post("new")));
+      KvListing<String> ids = posts.entriesBy("title").map(KvEntry::getKey);
+
+      assertThat(posts.entries().count()).isEqualTo(3);
+      assertThat(ids.count()).isEqualTo(3);
+      assertThat(ids.skip(1).first()).isEqualTo("b");
+      assertThat(ids.counts().first()).isEqualTo(Map.entry("a", 1L));
+      assertThat(ids.underAny(List.of("b", "a")).stream()).containsExactly("a", "b");
+      assertThat(ids.to("b").removeAll()).isOne();
+      assertThat(kv.<Long>transact(tx -> ids.in(tx).count())).isEqualTo(2);
+
+      kv.counter("opened").add(1);
+      old.get();
     }
   }
 

@@ -80,7 +80,7 @@ class CountsUnderFaultsTest {
             folder,
             3,
             node -> {
-              StableLeader.manyGroups(node.checkpointEvery(100).localReads(true));
+              StableLeader.manyGroups(node.checkpointEvery(40).localReads(true));
               stores.under(node);
             })) {
       cluster.running().forEach(this::open);
@@ -106,8 +106,8 @@ class CountsUnderFaultsTest {
     KvNode behind = cluster.awaitFollower();
     tables.remove(behind);
     cluster.stop(behind.id());
-    for (int i = 0; i < 400; i++) { // the log is purged by the file
-      cluster.awaitKv().put(Instances.bytes("filler"), new byte[50_000]);
+    for (int i = 0; i < 50; i++) { // the log is purged by the file
+      cluster.awaitKv().put(Instances.bytes("filler"), new byte[400_000]);
     }
     cluster.running().forEach(node -> node.checkpoint(Instances.PATIENCE));
     open(cluster.start(behind.id()));
