@@ -113,6 +113,20 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
       note   | 2030-01-02 | 2030-02-01
       note   | 2030-01-02 | 1930-01-02
       note   | 1.2.10     | 1.10.2
+      note   | 2027-03    | 2027-03-15
+      note   | 2027-03    | 2027-03-01
+      note   | 01/02/2030 | 02/01/2030
+      note   | 01/02/2030 | 2030-01-02
+      note   | 2030-01-02 | 01.02.2030
+      note   | 1-2        | 2 pcs
+      note   | $5.00      | $5
+      note   | high       | 4.50E+00
+      note   | high       | "1,2E+15"
+      amount | 3          | 4.50E+00
+      amount | 4.5        | 4.50E+00
+      opens  | 23:59:59.999 | 00:00
+      seen   | 2030-01-02T23:59:59.999    | 2030-01-03T00:00:00.000
+      seen   | 2030-01-02T23:59:59.999999 | 2030-01-03T00:00:00
       note   | 10%        | 11%
       note   | 12:30      | 12:31
       note   | TRUE       | true
@@ -130,11 +144,96 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
         .contains("\"changed\":1");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      note   | 1.5.              | 01.05.27
+      note   | 1.2.3             | 01.02.03
+      note   | 1/2/2030 10:00:15 | 01/02/30 10:00 AM
+      note   | 2030-1-2 10:00    | 2030-01-02 10:00:00
+      note   | 2030-01-02        | 1/2/2030
+      note   | 2027-03           | Mar-27
+      note   | 12:30:15.5        | 12:30:15.50
+      amount | 1.250             | 1250
+      amount | 1234567890123456  | 1.23457E+15
+      rate   | 0.001             | 1
+      """)
+  void aConversionIsRefusedUntilTheNamedStepConfirmsIt(String field, String before, String after)
+      throws IOException {
+    String start = "id," + field + "\nnew,";
+    load("samples", start + '"' + before + '"');
+    Run refused = load("samples", start + after);
+    assertThat(refused.code()).isEqualTo(2);
+    assertThat(refused.err()).contains("line 2: field " + field, "double quotes");
+    assertThat(load("samples --json", start + '"' + after + '"').out()).contains("\"changed\":1");
+  }
+
   @Test
-  void newKeysAreAddedUnlessTheyAreConvertedOnes() throws IOException {
-    assertThat(load("samples --json", "id,note\n8,a\n2031-01-02,b\n\"7\",c").out())
-        .contains("\"added\":3");
-    assertThat(load("samples", "id,note\n1085,a").code()).isEqualTo(2);
+  void theRestOfAColumnShowsThatALostPointIsAnEdit() throws IOException {
+    String edit = "id,amount\namount-a,1250\n";
+    assertThat(load("samples", edit + "amount-b,12.50\namount-d,0").code()).isEqualTo(2);
+    assertThat(load("samples", edit + "amount-c,-1.085\namount-f,123456789").code()).isEqualTo(2);
+    for (String witness : List.of("amount-b,12.5", "amount-c,-1.085", "amount-c,\"-1.085\"")) {
+      assertThat(load("samples", edit + witness).err()).contains("line 2: took field amount");
+      assertThat(table.get("amount-a")).extracting(Sample::amount).hasToString("1250");
+      table.putAll(exported);
+    }
+  }
+
+  @Test
+  void aNewKeyIsRefusedOnlyInPlaceOfItsStoredTwin() throws IOException {
+    String export = Files.readString(FILES.resolve("export.csv"));
+    for (String damaged :
+        List.of(
+            "id,note\n7,edited", "id,note\n2.5,", export.replace("\"2.50\",\"\"", "2.5,edited"))) {
+      assertThat(load("samples", damaged).err()).contains("field id", "has an error");
+    }
+    assertThat(load("samples", export + "7,,,,,,\n2.5,,,,,,").err())
+        .contains("imported: 2 new")
+        .doesNotContain("spreadsheet");
+    assertThat(load("samples", "id,note\n1085,a\nplain,b\n\"3750\",").err())
+        .contains("line 2: took the key as new", "imported: 2 new");
+  }
+
+  record Revenue(String period, long cents) {}
+
+  @ParameterizedTest
+  @CsvSource({"2026-01, 2026-01-15", "2026-02, 2026-02-01", "1.10, 1.1"})
+  void aScriptAddsAKeyBesideASimilarOne(String stored, String added) throws IOException {
+    String name = "revenue" + stored;
+    var revenue = Table.builder(name, Revenue.class, "period", String.class).open(kv);
+    revenue.insert(new Revenue(stored, 90_000));
+    assertThat(load(name, "period,cents\n" + added + ",3000").code()).isZero();
+    assertThat(revenue.get(added)).isEqualTo(new Revenue(added, 3000));
+  }
+
+  record Ticket(long id, String state) {}
+
+  @Test
+  void roundedIdsAreRefusedAndRoundOnesAreAdded() throws IOException {
+    var tickets = Table.builder("tickets", Ticket.class, "id", Long.class).open(kv);
+    for (long id : List.of(352776136104522888L, 1790000000000009998L, 1790000000000009999L)) {
+      tickets.insert(new Ticket(id, "open"));
+    }
+    assertThat(
+            load("tickets", "id,state\n352776136104523000,closed\n1790000000000010000,closed")
+                .err())
+        .contains("352776136104522888", "has 2 errors");
+    assertThat(
+            load("tickets", "id,state\n1790000000000009998,open\n1790000000000010000,closed").err())
+        .contains("1790000000000009999", "has an error");
+    assertThat(tickets.entries().count()).isEqualTo(3);
+
+    for (String sound :
+        List.of(
+            "500000000000000000,new",
+            "352776136104523000,open\n352776136104522888,open",
+            "1790000000000010000,open\n1790000000000010001,open")) {
+      assertThat(load("tickets", "id,state\n" + sound).code()).as(sound).isZero();
+    }
+    assertThat(tickets.entries().count()).isEqualTo(7);
   }
 
   @Test

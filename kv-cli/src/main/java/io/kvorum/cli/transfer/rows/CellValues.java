@@ -29,16 +29,12 @@ record CellValues(String key, NumberText numbers, TimeText times) {
       Pattern.compile("-?\\d{1,99}(\\.\\d{1,99})?([eE][-+]?\\d{1,3})?");
   private static final Pattern EDGES = Pattern.compile("^\\h++|(?<!\\h)\\h++$");
 
-  /**
-   * @param isExact whether the file marks the cell as text, so that no spreadsheet has retyped it
-   */
-  @Nullable String ofText(Column column, String cell, boolean isExact) {
+  @Nullable String ofText(Column column, String cell) {
     if (cell.isEmpty()) {
       return null;
-    } else if (NumberText.isShortened(cell) && (column.isWhole() || !isExact)) {
+    } else if (column.isWhole() && NumberText.isScientific(cell)) {
       throw new IllegalArgumentException(
-          "may have been shortened by a spreadsheet; write all digits, or put the value"
-              + " in double quotes");
+          "may have been shortened by a spreadsheet; write all digits, or export the table as .xlsx and edit that file");
     }
     String type = column.field().type();
     if (column.isVerbatim()) {
@@ -70,7 +66,7 @@ record CellValues(String key, NumberText numbers, TimeText times) {
     if (kind == SheetRows.Kind.TEXT
         || kind == SheetRows.Kind.WHOLE_NUMBER
         || (kind == SheetRows.Kind.BOOLEAN && type.equalsIgnoreCase("boolean"))) {
-      return ofText(column, cell.text(), true);
+      return ofText(column, cell.text());
     } else if (kind == SheetRows.Kind.DATE && TIMES.contains(type)) {
       return times.read(TimeText.ofSerial(cell.text(), epoch), type);
     } else if (kind == SheetRows.Kind.NUMBER && (column.isWhole() || column.isFractional())) {
@@ -87,7 +83,7 @@ record CellValues(String key, NumberText numbers, TimeText times) {
       return NumberText.withoutZeroFraction(number.text());
     }
     return value instanceof String text && !text.isEmpty() && !column.isText()
-        ? ofText(column, text, true)
+        ? ofText(column, text)
         : value;
   }
 

@@ -191,6 +191,7 @@ final class ImportPlan implements Closeable {
   /** Follows the last row, and orders the blocked rows. */
   void finish() throws IOException {
     check();
+    drafts.finish(file, errors);
     int[][] givers = new int[blockedOffsets.size()][];
     int[] bytes = new int[givers.length];
     long offset = 0;

@@ -17,11 +17,23 @@ import org.jspecify.annotations.Nullable;
 /** A row of a file, and what is wrong with it. One thread. */
 final class InputRow {
 
+  /**
+   * A cell as the file spells it.
+   *
+   * @param confirmation the step that marks it as text; null if the file has marked it, so that no
+   *     spreadsheet has retyped it
+   */
+  record Cell(String text, boolean isQuoted, @Nullable String confirmation) {
+    boolean isRetypable() {
+      return confirmation != null;
+    }
+  }
+
   final Place place;
   final Map<String, Object> fields = new LinkedHashMap<>();
 
-  /** The cells that a spreadsheet may have read and written as numbers or dates. */
-  final Map<Column, String> retypable = new LinkedHashMap<>();
+  /** The cells of a CSV file or a workbook. */
+  final Map<Column, Cell> cells = new LinkedHashMap<>();
 
   /** The records that are given field by field, in cells that are all empty; inner ones first. */
   final List<Column> blankRecords = new ArrayList<>();
@@ -45,7 +57,13 @@ final class InputRow {
    * @param reason follows the word "which"
    */
   void refuse(Column column, Object value, @Nullable String reason) {
-    refuse(new FieldException(column.toString(), "is " + quoted(value) + ", which " + reason));
+    refuse(column.toString(), refusal(column, value, reason));
+  }
+
+  static String refusal(Column column, Object value, @Nullable String reason) {
+    return String.valueOf(
+        new FieldException(column.toString(), "is " + quoted(value) + ", which " + reason)
+            .getMessage());
   }
 
   Collection<String> errors() {

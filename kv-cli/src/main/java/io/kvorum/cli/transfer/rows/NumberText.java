@@ -20,7 +20,7 @@ final class NumberText {
   private static final Pattern ZERO_FRACTION = Pattern.compile("\\.0+$");
   private static final Pattern GROUPING = Pattern.compile("[^-\\d]");
   private static final Pattern DIGITS = Pattern.compile("[-+]?\\d+");
-  private static final Pattern SHORTENED = Pattern.compile("-?\\d([.,]\\d{1,14})?E\\+\\d{2,3}");
+  private static final Pattern SCIENTIFIC = Pattern.compile("-?\\d([.,]\\d{1,14})?E\\+\\d{2,3}");
 
   enum Mark {
     POINT('.', ','),
@@ -116,7 +116,7 @@ final class NumberText {
   }
 
   /** Whether this is how a spreadsheet shows a long number, such as 1.23457E+15. */
-  static boolean isShortened(String text) {
-    return SHORTENED.matcher(text).matches();
+  static boolean isScientific(String text) {
+    return SCIENTIFIC.matcher(text).matches();
   }
 }

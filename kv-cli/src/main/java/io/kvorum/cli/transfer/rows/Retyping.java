@@ -3,14 +3,12 @@ package io.kvorum.cli.transfer.rows;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.cli.transfer.rows.TimeText.Order;
 import java.io.ByteArrayOutputStream;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
 import java.nio.charset.Charset;
-import java.time.DateTimeException;
-import java.time.LocalDateTime;
-import java.time.LocalTime;
 import java.time.temporal.ChronoField;
 import java.time.temporal.ChronoUnit;
 import java.time.temporal.Temporal;
@@ -19,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,11 +36,8 @@ final class Retyping {
   /** Excel saves no more than this many characters of a fraction. */
   private static final int SHOWN_CHARS = 11;
 
-  /** Scientific notation is saved with three digits, or with six. */
-  private static final List<Integer> SCIENTIFIC_DIGITS = List.of(3, 6);
-
-  /** Times are saved with three decimals, or with two. */
-  private static final List<Integer> TIME_STEP_NANOS = List.of(1_000_000, 10_000_000);
+  /** Scientific notation is saved with one of these numbers of digits. */
+  private static final List<Integer> SCIENTIFIC_DIGITS = List.of(3, 6, 15);
 
   /** No number or date of a spreadsheet is longer. */
   private static final int MAX_CHARS = 100;
@@ -54,22 +50,19 @@ final class Retyping {
       Pattern.compile("-?(\\d+(_\\d{3})*(\\.\\d+)?|\\.\\d+)([eE][-+]?\\d{1,3})?");
   private static final Pattern SAVED_NUMBER = Pattern.compile("-?(0|[1-9]\\d*)([.,]\\d*[1-9])?");
   private static final Pattern SAVED_SCIENTIFIC = Pattern.compile("-?\\d([.,]\\d+)?E[-+]\\d{2,3}");
-  private static final Pattern DATE =
-      Pattern.compile("(\\d{1,4})([-./])(\\d{1,2})\\2(\\d{1,4})(?:[T ](.+))?");
-  private static final Pattern SAVED_DATE =
+  private static final Pattern DATE = Pattern.compile("\\d{1,4}([-./])\\d\\d?\\1\\d{1,4}([T ].+)?");
+  private static final Pattern ISO_DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
+  private static final Pattern LOCAL_DATE =
       Pattern.compile(
-          "(\\d{4}-\\d\\d-\\d\\d|\\d\\d([-.])\\d\\d\\2(\\d\\d){1,2}|\\d+/\\d+/\\d\\d+)([T ].+)?");
-  private static final Pattern HALF_DATE = Pattern.compile("(\\d{1,4})[-./](\\d{1,4})");
+          "(\\d\\d[-.]\\d\\d[-.]|\\d+/\\d+/|\\d+[- ]\\p{L}+[- ]|\\p{L}+ \\d+,? )\\d{2,4}( .+)?");
+  private static final Pattern SHORT_YEAR = Pattern.compile("^(\\d\\d?\\D\\d\\d?\\D)(\\d\\d?)\\b");
+  private static final Pattern HALF_DATE = Pattern.compile("0?(\\d{1,4})[-./]0?(\\d{1,4})\\.?");
   private static final Pattern NAMED_MONTH =
-      Pattern.compile("(\\d\\d?)[-. ]+\\p{L}{3}|\\p{L}{3}[- ](\\d\\d)");
-  private static final Pattern NAMED_DATE =
-      Pattern.compile("(\\d\\d?[- ][A-Za-z]+|[A-Za-z]+ \\d\\d?,?)[- ]\\d{4}");
+      Pattern.compile("(\\d\\d?)(?:-|\\. )\\p{L}{3}|\\p{L}{3}[- ](\\d\\d)");
+  private static final Pattern TIME = Pattern.compile("(\\d{4}-.+|\\d+):.+");
   private static final Pattern TRUTH =
       Pattern.compile(
           "TRUE|FALSE|WAHR|FALSCH|VRAI|FAUX|VERDADERO|VERDADEIRO|VERO|FALSO|WAAR|ONWAAR");
-  private static final Pattern ERROR =
-      Pattern.compile(
-          "#(N/A|NV|NAME\\?|(DIV/0|REF|BEZUG|VALUE|WERT|NUM|ZAHL|NULL)!)|(Err|Fehler):\\d{3}");
 
   private Retyping() {}
 
@@ -85,9 +78,9 @@ final class Retyping {
     return saved != null && old != null && kept(old).anyMatch(each -> each.compareTo(saved) == 0);
   }
 
-  /** Whether this is how a spreadsheet saves a failed formula. */
-  static boolean isError(String cell) {
-    return ERROR.matcher(cell).matches();
+  /** Whether a time is another one, rounded or cut to this many decimals. */
+  static boolean isRounding(String before, String time, int decimals) {
+    return results(before).contains("time " + time(time) + " " + decimals);
   }
 
   /** The values that a spreadsheet may save for a text. */
@@ -106,17 +99,6 @@ final class Retyping {
       }
     }
     return results;
-  }
-
-  /**
-   * The {@link #results}, without the number that the text already spells as a spreadsheet does.
-   */
-  static Set<String> changes(String text) {
-    Set<String> changes = results(text);
-    if (SAVED_NUMBER.matcher(text).matches()) {
-      changes.removeAll(meanings(text));
-    }
-    return changes;
   }
 
   /** The values that a cell may stand for, if it is spelled as spreadsheets spell them. */
@@ -182,13 +164,12 @@ final class Retyping {
 
   private static void addNumberMeanings(String cell, Set<String> meanings) {
     String unit = unit(cell);
-    if (!unit.isEmpty()) {
+    if (!unit.isEmpty() && cell.matches(".*[.,]\\d\\d.*")) {
       readings(cell).forEach(number -> meanings.add(tagged("number" + unit, number)));
     } else if (SAVED_NUMBER.matcher(cell).matches()) {
       meanings.add(tagged("number", new BigDecimal(cell.replace(',', '.'))));
     } else if (SAVED_SCIENTIFIC.matcher(cell).matches()) {
-      BigDecimal number = new BigDecimal(cell.replace(',', '.'));
-      meanings.addAll(List.of(tagged("number", number), tagged("scientific", number)));
+      meanings.add(tagged("scientific", new BigDecimal(cell.replace(',', '.'))));
     }
   }
 
@@ -224,83 +205,68 @@ final class Retyping {
     return tag + " " + number.stripTrailingZeros();
   }
 
-  /* With its own separator a date keeps its order. With another one, the order is the locale's. */
+  /* A locale reads and writes day and month in one order. Its own format may drop the seconds. */
   private static void addDateResults(String text, Set<String> results) {
-    Matcher date = DATE.matcher(text);
     Matcher half = HALF_DATE.matcher(text);
-    if (date.matches()) {
-      List<Integer> parts = parts(date);
-      results.add(inOrder(parts, date));
-      results.add(inOrder(List.of(parts.get(0), parts.get(1), parts.get(2) % 100), date));
-      Stream.of("-", ".", "/", "name")
-          .filter(other -> !other.equals(date.group(2)))
-          .forEach(other -> results.add(unordered(other, parts)));
+    if (DATE.matcher(text).matches()) {
+      for (String date : dates(text)) {
+        results.addAll(List.of(date, date.replaceFirst("(T..:..).+", "$1")));
+      }
+      results.add("iso " + text.replaceAll("\\b\\d\\b", "0$0"));
     } else if (half.matches()) {
-      List<Integer> parts = List.of(Integer.valueOf(half.group(1)), Integer.valueOf(half.group(2)));
-      results.add(unordered("half", parts));
-      parts.forEach(part -> results.add(unordered("named", List.of(part))));
+      results.add("half " + half.group(1) + " " + half.group(2));
+      Stream.of(1, 2).forEach(i -> results.add("named " + Integer.parseInt(half.group(i)) % 100));
     }
     Temporal time = time(text);
     if (time != null) {
-      int nanos = time.get(ChronoField.NANO_OF_SECOND);
-      for (int step : TIME_STEP_NANOS) {
-        Temporal cut = time.minus(nanos % step, ChronoUnit.NANOS);
-        results.add("time " + cut);
-        results.add("time " + cut.plus(2 * (nanos % step) < step ? 0 : step, ChronoUnit.NANOS));
+      results.add("time " + time + " 0");
+      for (int decimals : List.of(2, 3)) {
+        int step = (int) Math.pow(10, 9 - decimals);
+        int rest = time.get(ChronoField.NANO_OF_SECOND) % step;
+        for (int nanos : List.of(-rest, 2 * rest < step ? -rest : step - rest)) {
+          results.add("time " + time.plus(nanos, ChronoUnit.NANOS) + " " + decimals);
+        }
       }
     }
   }
 
   private static void addDateMeanings(String cell, Set<String> meanings) {
-    Matcher date = DATE.matcher(cell);
     Matcher named = NAMED_MONTH.matcher(cell);
-    if (date.matches() && SAVED_DATE.matcher(cell).matches()) {
-      List<Integer> parts = parts(date);
-      meanings.add(inOrder(parts, date));
-      meanings.add(unordered(date.group(2), parts));
-      for (int i = 0; i < parts.size(); i++) {
-        meanings.add(unordered("half", List.of(parts.get(i), parts.get((i + 1) % parts.size()))));
-      }
+    Matcher half = HALF_DATE.matcher(cell);
+    if (ISO_DATE.matcher(cell).matches()) {
+      meanings.add("iso " + cell);
     } else if (named.matches()) {
-      meanings.add(
-          unordered(
-              "named", List.of(Integer.valueOf(Objects.toString(named.group(1), named.group(2))))));
-    } else if (NAMED_DATE.matcher(cell).matches()) {
-      Matcher iso = DATE.matcher(new TimeText(null, null).read(cell, "LocalDate"));
-      if (iso.matches()) {
-        meanings.add(unordered("name", parts(iso)));
+      meanings.add("named " + Integer.valueOf(Objects.toString(named.group(1), named.group(2))));
+    } else if (LOCAL_DATE.matcher(cell).matches() && !dates(cell).isEmpty()) {
+      meanings.addAll(dates(cell));
+      if (half.lookingAt()) {
+        meanings.add("half " + half.group(1) + " " + half.group(2));
       }
     }
     Temporal time = time(cell);
     if (time != null) {
-      meanings.add("time " + time);
+      meanings.add("time " + time + " " + TimeText.decimals(cell));
     }
   }
 
-  private static List<Integer> parts(Matcher date) {
-    return Stream.of(1, 3, 4).map(group -> Integer.valueOf(date.group(group))).toList();
+  /* Each order and century in which the text is a valid date. Points follow the day. */
+  private static Set<String> dates(String text) {
+    Set<String> dates = new HashSet<>();
+    for (Order order : text.matches("\\d+\\..*") ? List.of(Order.DMY) : List.of(Order.values())) {
+      for (int century : List.of(1900, 2000)) {
+        String full =
+            SHORT_YEAR
+                .matcher(text)
+                .replaceFirst(date -> "$1" + (century + Integer.parseInt(date.group(2))));
+        Optional.ofNullable(TimeText.parse(full, order))
+            .ifPresent(date -> dates.add(order + " " + date));
+      }
+    }
+    return dates;
   }
 
-  private static String inOrder(List<Integer> parts, Matcher date) {
-    String time = Objects.toString(date.group(5), "");
-    return "date " + date.group(2) + parts + Objects.toString(time(time), time);
-  }
-
-  private static String unordered(String tag, List<Integer> parts) {
-    return "parts " + tag + parts.stream().map(part -> part % 100).sorted().toList();
-  }
-
-  /* A time of day, or an ISO 8601 date with one. */
+  /* A time of day, alone or after a date that begins with the year. */
   private static @Nullable Temporal time(String text) {
-    if (text.indexOf(':') < 0) {
-      return null;
-    }
-    try {
-      return text.indexOf('-') < 0
-          ? LocalTime.parse(new TimeText(null, null).read(text, "LocalTime"))
-          : LocalDateTime.parse(text.replace(' ', 'T').replace(',', '.'));
-    } catch (DateTimeException | IllegalArgumentException otherText) {
-      return null;
-    }
+    return TIME.matcher(text).matches() ? TimeText.parse(text, Order.DMY) : null;
   }
 }

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
-import static java.util.Objects.requireNonNull;
-
 import io.kvorum.api.CodecException;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.Notices;
 import io.kvorum.cli.transfer.format.Reading;
-import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.FieldException;
 import io.kvorum.records.internal.tools.Rows;
@@ -23,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Checks rows of a file against the table's types, and against the rows that they replace. */
@@ -39,15 +37,14 @@ final class RowDrafts implements Closeable {
 
   private final Rows table;
   private final int maxValueBytes;
-  private final Notices notices;
-
+  private final RetypedCells retypedCells;
   private final RetypedKeys retypedKeys;
 
   RowDrafts(Rows table, int maxValueBytes, Notices notices) throws IOException {
     this.table = table;
-    retypedKeys = new RetypedKeys(table);
     this.maxValueBytes = maxValueBytes;
-    this.notices = notices;
+    retypedCells = new RetypedCells(notices);
+    retypedKeys = new RetypedKeys(table, notices);
   }
 
   /** Takes valid rows. */
@@ -80,21 +77,21 @@ final class RowDrafts implements Closeable {
           row.refuse(
               "", "the stored row is damaged; remove it with kv tables delete: " + e.getMessage());
         }
+        retypedKeys.add(row, stored);
       }
-      checkNewKeys(drafts);
       pages.accept(drafts);
       rest = rest.subList(page.size(), rest.size());
     }
   }
 
-  private Optional<Draft> check(InputRow input, Rows.@Nullable Row stored) {
+  private Optional<Draft> check(InputRow input, Rows.@Nullable Row stored) throws IOException {
     Map<String, Object> old = stored == null ? Map.of() : stored.fields();
     for (Column blank : input.blankRecords) {
       if (blank.get(input.fields) instanceof Map<?, ?> given && isBlank(given, blank.get(old))) {
         blank.set(input.fields, null);
       }
     }
-    input.retypable.forEach((column, cell) -> checkRetyped(input, column, cell, column.get(old)));
+    retypedCells.check(input, old);
     Rows.Row row = draft(input, stored);
     if (row == null) {
       return Optional.empty();
@@ -119,61 +116,17 @@ final class RowDrafts implements Closeable {
     return merged.values().stream().allMatch(Objects::isNull);
   }
 
-  private void checkRetyped(InputRow input, Column column, String cell, @Nullable Object stored) {
-    if (!(column.get(input.fields) instanceof String value)
-        || (stored != null && value.equals(stored.toString()))) {
-      return;
-    } else if (Retyping.isError(cell)) {
-      input.refuse(
-          column,
-          cell,
-          "is a spreadsheet's error value; if it is meant as text, put it in double quotes");
-      return;
-    } else if (stored == null
-        || !column.isRetypable()
-        || !Retyping.isConversion(stored.toString(), value)) {
-      return;
-    }
-    if (column.isLocalTime()) {
-      column.set(input.fields, stored);
-      notices.add(
-          input.place, "kept a stored time that the file has only rounded, as a spreadsheet does");
-    } else if (column.isFractional() && Retyping.isRounding(stored.toString(), value)) {
-      column.set(input.fields, stored);
-      notices.add(
-          input.place,
-          "kept a stored number that differs only in trailing zeros, or after 15 digits");
-    } else {
-      refuseRetyped(input, column, cell, stored);
-    }
-  }
-
-  private static void refuseRetyped(InputRow input, Column column, String cell, Object stored) {
-    input.refuse(
-        column,
-        cell,
-        "may be a spreadsheet's conversion of the stored "
-            + InputRow.quoted(stored)
-            + "; export the table as .xlsx, and edit that file. If the change is intended, put the value in double quotes or in a cell formatted as Text, or use JSON");
-  }
-
-  /* A converted key would add a second row. A whole number is saved as it is, or as 1.23E+15. */
-  private void checkNewKeys(List<Draft> drafts) throws IOException {
-    Description description = table.description();
-    Column key = requireNonNull(Column.named(requireNonNull(description.keyField()), description));
-    for (Draft draft : drafts) {
-      String cell = draft.input().retypable.get(key);
-      if (cell != null && draft.stored() == null && key.isText()) {
-        retypedKeys
-            .originalOf(String.valueOf(key.get(draft.input().fields)))
-            .ifPresent(stored -> refuseRetyped(draft.input(), key, cell, stored));
-      }
-    }
+  /** Follows the last row, and reports the errors that only the whole file shows. */
+  void finish(String file, Consumer<String> errors) throws IOException {
+    retypedCells.finish(file, errors);
+    retypedKeys.finish(file, errors);
   }
 
   @Override
   public void close() throws IOException {
-    retypedKeys.close();
+    try (retypedCells) {
+      retypedKeys.close();
+    }
   }
 
   /* The table stops at the first wrong field. A valid stand-in lets it go on to the next. */

@@ -115,15 +115,20 @@ final class RowReader implements Source.Content {
 
   private void setText(
       InputRow row, Column column, CsvRows.Cell cell, char separator, CellValues values) {
-    // A spreadsheet also quotes the number 1,25 if commas separate the cells.
-    if (!cell.isQuoted() || cell.text().indexOf(separator) >= 0) {
-      row.retypable.put(column, SpreadsheetCell.unguarded(cell.text()));
-    }
     if (cell.isTrimmed() && column.isText()) {
       notices.add(row.place, "trimmed the spaces around a cell; between double quotes they stay");
     }
     String text = SpreadsheetCell.unguarded(cell.text());
-    set(row, column, text, () -> values.ofText(column, text, cell.isQuoted()));
+    row.cells.put(column, new InputRow.Cell(text, cell.isQuoted(), confirmation(cell, separator)));
+    set(row, column, text, () -> values.ofText(column, text));
+  }
+
+  /* A spreadsheet also quotes the number 1,25 if commas separate the cells. */
+  private static @Nullable String confirmation(CsvRows.Cell cell, char separator) {
+    if (cell.text().indexOf(separator) >= 0) {
+      return "import this row as JSON";
+    }
+    return cell.isQuoted() ? null : "put it in double quotes with a text editor";
   }
 
   @Override
@@ -154,9 +159,9 @@ final class RowReader implements Source.Content {
       for (SheetRows.Cell cell : line.cells()) {
         Column column = columns.get(cell.column());
         if (column != null) {
-          if (cell.kind() != SheetRows.Kind.TEXT) {
-            row.retypable.put(column, cell.text());
-          }
+          String confirmation =
+              cell.kind() == SheetRows.Kind.TEXT ? null : "type it into a cell formatted as Text";
+          row.cells.put(column, new InputRow.Cell(cell.text(), false, confirmation));
           set(row, column, cell.text(), () -> values.ofSheet(column, cell, epoch));
         }
       }

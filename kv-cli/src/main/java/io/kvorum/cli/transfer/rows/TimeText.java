@@ -12,6 +12,7 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.ResolverStyle;
 import java.time.temporal.ChronoField;
+import java.time.temporal.Temporal;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -31,6 +32,7 @@ final class TimeText {
   }
 
   private static final Pattern SERIAL = Pattern.compile("-?\\d{1,7}(\\.\\d+)?([eE]-\\d+)?");
+  private static final Pattern FRACTION = Pattern.compile(":\\d\\d[.,](\\d+)");
   private static final Pattern PARTS =
       Pattern.compile(
           "(?i)(?:(.{6,20}?),?(?:T|\\h+))?(\\d{1,2}):(\\d\\d(?::\\d\\d(?:[.,]\\d{1,9})?)?)"
@@ -77,6 +79,24 @@ final class TimeText {
               + " text");
     }
     return time.toString();
+  }
+
+  /** A time of day or a date, without a zone; null for any other text. */
+  static @Nullable Temporal parse(String text, Order order) {
+    TimeText times = new TimeText(order, null);
+    try {
+      return text.matches("\\d+:.*")
+          ? LocalTime.parse(times.read(text, "LocalTime"))
+          : LocalDateTime.parse(times.read(text, "LocalDateTime"));
+    } catch (DateTimeException | IllegalArgumentException otherText) {
+      return null;
+    }
+  }
+
+  /** How many decimals of a second a cell shows. A workbook's date cell has milliseconds. */
+  static int decimals(String cell) {
+    Matcher fraction = FRACTION.matcher(cell);
+    return SERIAL.matcher(cell).matches() ? 3 : fraction.find() ? fraction.group(1).length() : 0;
   }
 
   /**
