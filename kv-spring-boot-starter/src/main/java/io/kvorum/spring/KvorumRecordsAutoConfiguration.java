@@ -37,17 +37,23 @@ final class KvorumRecordsAutoConfiguration {
     return new HandlerBeans(beans);
   }
 
+  @Bean(BeanNames.PREFIX + "kvorumLazyQueues")
+  static LazyQueues kvorumLazyQueues() {
+    return new LazyQueues();
+  }
+
   /** Takes the properties so that they are bound before the binding's values are read. */
   @Bean(BeanNames.PREFIX + "kvorumWorkers")
   WorkerLifecycle kvorumWorkers(
       ConfigurableApplicationContext context,
       RecordBeans beans,
       HandlerBeans handlers,
+      LazyQueues lazyQueues,
       ObjectProvider<JobObservations> observations,
       KvorumBinding binding,
       KvorumProperties bound) {
     return new WorkerLifecycle(
-        context, beans, handlers, observations.getIfAvailable(), binding.values());
+        context, beans, handlers, lazyQueues, observations.getIfAvailable(), binding.values());
   }
 
   @Bean(BeanNames.PREFIX + "kvorumRecordsStatus")

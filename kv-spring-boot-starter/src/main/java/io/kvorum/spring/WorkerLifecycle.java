@@ -39,7 +39,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   /*
    * A lifecycle phase alone would be too late for the shutdown. Spring's executors reject tasks from
    * the ContextClosedEvent on, and the highest phase is the default of all other beans. The phase
-   * serves a context that is stopped and started again, as a cached context of a test is.
+   * serves a context that is stopped and started again, as in tests or around a checkpoint.
    */
 
   static final String ENABLED = "jobs.enabled";
@@ -51,6 +51,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   private final ConfigurableApplicationContext context;
   private final RecordBeans beans;
   private final HandlerBeans handlerBeans;
+  private final LazyQueues lazyQueues;
   private final @Nullable JobObservations observations;
   private final boolean isEnabled;
   private final Duration grace;
@@ -69,11 +70,13 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
       ConfigurableApplicationContext context,
       RecordBeans beans,
       HandlerBeans handlerBeans,
+      LazyQueues lazyQueues,
       @Nullable JobObservations observations,
       PropertyValues values) {
     this.context = context;
     this.beans = beans;
     this.handlerBeans = handlerBeans;
+    this.lazyQueues = lazyQueues;
     this.observations = observations;
     isEnabled =
         Objects.requireNonNullElse(values.of(ENABLED, Boolean.class, "true and false"), true);
@@ -89,6 +92,13 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     handlerBeans.forEach(
         name -> add(handlerBeans.handlersOf(name)),
         name -> inBackground(() -> addWhenCreated(name)));
+    if (hasHandlers()) {
+      lazyQueues.create(context);
+    }
+  }
+
+  private synchronized boolean hasHandlers() {
+    return !handlers.isEmpty();
   }
 
   /* Once the application is ready, because its runners may have used a lazy bean. */
@@ -149,7 +159,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  /* Not in start(), where other beans of the same phase may still be stopped. */
+  /* So that the workers run when the context's start() returns. A checkpoint has no such event. */
   @EventListener
   void onRestarted(ContextStartedEvent event) {
     if (isOwn(event)) {
@@ -173,6 +183,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   @Override
   public synchronized void start() {
     isRunning = true;
+    startInBackground();
   }
 
   @Override
@@ -224,7 +235,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private synchronized void startInBackground() {
-    if (isReady && isEnabled && !handlers.isEmpty() && !tryToStart()) {
+    if (isReady && isEnabled && hasHandlers() && !tryToStart()) {
       inBackground(() -> pollUntil(this::tryToStart));
     }
   }
@@ -245,10 +256,13 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  /** False while a table or queue is not open: a job that used it would lose an attempt. */
+  /**
+   * False while another bean may still be stopped, or a table or queue is not open: a job that used
+   * it would lose an attempt.
+   */
   private synchronized boolean tryToStart() {
     if (isRunning) {
-      if (!beans.unopened().isEmpty()) {
+      if (!context.isRunning() || !beans.unopened().isEmpty()) {
         return false;
       }
       handlers.forEach(handler -> started.computeIfAbsent(handler, this::work));

@@ -10,6 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.records.Job;
+import io.kvorum.records.Schedule;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.testkit.ThrowawayGroup;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.WebApplicationType;
@@ -54,6 +56,7 @@ import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.samples.Reminders;
 import org.springframework.samples.lazy.LazyBeans;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** When the handlers of a service run, and which handlers are refused. */
 @Timeout(180)
@@ -166,6 +169,57 @@ class JobHandlerTest {
       assertThat(hasWorkers(mails)).isTrue();
     }
     assertThat(hasWorkers(mails)).isFalse();
+  }
+
+  @Test
+  void workersStartAgainWithoutAnEventButAfterAllOtherBeans() {
+    try (var service = start(Relay.class)) {
+      WorkerLifecycle workers = service.getBean(WorkerLifecycle.class);
+      workers.stop();
+      workers.start();
+      assertThat(hasWorkers(mails)).isTrue();
+
+      // Spring calls these two around a checkpoint of the JVM.
+      Object processor = service.getBean("lifecycleProcessor");
+      ReflectionTestUtils.invokeMethod(processor, "stopForRestart");
+      assertThat(hasWorkers(mails)).isFalse();
+      ReflectionTestUtils.invokeMethod(processor, "restartAfterStop");
+      mails.enqueue(new Mail(0));
+      awaitCompleted(mails);
+
+      service.stop();
+      workers.start();
+      assertThat(hasWorkers(mails)).as("while the other beans are stopped").isFalse();
+    }
+  }
+
+  static class Scheduling {
+    @Bean
+    WorkQueue<Report> scheduled(@Value("${queue}") String name) {
+      return WorkQueue.builder(name, Report.class)
+          .recurring("hourly", Schedule.every(Duration.ofHours(1)), new Report(0))
+          .open(group.node().kv());
+    }
+
+    @Bean
+    @Lazy
+    WorkQueue<Report> unused() {
+      throw new IllegalStateException("it must stay lazy");
+    }
+  }
+
+  static class SchedulingAndHandling extends Scheduling {
+    @JobHandler
+    void send(Mail mail) {}
+  }
+
+  @Test
+  void aLazyServiceWithAHandlerDeclaresTheRecurringJobsOfItsOtherQueues() {
+    String[] lazy = {"--spring.main.lazy-initialization=true", "--queue=" + reports.name()};
+    start(Scheduling.class, lazy).close();
+    assertThat(reports.nextOccurrences()).isEmpty();
+    start(SchedulingAndHandling.class, lazy).close();
+    assertThat(reports.nextOccurrences()).containsOnlyKeys("hourly");
   }
 
   @Test
