@@ -99,10 +99,11 @@ public final class Job<J> {
 
   /**
    * Returns the number of this attempt, starting at 1. It counts each earlier run that failed, was
-   * interrupted or was lost with its process, so it may exceed {@link
-   * WorkQueue.Builder#maxAttempts}. A {@linkplain #postpone postponement}, and the end of the grace
-   * period of {@link Workers#close}, leave the number as it is. It begins at 1 again when a dead
-   * letter is retried.
+   * interrupted or was lost with its process. But only failures take it to {@link
+   * WorkQueue.Builder#maxAttempts}, so a handler can recognize its last attempt; until then, the
+   * number below that limit repeats. A {@linkplain #postpone postponement}, and the end of the
+   * grace period of {@link Workers#close}, leave the number as it is. It begins at 1 again when a
+   * dead letter is retried.
    */
   public int attempt() {
     return claimed.attempt();

@@ -43,7 +43,8 @@ public final class Schedule {
 
   /**
    * Returns the schedule of a cron expression: the five fields of crontab ({@code "30 2 * * MON"}),
-   * the six of Spring, which begin with the second, or a macro such as {@code "@daily"}.
+   * the six of Spring, which begin with the second, or a macro such as {@code "@daily"}. {@code "A
+   * || B"} occurs at the times of both expressions.
    *
    * <p>If daylight saving time skips a matching time, it occurs at the moment of the change. If the
    * clocks repeat a matching time, only the first one counts. An expression that matches every hour

@@ -266,13 +266,14 @@ public final class WorkQueue<J extends Record> {
    *
    * @param token {@link KvPage#next} of the previous page; null or empty for the first page. It is
    *     URL-safe, and safe to accept from a browser
-   * @param limit from 1 to 10,000. A page also ends soon after 16 MiB of payloads and headers
+   * @param limit from 1 to 10,000. The page holds the payloads of that many jobs in memory
    * @throws InvalidArgumentException if the token is malformed, or is for another queue or state
    * @since 0.6
    */
   public KvPage<QueuedJob<J>> jobs(JobState state, @Nullable String token, int limit) {
     Codec<J> codec = opened().codec();
-    KvPage<JobEntry> page = JobReader.of(store, transaction).page(state, token, limit);
+    KvPage<JobEntry> page =
+        JobReader.of(store, transaction).page(state, token, limit, Long.MAX_VALUE);
     return new KvPage<>(
         page.items().stream().map(job -> new QueuedJob<>(job, codec)).toList(), page.next());
   }
@@ -617,7 +618,7 @@ public final class WorkQueue<J extends Record> {
      * job was alone in it, with no other job and no other workers, or if the job's last two
      * processes were lost too. The workers of a node or client hold only one job with such a
      * history at a time, over all queues. If the last attempt is lost, the job gets one more. Other
-     * lost or interrupted runs count only in {@link Job#attempt}.
+     * lost or interrupted runs count only in {@link Job#attempt}, and never take it to this limit.
      */
     public Builder<J> maxAttempts(int attempts) {
       maxAttempts = Arguments.between(attempts, 1, Integer.MAX_VALUE, "attempts");

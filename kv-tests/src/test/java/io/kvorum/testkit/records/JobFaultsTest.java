@@ -45,6 +45,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -154,7 +155,48 @@ class JobFaultsTest {
       process.close(Duration.ZERO);
     }
     assertThat(queue.deadLetters().stream().map(WorkQueue.DeadLetter::id)).containsExactly(killer);
-    assertThat(attempts).as("the lost runs of the others").contains(1, 2);
+    assertThat(attempts).as("the only attempt of the others").containsExactly(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, 1 2", "3, 2 2 3", "5, 2 3 4 4 5"})
+  void afterALostRunOnlyTheLastAttemptReachesTheLimit(int limit, String numbers) throws Exception {
+    start(Setup.NODES);
+    String id = enqueue(0, 2).get(0);
+    AtomicInteger begun = new AtomicInteger();
+    Instances.Link diesWithBothJobs =
+        (method, store) -> {
+          if (begun.get() == 2) {
+            throw new UnavailableException("killed", null);
+          }
+          return store.call();
+        };
+    WorkQueue.Builder<Task> tasks = tasks().maxAttempts(limit).lease(Duration.ofSeconds(2));
+    Workers process =
+        tasks
+            .open(through(all.kv(1), diesWithBothJobs))
+            .work(
+                2,
+                job -> {
+                  begun.incrementAndGet();
+                  hang.acquire();
+                });
+    await(() -> begun.get() == 2);
+    process.close(Duration.ZERO);
+
+    workers.add(
+        tasks
+            .open(all.kv(2))
+            .work(
+                1,
+                job -> {
+                  if (job.id().equals(id)) {
+                    ran.add(job);
+                    throw new IllegalStateException("on purpose");
+                  }
+                }));
+    await(() -> queue.statistics().deadLetters() == 1);
+    assertThat(ran).map(job -> "" + job.attempt()).containsExactly(numbers.split(" ", -1));
   }
 
   @Test

@@ -24,6 +24,9 @@ import io.kvorum.records.QueuedJob;
 import io.kvorum.records.Schedule;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
+import io.kvorum.records.internal.JobEntry;
+import io.kvorum.records.internal.tools.Jobs;
+import io.kvorum.records.internal.tools.Schemas;
 import io.kvorum.testkit.KvorumTest;
 import java.io.IOException;
 import java.time.Duration;
@@ -354,18 +357,21 @@ class JobVerbsTest {
 
   @Test
   @Tag("slow")
-  void aPageOfLargeJobsEndsEarlyAndTheNextOneGoesOn() {
+  void onlyTheToolsEndAPageOfLargeJobsBeforeItsLimit() {
     record Large(String text) {}
     WorkQueue<Large> large = WorkQueue.builder("large", Large.class).open(kv);
     Large payload = new Large("x".repeat(65_000));
     for (int i = 0; i < 4; i++) {
       atomically(kv, tx -> IntStream.range(0, 100).forEach(each -> large.in(tx).enqueue(payload)));
     }
-    KvPage<QueuedJob<Large>> first = large.jobs(JobState.WAITING, null, 10_000);
+    assertThat(large.jobs(JobState.WAITING, null, 10_000).items()).hasSize(400);
+
+    Jobs tools = Schemas.of(kv).queue("large");
+    KvPage<JobEntry> first = tools.page(JobState.WAITING, null, 10_000);
     assertThat(first.items().size()).isLessThan(400);
-    KvPage<QueuedJob<Large>> second = large.jobs(JobState.WAITING, first.next(), 10_000);
+    KvPage<JobEntry> second = tools.page(JobState.WAITING, first.next(), 10_000);
     assertThat(second.next()).isNull();
-    assertThat(Stream.concat(first.items().stream(), second.items().stream()).map(QueuedJob::id))
+    assertThat(Stream.concat(first.items().stream(), second.items().stream()).map(JobEntry::id))
         .hasSize(400)
         .doesNotHaveDuplicates();
   }

@@ -18,8 +18,9 @@ import java.util.stream.Stream;
 
 /**
  * The local times that a cron expression matches. Five fields mean what they mean in crontab, and
- * six what they mean in Spring. Stored schedules may also have three forms that both refuse: "?" in
- * any field, a step without a start, and days of the week that wrap around. Immutable.
+ * six what they mean in Spring. Stored schedules may also have four forms that both refuse: "?" in
+ * any field, a step without a start, "L" for Sunday, and days of the week that wrap around.
+ * Immutable.
  */
 final class CronPattern {
 
@@ -84,10 +85,6 @@ final class CronPattern {
     hours = values(fields[minute + 1], Field.HOUR);
     months = values(fields[minute + 3], Field.MONTH);
     days = days(fields[minute + 2], fields[minute + 4]);
-  }
-
-  boolean matchesEveryHour() {
-    return hours.cardinality() == 24;
   }
 
   /** The first match after a whole second; empty if no date matches. */
@@ -163,6 +160,9 @@ final class CronPattern {
   }
 
   private Predicate<LocalDate> weekdays(String item) {
+    if (isSpring && item.equals("L")) {
+      return date -> date.getDayOfWeek() == DayOfWeek.SUNDAY;
+    }
     Matcher nth = NTH_WEEKDAY.matcher(item);
     if (isSpring && nth.matches()) {
       int weekday = Field.WEEKDAY.valueOf(nth.group(1)) % 7;

@@ -9,20 +9,31 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The instants of a cron expression in a time zone. Immutable. */
 public final class CronTimes {
 
   private static final LocalDateTime ANY_TIME = LocalDateTime.of(2024, 1, 1, 0, 0);
 
-  private final CronPattern pattern;
+  private final List<CronPattern> patterns;
   private final ZoneRules rules;
+  private final boolean runsEveryHour;
 
   /** Takes an expression whose fields are separated by single spaces. */
   public CronTimes(String expression, ZoneId zone) {
     rules = zone.getRules();
     try {
-      pattern = new CronPattern(expression);
+      patterns =
+          Stream.of(expression.split(" ?\\|\\| ?", -1))
+              .flatMap(CronTimes::alternatives)
+              .map(CronPattern::new)
+              .filter(pattern -> pattern.next(ANY_TIME).isPresent())
+              .toList();
     } catch (IllegalArgumentException e) {
       throw new InvalidArgumentException(
           "the cron expression \""
@@ -31,21 +42,46 @@ public final class CronTimes {
               + e.getMessage()
               + "); use the five fields of crontab or the six of Spring");
     }
-    if (pattern.next(ANY_TIME).isEmpty()) {
+    if (patterns.isEmpty()) {
       throw new InvalidArgumentException(
           "the cron expression \"" + expression + "\" matches no date");
     }
+    LocalDateTime first = nextLocal(ANY_TIME.minusSeconds(1));
+    runsEveryHour =
+        IntStream.range(0, 24)
+            .mapToObj(first::withHour)
+            .allMatch(time -> nextLocal(time.minusSeconds(1)).equals(time));
+  }
+
+  /** Splits {@code 0|30 9|17 * * *} into {@code 0 9 * * *} and {@code 30 17 * * *}. */
+  private static Stream<String> alternatives(String expression) {
+    List<String[]> fields =
+        Stream.of(expression.split(" ", -1)).map(field -> field.split("\\|", -1)).toList();
+    int count = fields.stream().mapToInt(parts -> parts.length).max().orElseThrow();
+    if (fields.stream().anyMatch(parts -> parts.length != 1 && parts.length != count)) {
+      throw new IllegalArgumentException("its fields have different numbers of alternatives");
+    }
+    return IntStream.range(0, count)
+        .mapToObj(
+            i ->
+                fields.stream()
+                    .map(parts -> parts[i % parts.length])
+                    .collect(Collectors.joining(" ")));
+  }
+
+  private LocalDateTime nextLocal(LocalDateTime after) {
+    return Collections.min(
+        patterns.stream().map(pattern -> pattern.next(after).orElseThrow()).toList());
   }
 
   /* Walks through the periods in which the zone's offset is constant. */
   public Instant next(Instant after) {
-    boolean runsEveryHour = pattern.matchesEveryHour();
     Instant start = after.truncatedTo(ChronoUnit.SECONDS);
     ZoneOffset offset = rules.getOffset(start);
     ZoneOffsetTransition change = rules.nextTransition(start);
     LocalDateTime local = LocalDateTime.ofInstant(start, offset);
     while (true) {
-      local = pattern.next(local).orElseThrow();
+      local = nextLocal(local);
       if (change == null || local.isBefore(change.getDateTimeBefore())) {
         boolean isRepetition = !rules.getOffset(local).equals(offset);
         if (runsEveryHour || !isRepetition) {

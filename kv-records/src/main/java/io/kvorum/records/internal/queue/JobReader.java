@@ -40,7 +40,6 @@ import org.jspecify.annotations.Nullable;
 public final class JobReader {
 
   private static final int MAX_PAGE = 10_000;
-  private static final int MAX_PAGE_BYTES = 16 << 20;
   private static final int SCAN_KEYS = 512;
 
   /** Their values hold payloads or headers, so fewer are read at once. */
@@ -96,7 +95,8 @@ public final class JobReader {
         .map(job -> describe(List.of(job), queue.nowMillis()).get(0));
   }
 
-  public KvPage<JobEntry> page(JobState state, @Nullable String token, int limit) {
+  /** The page also ends soon after {@code maxBytes} of payloads and headers. */
+  public KvPage<JobEntry> page(JobState state, @Nullable String token, int limit, long maxBytes) {
     Arguments.notNull(state, "state");
     Arguments.between(limit, 1, MAX_PAGE, "limit");
     String scope = state + " " + queue.name + " ";
@@ -120,7 +120,7 @@ public final class JobReader {
         return new KvPage<>(items, null);
       }
       String last = found.get(wanted - 1).path();
-      if (items.size() == limit || bytes >= MAX_PAGE_BYTES) {
+      if (items.size() == limit || bytes >= maxBytes) {
         byte[] next = (scope + last + " ").getBytes(UTF_8);
         return new KvPage<>(items, Base64.getUrlEncoder().withoutPadding().encodeToString(next));
       }

@@ -88,13 +88,13 @@ public final class QueueStore {
    */
   public record Claim(String worker, int slot, long round) {}
 
-  /** A claim that has succeeded. A payload that was deleted from outside the queue is empty. */
-  public record Claimed(Claim claim, JobTicket ticket, byte[] payload, JobDetails details) {
-
-    /** Counts every run. A worker of 0.6 records a lost one only in the losses. */
-    public int attempt() {
-      return Math.max(ticket.failures() + details.interruptions(), details.losses()) + 1;
-    }
+  /**
+   * A claim that has succeeded. A payload that was deleted from outside the queue is empty.
+   *
+   * @param attempt as in {@code Job.attempt}
+   */
+  public record Claimed(
+      Claim claim, JobTicket ticket, byte[] payload, JobDetails details, int attempt) {
 
     /** About the memory that the job takes, in bytes; never 0. */
     int size() {
@@ -441,10 +441,18 @@ public final class QueueStore {
       } else {
         hasSuspect |= details.isSuspect();
         tx.put(claimKey(claim), StoredClaim.bytes(claim.round(), nowMillis(), ticket));
-        claimed.add(new Claimed(claim, ticket, orEmpty(found.get(payloadKey(ticket))), details));
+        byte[] payload = orEmpty(found.get(payloadKey(ticket)));
+        claimed.add(new Claimed(claim, ticket, payload, details, attempt(ticket, details)));
       }
     }
     return claimed;
+  }
+
+  /* Handlers give up at maxAttempts, so only failures may take the number there. */
+  private int attempt(JobTicket ticket, JobDetails details) {
+    // A worker of 0.6 records a lost run only in the losses.
+    int run = Math.max(ticket.failures() + details.interruptions(), details.losses()) + 1;
+    return Math.max(ticket.failures() + 1, Math.min(run, settings.maxAttempts() - 1));
   }
 
   /** Ends those of the claims that still hold, and returns their number. This is the fence. */

@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 /** The jobs of a queue, without the application's classes. Thread-safe, and holds no resources. */
 public final class Jobs {
 
+  private static final int MAX_PAGE_BYTES = 16 << 20;
+
   private static final long SKEW_MILLIS = 60_000;
 
   private final QueueStore queue;
@@ -83,9 +85,9 @@ public final class Jobs {
     return JobCounts.read(snapshot, gauges.read(snapshot), now);
   }
 
-  /** One page of the jobs in a state, as in {@code WorkQueue.jobs}. */
+  /** One page of the jobs in a state, as in {@code WorkQueue.jobs}, but bounded in bytes. */
   public KvPage<JobEntry> page(JobState state, @Nullable String token, int limit) {
-    return snapshot().page(state, token, limit);
+    return snapshot().page(state, token, limit, MAX_PAGE_BYTES);
   }
 
   public Optional<JobEntry> find(String id) {

@@ -66,7 +66,8 @@ class WorkPlanTest {
                         claim,
                         new JobTicket(id, 0, false, 0, false, null),
                         new byte[payloadBytes],
-                        details)));
+                        details,
+                        1)));
     now += 10 * MILLI;
     plan.committed(round, new Answer(storedRound, claimed, round.isLeaving()), now);
     plan.succeeded(now, true);
