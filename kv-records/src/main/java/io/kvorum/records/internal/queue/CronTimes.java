@@ -11,6 +11,7 @@ import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
 import java.util.Collections;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -18,6 +19,7 @@ import java.util.stream.Stream;
 /** The instants of a cron expression in a time zone. Immutable. */
 public final class CronTimes {
 
+  private static final Pattern OR = Pattern.compile(" ?\\|\\| ?");
   private static final LocalDateTime ANY_TIME = LocalDateTime.of(2024, 1, 1, 0, 0);
 
   private final List<CronPattern> patterns;
@@ -29,7 +31,7 @@ public final class CronTimes {
     rules = zone.getRules();
     try {
       patterns =
-          Stream.of(expression.split(" ?\\|\\| ?", -1))
+          OR.splitAsStream(expression)
               .flatMap(CronTimes::alternatives)
               .map(CronPattern::new)
               .filter(pattern -> pattern.next(ANY_TIME).isPresent())
