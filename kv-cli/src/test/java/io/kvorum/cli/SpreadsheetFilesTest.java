@@ -154,6 +154,7 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
       note   | 1/2/2030 10:00:15 | 01/02/30 10:00 AM
       note   | 2030-1-2 10:00    | 2030-01-02 10:00:00
       note   | 2030-01-02        | 1/2/2030
+      note   | 2030-01-02        | 47485
       note   | 2027-03           | Mar-27
       note   | 12:30:15.5        | 12:30:15.50
       amount | 1.250             | 1250

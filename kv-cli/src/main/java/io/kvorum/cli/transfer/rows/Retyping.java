@@ -9,6 +9,8 @@ import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
 import java.nio.charset.Charset;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
 import java.time.temporal.ChronoField;
 import java.time.temporal.ChronoUnit;
 import java.time.temporal.Temporal;
@@ -41,6 +43,9 @@ final class Retyping {
 
   /** No number or date of a spreadsheet is longer. */
   private static final int MAX_CHARS = 100;
+
+  /** A date that has lost its format is saved as the number of days since then. */
+  private static final LocalDate DAY_ZERO = LocalDate.of(1899, 12, 30);
 
   private static final Charset ANSI = Charset.forName("windows-1252");
 
@@ -211,6 +216,9 @@ final class Retyping {
     if (DATE.matcher(text).matches()) {
       for (String date : dates(text)) {
         results.addAll(List.of(date, date.replaceFirst("(T..:..).+", "$1")));
+      }
+      if (TimeText.parse(text, Order.DMY) instanceof LocalDateTime day) {
+        results.add(tagged("number", BigDecimal.valueOf(ChronoUnit.DAYS.between(DAY_ZERO, day))));
       }
       results.add("iso " + text.replaceAll("\\b\\d\\b", "0$0"));
     } else if (half.matches()) {
