@@ -12,9 +12,11 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -83,6 +85,7 @@ public final class UnappliedEntries {
   private volatile Applied applied = new Applied(LogPosition.NONE, 0, 0, 0);
 
   // Of the thread that applies. A bound that the time has reached is looked up again.
+  private final Set<TransactionId> preparedWithoutExpiry = new HashSet<>();
   private long preparedBytes;
   private long preparedUpTo; // a repeated prepare has an earlier timestamp, and may name other keys
   private long nextExpiry;
@@ -169,7 +172,7 @@ public final class UnappliedEntries {
     for (int i = 0; i < outcomes.size(); i++) {
       Request request = command.requests().get(i);
       Request inner = request instanceof Request.Once once ? once.request() : request;
-      nextExpiry = Footprint.maySetExpiry(inner) ? 0 : nextExpiry;
+      nextExpiry = maySetExpiry(inner) ? 0 : nextExpiry;
       nextLeaseEnd = Math.min(nextLeaseEnd, Footprint.firstLeaseEnd(inner, outcomes.get(i)));
       if (inner instanceof Request.Prepare prepare
           && outcomes.get(i) instanceof Outcome.Prepared done
@@ -186,11 +189,23 @@ public final class UnappliedEntries {
     }
   }
 
+  private boolean maySetExpiry(Request request) {
+    if (request instanceof Request.Commit commit) {
+      return !preparedWithoutExpiry.contains(commit.id());
+    } else if (request instanceof Request.Decide decide) {
+      return !preparedWithoutExpiry.contains(decide.id());
+    }
+    return Footprint.maySetExpiry(request);
+  }
+
   private void remember(Request.Prepare prepare) {
     forget(prepare.id());
 
     Footprint footprint = Footprint.of(new Command(0, List.of(prepare)));
     prepared.put(prepare.id(), footprint);
+    if (!Footprint.maySetExpiry(prepare)) {
+      preparedWithoutExpiry.add(prepare.id());
+    }
     preparedBytes += footprint.bytes();
     if (preparedBytes > MAX_PREPARED_BYTES) { // transactions that expire end without a request
       forgetPrepared();
@@ -199,11 +214,13 @@ public final class UnappliedEntries {
 
   private void forget(TransactionId id) {
     Footprint footprint = prepared.remove(id);
+    preparedWithoutExpiry.remove(id);
     preparedBytes -= footprint == null ? 0 : footprint.bytes();
   }
 
   private void forgetPrepared() {
     prepared.clear();
+    preparedWithoutExpiry.clear();
     preparedBytes = 0;
   }
 

@@ -128,6 +128,8 @@ public final class Footprint {
       return setExpiry(write.mutations(), write.updates());
     } else if (request instanceof Request.OnePhase onePhase) {
       return setExpiry(onePhase.transaction().mutations(), onePhase.transaction().updates());
+    } else if (request instanceof Request.Prepare prepare) {
+      return setExpiry(prepare.transaction().mutations(), prepare.transaction().updates());
     }
     return !(request instanceof Request.Lease
         || request instanceof Request.DeletePrefix

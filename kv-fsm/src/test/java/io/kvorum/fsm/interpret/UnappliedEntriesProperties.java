@@ -158,6 +158,21 @@ final class UnappliedEntriesProperties {
   }
 
   @Example
+  void anExpiryThatASecondPhaseHasSetHoldsUpTheRead() {
+    try (Follower follower = new Follower()) {
+      TransactionId id = new TransactionId(1, 1);
+      TransactionRequest put =
+          new TransactionRequest(
+              START, List.of(Mutation.put(A, A, START + 100)), List.of(), List.of());
+      follower.apply(at(0), command(START, new Request.Clock(0)));
+      follower.apply(at(1), command(START, new Request.Prepare(id, put, 1_000)));
+      follower.apply(at(2), command(START, new Request.Commit(id)));
+      follower.note(at(3), command(START + 100, new Request.Clock(0)));
+      assertThat(follower.readsAtOnce(at(3), KeyRange.only(A))).isFalse();
+    }
+  }
+
+  @Example
   void aCommitHoldsUpOnlyTheKeysOfItsPrepare() {
     try (Follower follower = new Follower()) {
       TransactionId id = new TransactionId(1, 1);
