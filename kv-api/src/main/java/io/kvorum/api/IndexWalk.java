@@ -50,7 +50,8 @@ final class IndexWalk implements Hits {
             ? null
             : start
                 .reader()
-                .narrowSnapshotOf(List.of(keys.range(), KeyRange.only(index.stateKey())));
+                .narrowSnapshotOf(
+                    keys.readScope(), List.of(keys.range(), KeyRange.only(index.stateKey())));
     walk = narrow == null ? start.pinned() : start.at(narrow.timestamp());
     if (narrow != null && narrow.covers(List.of(keys.readScope()))) {
       narrow = null;

@@ -47,7 +47,7 @@ sealed interface RangeReader {
   RangeReader pinned(KeyRange range);
 
   /** A state that is confirmed only for these keys; null if this reader has no such states. */
-  default ListingReads.@Nullable Narrow narrowSnapshotOf(List<KeyRange> keys) {
+  default ListingReads.@Nullable Narrow narrowSnapshotOf(KeyRange scope, List<KeyRange> keys) {
     return null;
   }
 
@@ -130,8 +130,8 @@ sealed interface RangeReader {
     }
 
     @Override
-    public ListingReads.@Nullable Narrow narrowSnapshotOf(List<KeyRange> keys) {
-      return reads().narrowSnapshotOf(keys, options);
+    public ListingReads.@Nullable Narrow narrowSnapshotOf(KeyRange scope, List<KeyRange> keys) {
+      return reads().narrowSnapshotOf(scope, keys, options);
     }
 
     @Override

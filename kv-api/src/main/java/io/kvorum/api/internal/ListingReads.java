@@ -21,8 +21,11 @@ public interface ListingReads {
   /**
    * As {@link #snapshotOf}, for a reader that learns further keys by reading these. Null if the
    * store or the options do not allow that.
+   *
+   * @param scope holds all keys that the reader may read
    */
-  default @Nullable Narrow narrowSnapshotOf(List<KeyRange> keys, ReadOptions options) {
+  default @Nullable Narrow narrowSnapshotOf(
+      KeyRange scope, List<KeyRange> keys, ReadOptions options) {
     return null;
   }
 
@@ -62,7 +65,7 @@ public interface ListingReads {
     /** Whether it is known to show the newest state of these keys too. Sends no message. */
     boolean covers(List<KeyRange> keys);
 
-    /** Waits for a snapshot that shows the newest state of all keys. */
+    /** Waits for a snapshot that shows the newest state of the whole scope. */
     long widened();
   }
 

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvEntry;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
@@ -81,7 +82,11 @@ final class OneGroupCostTest {
     Map<String, Map<String, Long>> costs = compare(dir, true);
 
     for (String read :
-        List.of("get", "read-only transaction", "row by index", "listing by index")) {
+        List.of(
+            "get",
+            "read-only transaction",
+            "row by index",
+            "listing after a write of another row")) {
       assertThat(costs.get("follower: " + read)).as(read).containsEntry("messages", 0L);
     }
   }
@@ -144,18 +149,25 @@ final class OneGroupCostTest {
           .forEach(
               (place, kv) -> {
                 isAtClient = place.equals("client");
-                eachCall(kv, (name, call) -> costs.put(place + ": " + name, costOf(call, leader)));
+                eachCall(
+                    kv,
+                    rows(leader.kv()),
+                    (name, call) -> costs.put(place + ": " + name, costOf(call, leader)));
               });
       return costs;
     }
   }
 
-  private void eachCall(ReplicatedKv kv, BiConsumer<String, Supplier<?>> measured) {
-    Table<Integer, Row> rows =
-        Table.builder("t.rows", Row.class, "id", Integer.class)
-            .uniqueIndex("name", "name")
-            .index("owner", "owner")
-            .open(kv);
+  private static Table<Integer, Row> rows(ReplicatedKv kv) {
+    return Table.builder("t.rows", Row.class, "id", Integer.class)
+        .uniqueIndex("name", "name")
+        .index("owner", "owner")
+        .open(kv);
+  }
+
+  private void eachCall(
+      ReplicatedKv kv, Table<Integer, Row> atLeader, BiConsumer<String, Supplier<?>> measured) {
+    Table<Integer, Row> rows = rows(kv);
     WorkQueue<Row> jobs = WorkQueue.builder("t.jobs", Row.class).open(kv);
     rows.put(new Row(0, "first", "ann"));
 
@@ -175,6 +187,21 @@ final class OneGroupCostTest {
     measured.accept("listing", () -> rows.entries().page(null, 3));
     measured.accept("stream", () -> rows.entries().stream().findFirst());
     measured.accept("listing by index", () -> rows.entriesBy("owner").under("ann").page(null, 3));
+    measured.accept(
+        "listing after a write of another row",
+        () -> {
+          atLeader.put(newRow());
+          return rows.entriesBy("owner").under("ann").page(null, 3);
+        });
+    measured.accept(
+        "listing after a write of its row",
+        () -> {
+          Row row = new Row(0, "first" + ++ids, "ann");
+          atLeader.put(row);
+          return assertThat(rows.entriesBy("owner").under("ann").page(null, 3).items())
+              .map(KvEntry::getValue)
+              .containsExactly(row);
+        });
     measured.accept("update", () -> rows.update(0, row -> new Row(0, "first" + ++ids, "ann")));
     measured.accept("removal of no row", () -> rows.remove(-1));
     measured.accept(

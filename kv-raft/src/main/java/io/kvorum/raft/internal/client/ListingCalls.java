@@ -17,12 +17,15 @@ import io.kvorum.raft.internal.client.txn.StoreReads;
 import io.kvorum.raft.internal.group.health.TimeObservers;
 import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
+import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.store.ArgumentChecks;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The reads that listings make on a {@link KvClient}, beside its public ones. */
@@ -41,7 +44,8 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
   }
 
   @Override
-  public @Nullable Narrow narrowSnapshotOf(List<KeyRange> keys, ReadOptions options) {
+  public @Nullable Narrow narrowSnapshotOf(
+      KeyRange scope, List<KeyRange> keys, ReadOptions options) {
     Deadline deadline = client.check(keys.get(0), options);
     if (!router.group().isLocal()
         || !ReadTimestamps.isNewest(options)
@@ -50,14 +54,25 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
     }
     return router.read(
         deadline,
-        routing ->
-            routing instanceof OneRange own
-                ? new NarrowSnapshot(
-                    KvClient.await(own.confirm(keys, options, deadline), deadline), deadline)
-                : null);
+        routing -> {
+          List<Routing.Piece> pieces = routing.pieces(scope, options);
+          if (pieces.size() > 1 || !pieces.get(0).target().isLocal()) {
+            return null;
+          }
+          NarrowTimestamp confirmed =
+              KvClient.await(
+                  pieces.get(0).target().confirm(scope, keys, options, deadline), deadline);
+          return new NarrowSnapshot(
+              confirmed, () -> router.find(ReadKeys.of(scope), options, deadline), deadline);
+        });
   }
 
-  private record NarrowSnapshot(NarrowTimestamp confirmed, Deadline deadline) implements Narrow {
+  /**
+   * @param anew finds a timestamp of the scope once some of its keys have moved
+   */
+  private record NarrowSnapshot(
+      NarrowTimestamp confirmed, Supplier<CompletableFuture<Long>> anew, Deadline deadline)
+      implements Narrow {
     @Override
     public long timestamp() {
       return confirmed.value();
@@ -70,7 +85,16 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
 
     @Override
     public long widened() {
-      return KvClient.await(confirmed.widened().get(), deadline);
+      return KvClient.await(
+          confirmed
+              .widened()
+              .get()
+              .exceptionallyCompose(
+                  error ->
+                      WrongShardException.isReasonOf(error)
+                          ? anew.get()
+                          : CompletableFuture.failedFuture(error)),
+          deadline);
     }
   }
 

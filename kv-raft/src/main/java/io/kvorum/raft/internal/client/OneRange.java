@@ -98,8 +98,14 @@ public final class OneRange implements Routing, Routing.Target, RouteSource {
     return group.timestamps().find(ReadKeys.all(), options, deadline);
   }
 
-  CompletableFuture<NarrowTimestamp> confirm(
-      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+  @Override
+  public boolean isLocal() {
+    return group.isLocal();
+  }
+
+  @Override
+  public CompletableFuture<NarrowTimestamp> confirm(
+      KeyRange scope, List<KeyRange> keys, ReadOptions options, Deadline deadline) {
     group.lifecycle().check();
     return group.timestamps().findNarrow(new ReadKeys.Ranges(keys), options, deadline);
   }

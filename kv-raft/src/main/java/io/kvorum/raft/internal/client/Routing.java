@@ -10,6 +10,7 @@ import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.group.GroupWrites.Submitted;
 import io.kvorum.raft.internal.client.txn.TransactionBackend;
+import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.InputStream;
@@ -43,6 +44,13 @@ public interface Routing {
      *     its keys
      */
     Submitted submit(Function<Deadline, Submitted> way, boolean waitsForLocks, Deadline deadline);
+
+    /** Whether this node has a replica of the group. */
+    boolean isLocal();
+
+    /** Finds a timestamp for some keys of a scope in this group. It can be widened to the scope. */
+    CompletableFuture<NarrowTimestamp> confirm(
+        KeyRange scope, List<KeyRange> keys, ReadOptions options, Deadline deadline);
 
     /** Makes sure that the group holds a key, before a stream is read that cannot be read again. */
     void checkOwns(byte[] key, Deadline deadline);

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.cluster.shard.routes;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.GroupMember;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.OutcomeUnknownException;
@@ -23,7 +24,9 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -58,6 +61,34 @@ public record Shard(
   public GroupWrites.Submitted submit(
       Function<Deadline, GroupWrites.Submitted> way, boolean waitsForLocks, Deadline deadline) {
     return GroupIds.ofAll(new LockRetries(way, deadline, scheduler, counts).submit(), this);
+  }
+
+  @Override
+  public boolean isLocal() {
+    return access.isLocal();
+  }
+
+  /* Locks and holdings are checked for the whole scope. A prepare that is not applied yet counts as a write of its keys. */
+  @Override
+  public CompletableFuture<NarrowTimestamp> confirm(
+      KeyRange scope, List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    access.lifecycle().check();
+    return access
+        .timestamps()
+        .findNarrow(new ReadKeys.Ranges(keys), options, deadline)
+        .thenCompose(own -> settle(own, scope, deadline));
+  }
+
+  private CompletableFuture<NarrowTimestamp> settle(
+      NarrowTimestamp own, KeyRange scope, Deadline deadline) {
+    Function<Long, CompletableFuture<Long>> settled =
+        ts -> timestamps().find(ReadKeys.of(scope), ReadOptions.atLeast(ts), deadline);
+    return settled
+        .apply(own.value())
+        .thenApply(
+            ts ->
+                new NarrowTimestamp(
+                    ts, own.covers(), () -> own.widened().get().thenCompose(settled)));
   }
 
   @Override
