@@ -14,7 +14,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -50,7 +52,7 @@ final class ArticleChecks {
   void put(Article row, Duration life) {
     List<Article> rivals =
         rows().stream()
-            .filter(other -> other.id() != row.id() && other.title().equals(row.title()))
+            .filter(other -> other.id() != row.id() && other.title().equalsIgnoreCase(row.title()))
             .toList();
     try {
       if (row.expires()) {
@@ -82,21 +84,71 @@ final class ArticleChecks {
   void listings() {
     List<Article> rows = rows();
     String author = Articles.AUTHORS.get(random.nextInt(Articles.AUTHORS.size()));
-    switch (random.nextInt(3)) {
+    List<String> tags = someOf(Articles.TAGS);
+    List<String> authors = someOf(Articles.AUTHORS);
+    if (rows.stream().allMatch(this::mustBeIndexed)) {
+      counts(rows);
+    }
+    switch (random.nextInt(7)) {
       case 0 ->
-          check("titles", by("title"), rows.stream().sorted(Comparator.comparing(Article::title)));
+          check(
+              "titles",
+              by("title"),
+              rows.stream()
+                  .sorted(Comparator.comparing(Article::title, String.CASE_INSENSITIVE_ORDER)));
       case 1 ->
           check(
               "authors",
               by("author"),
               rows.stream()
                   .sorted(Comparator.comparing(Article::author).thenComparing(BY_REVISION)));
+      case 2 ->
+          check("rows", atSnapshot.apply(table.entries().map(KvEntry::getValue)), rows.stream());
+      case 3 ->
+          check(
+              "tags " + tags,
+              by("tag").underAny(tags),
+              rows.stream()
+                  .filter(row -> !Collections.disjoint(row.tags(), tags))
+                  .sorted(BY_REVISION));
+      case 4 ->
+          check(
+              "authors " + authors,
+              by("author").underAny(authors),
+              rows.stream().filter(row -> authors.contains(row.author())).sorted(BY_REVISION));
+      case 5 ->
+          check(
+              "a filter",
+              by("tag").under("a").filter(ArticleChecks::isOdd),
+              rows.stream()
+                  .filter(row -> row.tags().contains("a") && isOdd(row))
+                  .sorted(BY_REVISION));
       default ->
           check(
               "author " + author,
               by("author").under(author),
               rows.stream().filter(row -> row.author().equals(author)).sorted(BY_REVISION));
     }
+  }
+
+  void removeSome() {
+    List<String> tags = someOf(Articles.TAGS);
+    KvListing<Article> tagged = by("tag").underAny(tags);
+    KvListing<Article> doomed =
+        random.nextBoolean() ? tagged.skip(1) : tagged.filter(ArticleChecks::isOdd);
+    List<Article> listed = doomed.stream().toList();
+    List<Article> others = rows().stream().filter(row -> !listed.contains(row)).toList();
+    compare("removeAll of " + listed, (long) listed.size(), doomed.removeAll());
+    compare("the rows after removeAll", others, rows());
+  }
+
+  private void counts(List<Article> rows) {
+    Map<String, Long> uses = new TreeMap<>();
+    rows.stream()
+        .flatMap(row -> row.tags().stream().distinct())
+        .forEach(tag -> uses.merge(tag, 1L, Long::sum));
+    compare(
+        "the counts of tags", List.copyOf(uses.entrySet()), by("tag").counts().stream().toList());
   }
 
   private void check(String name, KvListing<Article> rising, Stream<Article> rows) {
@@ -110,7 +162,19 @@ final class ArticleChecks {
     }
     compare("the stream of " + name, expected, found);
     compare("the count of " + name, (long) expected.size(), listing.count());
-    compare("the pages of " + name, expected, AnyCall.pagesOf(listing, () -> random.nextInt(2, 6)));
+    int skipped = random.nextInt(3);
+    compare(
+        "the pages of " + name + " after " + skipped,
+        expected.stream().skip(skipped).toList(),
+        AnyCall.pagesOf(listing.skip(skipped), () -> random.nextInt(1, 5)));
+  }
+
+  private List<String> someOf(List<String> values) {
+    return values.stream().filter(value -> random.nextInt(3) > 0).toList();
+  }
+
+  private static boolean isOdd(Article row) {
+    return row.id() % 2 == 1;
   }
 
   private boolean mustBeIndexed(Article row) {

@@ -15,24 +15,27 @@ import java.util.Random;
 import java.util.function.Function;
 
 /**
- * A table whose rows expire, and which gains an index meanwhile. Its listings agree with its rows,
+ * A table whose rows expire, and which gains indexes meanwhile. Its listings agree with its rows,
  * at one timestamp or in a transaction that has just written. A title is taken exactly while its
  * row lives. One row never ends, and all callers see each revision of it at once.
  */
 final class Articles implements Workload {
 
-  record Article(int id, String title, String author, boolean expires, int revision) {
+  record Article(
+      int id, String title, String author, List<String> tags, boolean expires, int revision) {
     Article revised(String newAuthor, boolean isToExpire) {
-      return new Article(id, title, newAuthor, isToExpire, revision + 1);
+      return new Article(id, title, newAuthor, tags, isToExpire, revision + 1);
     }
   }
 
   static final List<String> AUTHORS = List.of("", "ann", "anna");
 
+  static final List<String> TAGS = List.of("a", "ab", "b", "c");
+
   private static final KeyRange RANGE = KeyRange.prefix(Latin.bytes("art/"));
-  private static final Article PINNED = new Article(0, "pinned", "editor", false, 0);
+  private static final Article PINNED = new Article(0, "Pinned", "editor", List.of(), false, 0);
   private static final int ROWS = 9;
-  private static final int WRITES_BEFORE_INDEX = 5;
+  private static final int WRITES_BEFORE_INDEX = 2;
 
   private final Load load;
   private final Slots slots = new Slots(4);
@@ -75,9 +78,11 @@ final class Articles implements Workload {
   @Override
   public void judge(Session session) {
     if (load.isDataKept()) {
-      transact(session);
-      list(session);
-      readPinned(session);
+      for (int i = 0; i < 4; i++) {
+        transact(session);
+        list(session);
+      }
+      removeInSteps(session);
     }
   }
 
@@ -90,8 +95,11 @@ final class Articles implements Workload {
           Random random = new Random(script);
           ArticleChecks checks =
               new ArticleChecks(table.in(tx), listing -> listing, maySplit, random);
-          for (int i = random.nextInt(1, 4); i > 0; i--) {
+          for (int i = random.nextInt(1, 6); i > 0; i--) {
             write(table.in(tx), random, checks);
+          }
+          if (lists && random.nextInt(4) == 0) {
+            checks.removeSome();
           }
           checks.expiries(tx);
           if (lists) {
@@ -108,7 +116,9 @@ final class Articles implements Workload {
     int id = random.nextInt(1, ROWS);
     String author = AUTHORS.get(random.nextInt(AUTHORS.size()));
     Duration life = Duration.ofMillis(List.of(50, 500, 3_000, 60_000).get(random.nextInt(4)));
-    Article row = new Article(id, "t" + random.nextInt(2 * ROWS), author, random.nextBoolean(), 0);
+    String title = (random.nextBoolean() ? "t" : "T") + random.nextInt(2 * ROWS);
+    List<String> tags = random.ints(random.nextInt(4), 0, TAGS.size()).mapToObj(TAGS::get).toList();
+    Article row = new Article(id, title, author, tags, random.nextBoolean(), 0);
     switch (random.nextInt(8)) {
       case 0 -> table.remove(id);
       case 1, 2 -> table.update(id, old -> old.revised(author, old.expires()));
@@ -138,6 +148,20 @@ final class Articles implements Workload {
               return checks.flaws;
             });
     load.check(flaws.isEmpty(), () -> at + ": " + flaws);
+  }
+
+  /* Nobody else writes any more, but a write in doubt may still arrive. */
+  private void removeInSteps(Session session) {
+    Table<Integer, Article> table = open(session, true);
+    KvListing<Article> lasting =
+        table.entries().map(KvEntry::getValue).filter(row -> !row.expires());
+    List<Article> before = lasting.stream().toList();
+    long unused = table.entriesBy("author").underAny(AUTHORS).removeAll();
+    List<Article> left =
+        lasting.stream().filter(row -> row.id != PINNED.id && before.contains(row)).toList();
+    load.check(left.isEmpty(), () -> "removeAll has left " + left);
+    readPinned(session);
+    transact(session);
   }
 
   private void revise(Session session) {
@@ -170,7 +194,7 @@ final class Articles implements Workload {
             () ->
                 switch (way) {
                   case 0 -> table.get(PINNED.id);
-                  case 1 -> table.getBy("title", PINNED.title);
+                  case 1 -> table.getBy("title", "pINNED");
                   case 2 -> byTitle.first();
                   default -> byTitle.stream().findFirst().orElse(null);
                 });
@@ -181,9 +205,12 @@ final class Articles implements Workload {
 
   private Table<Integer, Article> open(Session session, boolean hasAllIndexes) {
     Table.Builder<Integer, Article> first =
-        Table.builder("art", Article.class, "id", Integer.class).uniqueIndex("title", "title");
+        Table.builder("art", Article.class, "id", Integer.class)
+            .uniqueIndex("title", "lower(title)");
     Table.Builder<Integer, Article> builder =
-        hasAllIndexes ? first.index("author", "author", "revision") : first;
+        hasAllIndexes
+            ? first.index("author", "author", "revision").index("tag", "tags[]", "revision")
+            : first;
     return session.kept(
         "articles " + hasAllIndexes,
         () ->
