@@ -65,6 +65,7 @@ record Limits(
           "ListingRemoval.STEP_ENTRIES",
           "ListingItems.STREAMED_GROUPS",
           "KeyMerge.MAX_AHEAD",
+          "OpenTransaction.SCANNED_KEYS",
           "LargeSweep.SLICE",
           "InterpreterLimits.READ_RANGES in OpenTransaction",
           "InterpreterLimits.READ_RANGES in GroupWrites",

@@ -53,7 +53,7 @@ public final class OpenTransaction extends TransactionAttempt {
   private static final byte[] NOTHING = {};
 
   /** The entries of one step of a count that must scan. */
-  private static final int SCANNED_KEYS = 64;
+  private static final int SCANNED_KEYS = 60;
 
   private final StoreReader store;
   private final SnapshotCache snapshot;
