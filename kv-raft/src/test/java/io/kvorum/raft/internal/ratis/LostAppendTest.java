@@ -15,6 +15,7 @@ final class LostAppendTest implements AppendSequencer.Log {
 
   private final AppendSequencer sequencer = new AppendSequencer(1_000);
   private int underWay = 1;
+  private long last = 7;
   private long fsynced = lastIndex();
 
   @BeforeEach
@@ -51,6 +52,15 @@ final class LostAppendTest implements AppendSequencer.Log {
   }
 
   @Test
+  void aBusyFollowerIsJudgedOnlyOnceItsLogStandsStill() {
+    for (int i = 0; i < 100; i++) {
+      fsynced = ++last;
+      assertThat(isLostAfter(1)).isFalse();
+    }
+    assertThat(isLostAfter(AppendSequencer.MAX_IDLE_POLLS)).isTrue();
+  }
+
+  @Test
   void appendsThatEndDoNotAddUp() {
     for (int i = 0; i < 3; i++) {
       underWay = 1;
@@ -72,7 +82,7 @@ final class LostAppendTest implements AppendSequencer.Log {
 
   @Override
   public long lastIndex() {
-    return 7;
+    return last;
   }
 
   @Override
