@@ -59,6 +59,12 @@ final class ReadLeasesTest {
     assertThat(run.hasPassed()).as(run.output()).isTrue();
   }
 
+  @Test
+  void aHolderIsJudgedByTheTimeThatItCostsWrites() {
+    SimulationJvm.Run run = SimulationJvm.of(Pauses.class).run(1, 2);
+    assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -360,6 +366,50 @@ final class ReadLeasesTest {
         var unused = nodes.write(successor, 600);
       }
       repair.run();
+    }
+  }
+
+  /** Nodes stand still again and again, as in garbage collections. */
+  static final class Pauses {
+    private final Nodes nodes = new Nodes(3, 0);
+    private final Machine leader = nodes.leader();
+
+    static void run(Kernel kernel) {
+      Pauses scenario = new Pauses();
+      Machine holder = scenario.nodes.followers().get(0);
+      scenario.writeWhilePausing(holder, 300, 4_000, 4);
+      scenario.writeWhilePausing(scenario.leader, 160, 240, 50);
+      assertThat(scenario.problems()).noneMatch(problem -> problem.contains(Costs.LOSES));
+
+      scenario.writeWhilePausing(holder, 160, 240, 60);
+      assertThat(scenario.problems())
+          .filteredOn(problem -> problem.contains(Costs.LOSES))
+          .singleElement()
+          .asString()
+          .startsWith(holder.id);
+      long before = scenario.delayedMillis();
+      scenario.writeWhilePausing(holder, 160, 240, 50);
+      assertThat(scenario.delayedMillis() - before).isLessThan(50 * 240 / 4);
+      scenario.nodes.close();
+    }
+
+    private void writeWhilePausing(Machine paused, long millis, long everyMillis, int times) {
+      SimProcess timers = SimProcess.current();
+      for (int i = 0; i < times; i++) {
+        timers.later(
+            MILLISECONDS.toNanos(i * everyMillis),
+            () -> timers.later(MILLISECONDS.toNanos(millis), nodes.pause(paused)));
+      }
+      var unused = nodes.write(leader, times * everyMillis);
+    }
+
+    private long delayedMillis() {
+      return NANOSECONDS.toMillis(
+          leader.call(node -> ((ReadCounts) node.kv()).delayedByHoldersNanos()).join());
+    }
+
+    private List<String> problems() {
+      return leader.call(node -> node.cluster().diagnose().problems()).join();
     }
   }
 

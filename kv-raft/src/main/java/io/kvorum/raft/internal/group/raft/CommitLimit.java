@@ -2,8 +2,9 @@
 package io.kvorum.raft.internal.group.raft;
 
 /**
- * Holds a leader's commits back for the holders of read leases. The leader counts no match index
- * above the limit, so every way in which it commits obeys. Any thread; no method blocks.
+ * Holds a leader's commits back for the holders of read leases (rule H1 of {@code group.read}). The
+ * leader counts no match index above the limit, so every way in which it commits obeys. Any thread;
+ * no method blocks.
  */
 public interface CommitLimit {
   /** Holds nothing back. */

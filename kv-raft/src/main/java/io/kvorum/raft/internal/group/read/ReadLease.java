@@ -86,6 +86,11 @@ public final class ReadLease {
     this.renewalNanos = Math.min(NANOS, MILLISECONDS.toNanos(server.electionMinMillis())) / 4;
   }
 
+  /** Whether reads without options rely on clocks. Never turns false again. */
+  public boolean isInUse() {
+    return isInUse;
+  }
+
   /** Notes a read that could be local. Returns whether reads without options may rely on clocks. */
   boolean want() {
     if (isOn && !isWanted.get() && !isWanted.getAndSet(true) && !isRenewing.getAndSet(true)) {
@@ -94,10 +99,10 @@ public final class ReadLease {
     return isInUse;
   }
 
-  /** An index that covers every committed entry; null without a lease that may be used now. */
+  /** H1. An index that covers every committed entry; null without a lease that may be used now. */
   @Nullable ReadIndex index() {
     Held lease = held;
-    if (lease == null || applied.applied().index() < lease.floor()) {
+    if (lease == null || applied.applied().index() < lease.floor()) { // H2
       return null;
     }
     LogPosition newest = unapplied.newest();
@@ -139,7 +144,7 @@ public final class ReadLease {
     return server.leader().filter(leader -> !leader.equals(server.self()));
   }
 
-  /* The lease counts from before the request. */
+  /* H1. The lease counts from before the request. */
   private void ask(String leader) {
     HostTime until = scheduler.hostTime().plusNanos(NANOS);
     long asked;
@@ -179,7 +184,7 @@ public final class ReadLease {
     }
   }
 
-  /** Stops using the lease, and tells the leader. The future is bounded, and never fails. */
+  /** H5. Stops using the lease, and tells the leader. The future is bounded, and never fails. */
   public CompletableFuture<?> giveBack() {
     long upTo;
     boolean hasAsked;
@@ -211,6 +216,6 @@ public final class ReadLease {
   /** How often this replica has lately lost its lease because it held up writes. */
   public int lapses() {
     Lapses told = lapses;
-    return scheduler.nanos() - told.toldNanos() < ReadLeaseHolders.LAPSES_NANOS ? told.count() : 0;
+    return scheduler.nanos() - told.toldNanos() < HolderDelays.LAPSES_NANOS ? told.count() : 0;
   }
 }

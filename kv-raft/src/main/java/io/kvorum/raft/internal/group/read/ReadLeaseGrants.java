@@ -154,7 +154,7 @@ public final class ReadLeaseGrants implements CommitLimit {
       holders.confirmed(follower, index, now);
       if (!voters.current().isEmpty()) { // else this replica's log was replaced meanwhile
         holders.majorityHolds(
-            CommitRule.durableIndex(voters, server.self(), fsynced, holders::confirmedBy), now);
+            CommitRule.durableIndex(voters, server.self(), fsynced, holders::confirmedBy));
       }
       return office.updateLimit();
     }
@@ -181,7 +181,7 @@ public final class ReadLeaseGrants implements CommitLimit {
     return server.isReadyLeader() && server.term() == term;
   }
 
-  /* The holder is registered first, and the leadership is confirmed afterwards. */
+  /* H4. The holder is registered first, and the leadership is confirmed afterwards. */
   private CompletableFuture<PeerAnswer> take(Office office, PeerRequest.ReadLease request) {
     String holder = request.holder();
     long removalsBefore = removalsEnded();
@@ -238,8 +238,8 @@ public final class ReadLeaseGrants implements CommitLimit {
   }
 
   /**
-   * Ends all leases, then removes a member, and grants no lease until that has ended. Holders that
-   * answer return their leases at once.
+   * H4. Ends all leases, then removes a member, and grants no lease until that has ended. Holders
+   * that answer return their leases at once.
    */
   public <T> CompletableFuture<T> withoutLeases(Supplier<CompletableFuture<T>> removal) {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
@@ -320,7 +320,7 @@ public final class ReadLeaseGrants implements CommitLimit {
     CompletableFuture<Boolean> unused = name(office);
   }
 
-  /* Has the log name the holders, one entry at a time. Completes when the entry under way has ended. */
+  /* H4. Has the log name the holders, one entry at a time. Completes when the entry under way has ended. */
   private CompletableFuture<Boolean> name(Office office) {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     boolean mayPropose = leads(office.term);

@@ -19,56 +19,66 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The read leases of one leader in one term, and the limit that they set to its commits. It reads
- * no clock and sends nothing; times are in nanoseconds. One thread at a time.
+ * The read leases of one leader in one term, and the limit that they set to its commits. {@link
+ * HolderDelays} decides who is too slow for a lease. This class reads no clock and sends nothing;
+ * times are in nanoseconds. One thread at a time.
  */
 final class ReadLeaseHolders {
-  /** How long a leader counts a lease: the holder's clock may be slower by a quarter. */
+  /** H1. How long a leader counts a lease: the holder's clock may be slower by a quarter. */
   static final long COUNTED_NANOS = ReadLease.NANOS * 4 / 3;
 
-  /** While there is work, {@link #pass} is called at least so often. */
-  static final long PASS_NANOS = MILLISECONDS.toNanos(100);
+  /**
+   * While there is work, {@link #pass} is called at least so often. The rest of a longer gap is a
+   * pause of this leader, for which no holder is blamed.
+   */
+  static final long PASS_NANOS = MILLISECONDS.toNanos(25);
 
-  /** A confirmation that comes so long after those of a majority is late. */
-  private static final long LATE_NANOS = MILLISECONDS.toNanos(50);
+  /** A longer gap does not count as a delay of writes either. */
+  private static final long PAUSE_NANOS = MILLISECONDS.toNanos(300);
 
-  /** A replica lags after so many late confirmations in a row. */
-  private static final int MAX_LATE = 3;
-
-  /** A holder also lags while one confirmation is so late. */
-  private static final long STUCK_NANOS = MILLISECONDS.toNanos(200);
-
-  /** The time without a lease after a first lapse. It doubles with each further one. */
-  private static final long FIRST_BAR_NANOS = SECONDS.toNanos(1);
-
-  /** Lapses are forgotten after this time without one. */
-  static final long LAPSES_NANOS = SECONDS.toNanos(600);
-
-  private static final int MAX_DOUBLINGS = 6;
   private static final long ASKING_NANOS = SECONDS.toNanos(2);
-  private static final long LATE_MEMORY_NANOS = SECONDS.toNanos(5);
-  private static final long PAUSE_NANOS = 3 * PASS_NANOS;
   private static final long NONE = -1;
+
+  private enum Tenure {
+    /** The replica limits no commit. */
+    NONE,
+    /** Its confirmations raise the limit. */
+    HOLDS,
+    /** Another start has greeted, whose confirmations say nothing about the start that holds. */
+    REPLACED
+  }
 
   /** A replica that has asked for a lease in this term. */
   private static final class Asker {
+    final HolderDelays delays = new HolderDelays();
+
+    /** The start of the replica whose requests are counted here. */
     String start = "";
+
+    /** The highest number of a granted request. An earlier return ends nothing. */
     long number;
+
+    /** The highest number of a return. A request up to there gets nothing. */
     long returned;
+
+    /**
+     * Whether it wants a lease: it has asked lately, at {@code askedAt}, and returned none since.
+     */
     boolean isAsking;
+
     long askedAt;
 
-    boolean holds;
-    boolean isReplaced; // by another start, whose confirmations say nothing about this one
+    Tenure tenure = Tenure.NONE;
+
+    /** Entries up to here may commit without the holder. */
     long floor;
+
+    /** The end of the lease by this leader's clock. */
     long until;
 
-    long owed = NONE; // an index that a majority holds, and this replica has not confirmed
-    long owedSince;
-    int late;
-    long lateAt;
-    int lapses;
-    long lapsedAt;
+    boolean holds() {
+      return tenure != Tenure.NONE;
+    }
   }
 
   private final Map<String, Asker> askers = new TreeMap<>();
@@ -78,7 +88,7 @@ final class ReadLeaseHolders {
   private boolean awaitsAll;
   private long durable = NONE;
   private long passedAt;
-  private long excusedUntil;
+
   private long delayedNanos;
 
   /**
@@ -90,10 +100,9 @@ final class ReadLeaseHolders {
     awaitsAll = earlier.isEmpty();
     awaitedUntil = now + COUNTED_NANOS;
     passedAt = now;
-    excusedUntil = now;
   }
 
-  /** The highest index that may be committed. */
+  /** H1. The highest index that may be committed. */
   long limit() {
     if (awaitsEarlierLeases()) {
       return NONE;
@@ -101,14 +110,15 @@ final class ReadLeaseHolders {
     long limit = Long.MAX_VALUE;
     for (Map.Entry<String, Asker> each : askers.entrySet()) {
       Asker asker = each.getValue();
-      if (asker.holds) {
-        long known = asker.isReplaced ? NONE : confirmedBy(each.getKey());
+      if (asker.holds()) {
+        long known = asker.tenure == Tenure.REPLACED ? NONE : confirmedBy(each.getKey());
         limit = Math.min(limit, Math.max(asker.floor, known));
       }
     }
     return limit;
   }
 
+  /* H4. */
   private boolean awaitsEarlierLeases() {
     return awaitsAll || !awaited.isEmpty();
   }
@@ -125,23 +135,20 @@ final class ReadLeaseHolders {
     }
     confirmed.put(follower, index);
     Asker asker = askers.get(follower);
-    if (asker != null && index >= asker.owed) {
-      asker.late = owesFor(asker, LATE_NANOS, now) ? asker.late + 1 : 0;
-      asker.lateAt = now;
-      asker.owed = NONE;
+    if (asker != null) {
+      asker.delays.confirmed(index, asker.holds(), now);
     }
   }
 
   /** A majority holds the log up to this index. */
-  void majorityHolds(long index, long now) {
+  void majorityHolds(long index) {
     durable = Math.max(durable, index);
-    askers.forEach((replica, asker) -> noteDebt(replica, asker, now));
+    askers.forEach(this::noteDebt);
   }
 
-  private void noteDebt(String replica, Asker asker, long now) {
-    if (asker.isAsking && asker.owed == NONE && confirmedBy(replica) < durable) {
-      asker.owed = durable;
-      asker.owedSince = now;
+  private void noteDebt(String replica, Asker asker) {
+    if (asker.isAsking && confirmedBy(replica) < durable) {
+      asker.delays.owes(durable);
     }
   }
 
@@ -158,27 +165,25 @@ final class ReadLeaseHolders {
       return PeerAnswer.ReadLease.NONE;
     }
     noteRequest(request.holder(), asker, now);
-    if (asker.holds && lags(asker, now)) {
-      lapse(asker, now);
-    }
-    Verdict verdict = asker.holds ? Verdict.RECALLED : Verdict.REFUSED;
-    if (mayGrant && !asker.isReplaced && !lags(asker, now) && !isBarred(asker, now)) {
-      if (!asker.holds) { // no index that counts already lies above the floor
+    boolean isDeserved = asker.delays.deservesLease(asker.holds(), now);
+    Verdict verdict = asker.holds() ? Verdict.RECALLED : Verdict.REFUSED;
+    if (mayGrant && isDeserved && asker.tenure != Tenure.REPLACED) {
+      if (!asker.holds()) { // H2: no index that counts already lies above the floor
         asker.floor = confirmed.values().stream().reduce(lastIndex, Math::max);
       }
-      asker.holds = true;
+      asker.tenure = Tenure.HOLDS;
       asker.until = now + COUNTED_NANOS;
       asker.number = Math.max(asker.number, request.number());
       verdict = Verdict.GRANTED;
     }
-    return new PeerAnswer.ReadLease(verdict, term, asker.floor, lapses(asker, now));
+    return new PeerAnswer.ReadLease(verdict, term, asker.floor, asker.delays.lapses(now));
   }
 
   /* Null while another start of the replica holds a lease. */
   private @Nullable Asker askerOf(PeerRequest.ReadLease request) {
     Asker asker = askers.computeIfAbsent(request.holder(), first -> new Asker());
     if (!asker.start.equals(request.start())) {
-      if (asker.holds) {
+      if (asker.holds()) {
         return null;
       }
       asker.start = request.start();
@@ -189,14 +194,11 @@ final class ReadLeaseHolders {
     return asker;
   }
 
-  /* A replica that is behind when it begins to ask must first confirm an entry in time. */
   private void noteRequest(String replica, Asker asker, long now) {
     if (!asker.isAsking) {
       asker.isAsking = true;
-      asker.owed = NONE;
-      noteDebt(replica, asker, now);
-      asker.late = asker.owed == NONE ? asker.late : MAX_LATE;
-      asker.lateAt = now;
+      asker.delays.begin(confirmedBy(replica) < durable, now);
+      noteDebt(replica, asker);
     }
     asker.askedAt = now;
   }
@@ -206,15 +208,15 @@ final class ReadLeaseHolders {
     if (asker != null && request.number() >= asker.number) {
       asker.returned = Math.max(asker.returned, request.number());
       asker.isAsking = false;
-      end(asker);
+      asker.tenure = Tenure.NONE;
     }
   }
 
   /** A start of a replica has greeted this leader, and may confirm entries from now on. */
   void greeted(String replica, String start) {
     Asker asker = askers.get(replica);
-    if (asker != null && asker.holds && !asker.isReplaced && !asker.start.equals(start)) {
-      asker.isReplaced = true;
+    if (asker != null && asker.tenure == Tenure.HOLDS && !asker.start.equals(start)) {
+      asker.tenure = Tenure.REPLACED;
       asker.floor = Math.max(asker.floor, confirmedBy(replica));
     }
   }
@@ -223,10 +225,7 @@ final class ReadLeaseHolders {
   void pass(long now) {
     long gap = now - passedAt;
     passedAt = now;
-    if (gap > PAUSE_NANOS) { // this leader was idle or paused, and answers may be waiting for it
-      excusedUntil = now + PAUSE_NANOS;
-      askers.values().forEach(asker -> asker.owedSince = now);
-    } else if (limit() < durable) {
+    if (gap <= PAUSE_NANOS && limit() < durable) {
       delayedNanos += gap;
     }
     if (now - awaitedUntil >= 0) {
@@ -234,44 +233,15 @@ final class ReadLeaseHolders {
       awaitsAll = false;
     }
     for (Asker asker : askers.values()) {
-      if (asker.holds && now - asker.until >= 0) {
-        if (owesFor(asker, LATE_NANOS, now)) {
-          lapse(asker, now);
+      asker.delays.pass(Math.min(gap, PASS_NANOS));
+      if (asker.holds() && now - asker.until >= 0) {
+        if (gap <= PAUSE_NANOS) { // else its renewals may be waiting for this leader
+          asker.delays.expired(now);
         }
-        end(asker);
+        asker.tenure = Tenure.NONE;
       }
       asker.isAsking &= now - asker.askedAt < ASKING_NANOS;
     }
-  }
-
-  private static void end(Asker asker) {
-    asker.holds = false;
-    asker.isReplaced = false;
-  }
-
-  private void lapse(Asker asker, long now) {
-    if (now - excusedUntil >= 0 && !isBarred(asker, now)) {
-      asker.lapses = lapses(asker, now) + 1;
-      asker.lapsedAt = now;
-    }
-  }
-
-  private static int lapses(Asker asker, long now) {
-    return now - asker.lapsedAt < LAPSES_NANOS ? asker.lapses : 0;
-  }
-
-  private static boolean isBarred(Asker asker, long now) {
-    return asker.lapses > 0
-        && now - asker.lapsedAt < (FIRST_BAR_NANOS << Math.min(asker.lapses - 1, MAX_DOUBLINGS));
-  }
-
-  private static boolean lags(Asker asker, long now) {
-    return owesFor(asker, asker.holds ? STUCK_NANOS : LATE_NANOS, now)
-        || (asker.late >= MAX_LATE && now - asker.lateAt < LATE_MEMORY_NANOS);
-  }
-
-  private static boolean owesFor(Asker asker, long nanos, long now) {
-    return asker.owed != NONE && now - asker.owedSince > nanos;
   }
 
   /** How long until {@link #pass} is due; empty if nothing depends on the time. */
@@ -279,19 +249,19 @@ final class ReadLeaseHolders {
     boolean isWaiting = awaitsEarlierLeases();
     long nanos = isWaiting ? Math.min(PASS_NANOS, awaitedUntil - now) : PASS_NANOS;
     for (Asker asker : askers.values()) {
-      isWaiting |= asker.holds || asker.isAsking;
-      nanos = asker.holds ? Math.min(nanos, asker.until - now) : nanos;
+      isWaiting |= asker.holds() || asker.isAsking;
+      nanos = asker.holds() ? Math.min(nanos, asker.until - now) : nanos;
     }
     return isWaiting ? OptionalLong.of(Math.max(0, nanos)) : OptionalLong.empty();
   }
 
   Set<String> holders() {
-    return matching(asker -> asker.holds);
+    return matching(Asker::holds);
   }
 
   /** The replicas that the log should name. */
   Set<String> toBeNamed(long now) {
-    return matching(asker -> asker.holds || (asker.isAsking && !isBarred(asker, now)));
+    return matching(asker -> asker.holds() || (asker.isAsking && !asker.delays.isBarred(now)));
   }
 
   private Set<String> matching(Predicate<Asker> condition) {

@@ -12,6 +12,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The leader is a, the holder b, and c makes the majority. */
 final class ReadLeaseHoldersTest {
@@ -94,7 +97,7 @@ final class ReadLeaseHoldersTest {
   void aHolderWhoseAppendsHangIsRecalledAndGetsNoNewLease() {
     assertThat(take("1").verdict()).isEqualTo(Verdict.GRANTED);
     write();
-    pass(250);
+    pass(500);
     assertThat(take("1").verdict()).isEqualTo(Verdict.RECALLED);
     holders.giveBack(request(Step.RETURN, "1"));
     for (int i = 0; i < 100; i++) {
@@ -104,13 +107,47 @@ final class ReadLeaseHoldersTest {
   }
 
   @Test
-  void aHolderThatIsLateNowAndThenKeepsItsLease() {
-    for (int i = 0; i < 30; i++) {
-      assertThat(take("1").verdict()).isEqualTo(Verdict.GRANTED);
-      confirmAfter(i % 3 == 0 ? 5 : 120);
+  void aHolderKeepsItsLeaseThroughOrdinaryPauses() {
+    assertThat(take("1").verdict()).isEqualTo(Verdict.GRANTED);
+    for (int i = 0; i < 50; i++) {
+      write();
+      pass(400);
+      assertThat(take("1").verdict())
+          .as("the renewal overtakes the confirmation")
+          .isEqualTo(Verdict.GRANTED);
+      holders.confirmed("b", last, now);
+      for (int timely = 0; timely < 150; timely++) {
+        confirmAfter(timely < 3 ? 60 : 40);
+        assertThat(take("1").verdict()).isEqualTo(Verdict.GRANTED);
+      }
     }
-    confirmAfter(120);
-    assertThat(take("1").verdict()).as("the third in a row").isEqualTo(Verdict.RECALLED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"160, 80", "60, 20", "300, 700", "120, 0"})
+  void timelyAnswersBetweenPausesDoNotSaveALease(int pauseMillis, int runMillis) {
+    int rounds = 0;
+    while (take("1").verdict() == Verdict.GRANTED) {
+      assertThat(rounds++ * pauseMillis).isLessThan(1_500);
+      confirmAfter(pauseMillis);
+      for (int millis = 0; millis < runMillis; millis += 10) {
+        confirmAfter(10);
+        var unused = take("1");
+      }
+    }
+    assertThat(take("1").lapses()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {60, 160, 290, 500})
+  void repeatedPausesOfTheLeaderCostTheHolderNothing(int millis) {
+    for (int i = 0; i < 100; i++) {
+      assertThat(take("1").verdict()).isEqualTo(Verdict.GRANTED);
+      write();
+      now += MILLISECONDS.toNanos(millis);
+      pass(5);
+      holders.confirmed("b", last, now);
+    }
   }
 
   @Test
@@ -145,7 +182,7 @@ final class ReadLeaseHoldersTest {
 
   private void write() {
     holders.confirmed("c", ++last, now);
-    holders.majorityHolds(last, now);
+    holders.majorityHolds(last);
   }
 
   private PeerAnswer.ReadLease take(String start) {
