@@ -24,7 +24,7 @@ import java.time.Duration;
  * </table>
  *
  * <pre>{@code
- * byte[] newest = kv.get(key); // the same as with ReadOptions.linearizable()
+ * byte[] newest = kv.get(key); // linearizable; by a lease on a node with local reads
  * byte[] mine = kv.get(key, ReadOptions.atLeast(commit.timestamp()));
  * byte[] before = kv.get(key, ReadOptions.at(commit.timestamp() - 1));
  * byte[] recent = kv.get(key, ReadOptions.stale(Duration.ofSeconds(1)));
@@ -33,8 +33,9 @@ import java.time.Duration;
 public sealed interface ReadOptions {
 
   /**
-   * Returns the options of a linearizable read that relies on no clock. It is the default, except
-   * on a node with local reads, where {@link #lease()} is.
+   * Returns the options of a linearizable read that relies on no clock. A read without options
+   * differs in two ways: on a node with local reads it is a {@link #lease()} read, and a
+   * transaction checks it at the commit if its body has made it.
    */
   static ReadOptions linearizable() {
     return Linearizable.INSTANCE;
@@ -81,6 +82,9 @@ public sealed interface ReadOptions {
   /**
    * Sees every write that any replica acknowledged at least {@code maxAge} before the call, and
    * perhaps newer ones. The age includes a suspend of the host, if its wall clock has counted it.
+   *
+   * <p>It also sees the writes that were acknowledged before an earlier read of the newest state on
+   * the same replica, unless that replica needs more than half a second to apply them.
    *
    * @param maxAge 0 or more
    */

@@ -236,7 +236,11 @@ public interface ReplicatedKv {
    */
   RequestOutcome outcomeOf(RequestId id);
 
-  /** Returns the newest value, linearizable, or null if there is none. */
+  /**
+   * Returns the newest value, linearizable, or null if there is none. Unlike a read with {@link
+   * ReadOptions#linearizable()}, it relies on clocks on a node with local reads, and joins the
+   * reads of a transaction whose body calls it.
+   */
   default byte @Nullable [] get(byte[] key) {
     return get(key, DefaultRead.OPTIONS);
   }

@@ -156,6 +156,19 @@ public interface StoreReader {
     return lastCommitTs() >= ts;
   }
 
+  /**
+   * Returns the keys of all values that expire above one timestamp and up to another. It may name
+   * further keys, such as those of replaced values. Null if the keys take more than about {@code
+   * maxBytes}, or this reader cannot tell.
+   *
+   * @param afterTs the result is complete only if {@link #minRetainedTs} has not passed it
+   *     meanwhile
+   * @hidden
+   */
+  default @Nullable List<byte[]> expiringKeys(long afterTs, long upToTs, int maxBytes) {
+    return null;
+  }
+
   long lastCommitTs();
 
   long minRetainedTs();

@@ -244,6 +244,7 @@ public final class KvStateMachine extends BaseStateMachine {
     return transaction;
   }
 
+  /* Rule H3 of read leases: before the entry is confirmed or sent. */
   private void note(LogPosition position, ByteString logData) {
     unapplied.note(position, logData);
     holders.note(position.index(), logData);
@@ -537,8 +538,8 @@ public final class KvStateMachine extends BaseStateMachine {
     }
 
     @Override
-    public void carriedOut(Command command, List<Outcome> outcomes) {
-      unapplied.carriedOut(command, outcomes);
+    public void carriedOut(long index, Command command, List<Outcome> outcomes) {
+      unapplied.carriedOut(index, command, outcomes);
     }
 
     @Override

@@ -165,7 +165,7 @@ class ReplicatedExamplesTest {
     byte[] key = bytes("read");
     Commit commit = kv.put(key, value);
     // javadoc: ReadOptions
-    byte[] newest = kv.get(key); // the same as with ReadOptions.linearizable()
+    byte[] newest = kv.get(key); // linearizable; by a lease on a node with local reads
     byte[] mine = kv.get(key, ReadOptions.atLeast(commit.timestamp()));
     byte[] before = kv.get(key, ReadOptions.at(commit.timestamp() - 1));
     byte[] recent = kv.get(key, ReadOptions.stale(Duration.ofSeconds(1)));

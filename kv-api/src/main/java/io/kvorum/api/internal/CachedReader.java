@@ -95,6 +95,11 @@ public class CachedReader implements StoreReader {
   }
 
   @Override
+  public @Nullable List<byte[]> expiringKeys(long afterTs, long upToTs, int maxBytes) {
+    throw new Miss();
+  }
+
+  @Override
   public long lastCommitTs() {
     throw new Miss();
   }

@@ -55,7 +55,7 @@ public final class ApplyLoop {
     void skipped(LogPosition position);
 
     /** A command went into a batch, which is not written yet. */
-    default void carriedOut(Command command, List<Outcome> outcomes) {}
+    default void carriedOut(long index, Command command, List<Outcome> outcomes) {}
 
     /** Everything up to this position can be read now. */
     void applied(LogPosition position);
@@ -290,7 +290,7 @@ public final class ApplyLoop {
           List<Outcome> outcomes = batch.carryOut(last, item.logData(), command);
           replies.add(new Reply(last, false, outcomes));
           if (command != null) {
-            observer.carriedOut(command, outcomes);
+            observer.carriedOut(last.index(), command, outcomes);
           }
           checksums.add(last.index(), batch.checksum());
         } while (replies.size() < fresh.size() && !batch.isFull());

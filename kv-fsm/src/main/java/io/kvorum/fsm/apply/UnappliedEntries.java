@@ -5,7 +5,10 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.internal.CachedReader;
+import io.kvorum.fsm.interpret.EndingValues;
 import io.kvorum.fsm.interpret.Footprint;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
@@ -17,22 +20,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.ArrayList;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The entries that a replica has appended and not applied. They tell a read whether it would see
  * the same after them, so that it need not wait. Any thread may note entries and ask; a question
- * takes no lock and reads no store.
+ * reads the store only if the entries may end some value without writing it.
  *
  * <p>Invariants: (1) an entry is noted before this replica confirms or sends it. (2) An entry that
- * is not known here may change everything: one of Raft itself or of another term, a long one, and
- * one that was in the log at the start. (3) Below {@code quietBefore}, no value of the applied
- * state expires, and no lease with an announced key ends.
+ * is not known here may change everything: one of Raft itself or of another term, one for which
+ * there was no room, and one that was in the log at the start. These two are rule H3 of read
+ * leases. (3) The bounds of {@code Applied} are never too late.
  */
 public final class UnappliedEntries {
   /*
@@ -44,7 +50,12 @@ public final class UnappliedEntries {
   /** A replica that is further behind than this makes its reads wait. A power of two. */
   private static final int SLOTS = 64;
 
-  private static final int MAX_ENTRY_BYTES = 1 << 20;
+  /** A longer entry is decoded only by a thread that may wait. */
+  private static final int SHORT_BYTES = 1 << 20;
+
+  /** A long entry is kept only while all entries together stay below this. */
+  private static final long MAX_NOTED_BYTES = 64 << 20;
+
   private static final long MAX_PREPARED_BYTES = 4 << 20;
 
   private static final class Noted {
@@ -54,12 +65,20 @@ public final class UnappliedEntries {
 
     Noted(LogPosition position, ByteString logData) {
       this.position = position;
-      boolean isLong = logData.size() > MAX_ENTRY_BYTES;
-      this.logData = isLong ? ByteString.EMPTY : logData;
-      this.footprint = isLong ? Footprint.EVERYTHING : null;
+      this.logData = logData;
     }
 
-    Footprint footprint() {
+    Footprint footprint(boolean mayWait) {
+      Footprint known = footprint;
+      if (known != null) {
+        return known;
+      } else if (!mayWait && logData.size() > SHORT_BYTES) {
+        throw new CachedReader.Miss();
+      }
+      return decode();
+    }
+
+    private synchronized Footprint decode() {
       Footprint known = footprint;
       if (known == null) {
         try {
@@ -75,14 +94,18 @@ public final class UnappliedEntries {
 
   /**
    * @param time at or above the time from which the next entry of this term goes on
+   * @param nextExpiry no value of the applied state expires before it
+   * @param nextLeaseEnd no lease with an announced key runs out before it
    */
-  private record Applied(LogPosition position, long lastCommitTs, long time, long quietBefore) {}
+  private record Applied(
+      LogPosition position, long lastCommitTs, long time, long nextExpiry, long nextLeaseEnd) {}
 
   private final CheckpointableStore store;
   private final AtomicReferenceArray<@Nullable Noted> slots = new AtomicReferenceArray<>(SLOTS);
   private final AtomicReference<LogPosition> newest = new AtomicReference<>(LogPosition.NONE);
   private final Map<TransactionId, Footprint> prepared = new ConcurrentHashMap<>();
-  private volatile Applied applied = new Applied(LogPosition.NONE, 0, 0, 0);
+  private volatile Applied applied = new Applied(LogPosition.NONE, 0, 0, 0, 0);
+  private volatile long begunIndex; // the store may show the entries up to here
 
   // Of the thread that applies. A bound that the time has reached is looked up again.
   private final Set<TransactionId> preparedWithoutExpiry = new HashSet<>();
@@ -103,48 +126,33 @@ public final class UnappliedEntries {
   }
 
   /**
-   * Whether a read would see the same now as after the entries up to an index, and its timestamp
-   * stays readable. Ask the store for its timestamp afterwards.
+   * The entries between the applied state and an index; null if some of them are not known.
    *
    * @param term of a leader whose log reaches that index
-   * @param isRead whether the read covers some of the keys of a footprint
    */
-  public boolean leaveAlone(long term, long index, Predicate<Footprint> isRead) {
+  public @Nullable Span upTo(long term, long index) {
     while (true) {
       Applied from = applied;
-      if (leaveAlone(from, term, index, isRead)) {
-        return true;
-      } else if (from.equals(applied)) { // else the entry that it has met may be applied by now
-        return false;
+      Span span = span(from, term, index);
+      if (span != null || from.equals(applied)) { // else the missing entry may be applied by now
+        return span;
       }
     }
   }
 
-  private boolean leaveAlone(Applied from, long term, long last, Predicate<Footprint> isRead) {
+  private @Nullable Span span(Applied from, long term, long last) {
     if (last > from.position().index() && from.position().term() != term) {
-      return false;
+      return null;
     }
-    long time = from.time();
+    List<Noted> entries = new ArrayList<>();
     for (long index = from.position().index() + 1; index <= last; index++) {
       Noted entry = slots.get(slotOf(index));
       if (entry == null || entry.position.index() != index || entry.position.term() != term) {
-        return false;
+        return null;
       }
-      Footprint footprint = entry.footprint();
-      time = footprint.timeAfter(time);
-      if (time >= from.quietBefore() || isRead.test(footprint)) {
-        return false;
-      }
-      if (footprint.watermark() > from.lastCommitTs()) { // it might overtake the read
-        return false;
-      }
-      for (TransactionId id : footprint.commits()) {
-        if (isRead.test(prepared.getOrDefault(id, Footprint.EVERYTHING))) {
-          return false;
-        }
-      }
+      entries.add(entry);
     }
-    return true;
+    return new Span(from, entries, last);
   }
 
   private static int slotOf(long index) {
@@ -156,9 +164,23 @@ public final class UnappliedEntries {
     LogPosition before =
         newest.getAndAccumulate(position, (old, next) -> isBefore(next, old) ? old : next);
     // Else it was read from the log, to be applied or skipped.
-    if (!isBefore(position, before) && position.index() > applied.position().index()) {
+    if (!isBefore(position, before)
+        && position.index() > applied.position().index()
+        && hasRoomFor(logData)) {
       slots.set(slotOf(position.index()), new Noted(position, logData));
     }
+  }
+
+  private boolean hasRoomFor(ByteString logData) {
+    if (logData.size() <= SHORT_BYTES) {
+      return true;
+    }
+    long bytes = logData.size();
+    for (int slot = 0; slot < SLOTS; slot++) {
+      Noted entry = slots.get(slot);
+      bytes += entry == null ? 0 : entry.logData.size();
+    }
+    return bytes <= MAX_NOTED_BYTES;
   }
 
   private static boolean isBefore(LogPosition one, LogPosition other) {
@@ -167,8 +189,9 @@ public final class UnappliedEntries {
 
   // ---- the thread that applies -----------------------------------------------------------------
 
-  /** A command went into a batch of the store, with these outcomes. */
-  public void carriedOut(Command command, List<Outcome> outcomes) {
+  /** A command went into a batch of the store that is not committed yet. */
+  public void carriedOut(long index, Command command, List<Outcome> outcomes) {
+    begunIndex = index;
     for (int i = 0; i < outcomes.size(); i++) {
       Request request = command.requests().get(i);
       Request inner = request instanceof Request.Once once ? once.request() : request;
@@ -239,8 +262,7 @@ public final class UnappliedEntries {
       aboveCeiling = StateReads.ceiling(store).lowestFor(ceilingTerm);
     }
     long first = Math.max(applied.position().index(), position.index() - SLOTS) + 1;
-    applied =
-        new Applied(position, now, Math.max(now, aboveCeiling), Math.min(nextExpiry, nextLeaseEnd));
+    applied = new Applied(position, now, Math.max(now, aboveCeiling), nextExpiry, nextLeaseEnd);
     for (long index = first; index <= position.index(); index++) {
       Noted entry = slots.get(slotOf(index));
       if (entry != null && entry.position.index() <= position.index()) {
@@ -256,5 +278,72 @@ public final class UnappliedEntries {
     nextLeaseEnd = 0;
     ceilingTerm = -1;
     applied(position);
+  }
+
+  /** Some entries that follow an applied state. Its answers stay true while they are applied. */
+  public final class Span {
+    private final Applied from;
+    private final List<Noted> entries;
+    private final long last;
+
+    private Span(Applied from, List<Noted> entries, long last) {
+      this.from = from;
+      this.entries = entries;
+      this.last = last;
+    }
+
+    /** An index from which on these keys look as they do after the span. May wait for the disk. */
+    public long settlesAt(ReadKeys keys) {
+      return settlesAt(keys, true);
+    }
+
+    /** As {@link #settlesAt(ReadKeys)}, but leaves any waiting to one of the readers. */
+    public CompletableFuture<Long> settlesAt(ReadKeys keys, Executor readers) {
+      try {
+        return CompletableFuture.completedFuture(settlesAt(keys, false));
+      } catch (CachedReader.Miss miss) {
+        return CompletableFuture.completedFuture(keys).thenApplyAsync(this::settlesAt, readers);
+      }
+    }
+
+    private long settlesAt(ReadKeys keys, boolean mayWait) {
+      long time = from.time();
+      List<UUID> closed = new ArrayList<>();
+      for (Noted entry : entries) {
+        Footprint footprint = entry.footprint(mayWait);
+        // A higher watermark might overtake the read.
+        if (writes(footprint, keys) || footprint.watermark() > from.lastCommitTs()) {
+          return last;
+        }
+        time = footprint.timeAfter(time);
+        closed.addAll(footprint.closedLeases());
+      }
+      try {
+        EndingValues ending =
+            new EndingValues(mayWait ? store : store.cached(), from.lastCommitTs(), time);
+        if (time >= from.nextExpiry() && ending.mayExpire(keys)) {
+          return last;
+        } else if (time < from.nextLeaseEnd() && closed.isEmpty()) {
+          return from.position().index();
+        }
+        return ending.mayLoseLease(keys, closed) ? last : Math.min(last, shownIndex());
+      } catch (KvException | IllegalStateException e) {
+        return last; // the store has moved on, failed or closed; the read itself finds out which
+      }
+    }
+
+    private boolean writes(Footprint footprint, ReadKeys keys) {
+      for (TransactionId id : footprint.commits()) {
+        if (keys.meet(prepared.getOrDefault(id, Footprint.EVERYTHING))) {
+          return true;
+        }
+      }
+      return keys.meet(footprint);
+    }
+
+    /* The records that were just read are no newer than this, even after a checkpoint was installed. */
+    private long shownIndex() {
+      return Math.max(begunIndex, store.appliedPosition().index());
+    }
   }
 }

@@ -4,6 +4,7 @@ package io.kvorum.fsm.interpret;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.lock.LeaseBatch;
 import io.kvorum.api.internal.lock.LeaseStep;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.fsm.wire.Command;
@@ -15,23 +16,67 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.BiConsumer;
 
 /**
  * The keys that a command may change, and how far it may move the time, as far as the command alone
  * tells. Expiries and the ends of leases follow from the time. Immutable.
  *
- * <p>Every command counts as changing the keys of locks: a seat may pass on in any of them. A kind
- * of request that is not listed here may change everything.
+ * <p>Every command counts as changing the keys of locks: a seat may pass on in any of them.
  */
 public final class Footprint {
   /** Of a command about which nothing is known. */
   public static final Footprint EVERYTHING = new Footprint(KeyRange.all());
 
   private static final int KEY_OVERHEAD = 32;
+  private static final BiConsumer<Footprint, Request> NO_KEY = (to, request) -> {};
+  private static final BiConsumer<Footprint, Request> ALL_KEYS = Footprint::addAllKeys;
+
+  /** What each kind of request adds. A test fails while a kind is missing. */
+  static final Map<Class<? extends Request>, BiConsumer<Footprint, Request>> KINDS =
+      Map.ofEntries(
+          kind(Request.Once.class, (to, once) -> to.add(once.request())),
+          kind(Request.Write.class, (to, write) -> to.add(write.mutations(), write.updates())),
+          kind(Request.OnePhase.class, (to, one) -> to.add(one.transaction())),
+          // Another group may show the transaction before this one commits it.
+          kind(Request.Prepare.class, (to, prepare) -> to.add(prepare.transaction())),
+          kind(Request.Commit.class, (to, commit) -> to.commits.add(commit.id())),
+          kind(Request.Decide.class, (to, decide) -> to.commits.add(decide.id())),
+          kind(
+              Request.DeletePrefix.class,
+              (to, delete) -> to.ranges.add(KeyRange.prefix(delete.prefix()))),
+          kind(Request.Received.class, (to, received) -> to.add(received.mutations(), List.of())),
+          kind(Request.FinishUpload.class, (to, finish) -> to.keys.add(finish.key())),
+          kind(Request.Clock.class, (to, clock) -> to.time = Math.max(to.time, clock.atLeast())),
+          kind(
+              Request.Watermark.class,
+              (to, raise) -> to.watermark = Math.max(to.watermark, raise.minRetainedTs())),
+          kind(Request.Lease.class, (to, lease) -> to.add(lease.batch())),
+          Map.entry(Request.OpenSession.class, NO_KEY),
+          Map.entry(Request.KeepAlive.class, NO_KEY),
+          Map.entry(Request.CloseSession.class, NO_KEY),
+          Map.entry(Request.Fence.class, NO_KEY),
+          Map.entry(Request.Abort.class, NO_KEY),
+          Map.entry(Request.Settled.class, NO_KEY),
+          Map.entry(Request.ReadLeaseHolders.class, NO_KEY),
+          Map.entry(Request.Upload.class, NO_KEY),
+          Map.entry(Request.UploadParts.class, NO_KEY),
+          Map.entry(Request.ReplaceUpload.class, NO_KEY),
+          Map.entry(Request.AbortUpload.class, NO_KEY),
+          // Its keys are in an upload, not in the command.
+          Map.entry(Request.Staged.class, ALL_KEYS),
+          // These decide whether and where a read may be answered.
+          Map.entry(Request.Routes.class, ALL_KEYS),
+          Map.entry(Request.HandOver.class, ALL_KEYS),
+          Map.entry(Request.RaiseLevel.class, ALL_KEYS),
+          Map.entry(Request.BeginHistory.class, ALL_KEYS));
 
   private final List<byte[]> keys = new ArrayList<>(); // sorted
   private final List<KeyRange> ranges = new ArrayList<>();
   private final List<TransactionId> commits = new ArrayList<>();
+  private final List<UUID> closedLeases = new ArrayList<>();
   private long time;
   private int steps;
   private long watermark;
@@ -44,45 +89,37 @@ public final class Footprint {
     Footprint footprint = new Footprint(LockKeys.ALL);
     footprint.time = command.clockHint();
     footprint.steps = command.requests().size() + 1; // leases end in a commit of their own
-    for (Request request : command.requests()) {
-      if (!footprint.add(request)) {
-        return EVERYTHING;
-      }
-    }
+    command.requests().forEach(footprint::add);
     footprint.keys.sort(Arrays::compareUnsigned);
     return footprint;
   }
 
-  /* False if the request may change everything. */
-  private boolean add(Request request) {
-    if (request instanceof Request.Once once) {
-      return add(once.request());
-    } else if (request instanceof Request.Write write) {
-      add(write.mutations(), write.updates());
-    } else if (request instanceof Request.OnePhase onePhase) {
-      add(onePhase.transaction());
-    } else if (request instanceof Request.Prepare prepare) {
-      add(prepare.transaction()); // another group may show the transaction before this one commits
-    } else if (request instanceof Request.Commit commit) {
-      commits.add(commit.id());
-    } else if (request instanceof Request.Decide decide) {
-      commits.add(decide.id());
-    } else if (request instanceof Request.DeletePrefix delete) {
-      ranges.add(KeyRange.prefix(delete.prefix()));
-    } else if (request instanceof Request.Received received) {
-      add(received.mutations(), List.of());
-    } else if (request instanceof Request.FinishUpload finish) {
-      keys.add(finish.key());
-    } else if (request instanceof Request.Clock clock) {
-      time = Math.max(time, clock.atLeast());
-    } else if (request instanceof Request.Watermark raise) {
-      watermark = Math.max(watermark, raise.minRetainedTs());
-    } else if (request instanceof Request.Lease lease) {
-      return !lease.batch().ends() && isOfLocks(lease);
-    } else {
-      return changesNoKey(request);
+  private static <R extends Request> Map.Entry<Class<R>, BiConsumer<Footprint, Request>> kind(
+      Class<R> kind, BiConsumer<Footprint, ? super R> adds) {
+    return Map.entry(kind, (to, request) -> adds.accept(to, kind.cast(request)));
+  }
+
+  private void add(Request request) {
+    KINDS.getOrDefault(request.getClass(), ALL_KEYS).accept(this, request);
+  }
+
+  private void addAllKeys(Request unused) {
+    ranges.add(KeyRange.all());
+  }
+
+  private void add(LeaseBatch batch) {
+    if (batch.ends()) {
+      closedLeases.add(batch.lease());
     }
-    return true;
+    for (LeaseStep step : batch.steps()) {
+      if (step instanceof LeaseStep.Announce announce) {
+        keys.add(announce.key());
+      } else if (step instanceof LeaseStep.Withdraw withdraw) {
+        keys.add(withdraw.key());
+      } else if (!isOfLock(step)) {
+        ranges.add(KeyRange.all());
+      }
+    }
   }
 
   private void add(TransactionRequest transaction) {
@@ -95,27 +132,10 @@ public final class Footprint {
     updates.forEach(update -> keys.add(update.key()));
   }
 
-  private static boolean isOfLocks(Request.Lease lease) {
-    return lease.batch().steps().stream()
-        .allMatch(
-            step ->
-                step instanceof LeaseStep.Acquire
-                    || step instanceof LeaseStep.Keep
-                    || step instanceof LeaseStep.Release);
-  }
-
-  private static boolean changesNoKey(Request request) {
-    return request instanceof Request.KeepAlive
-        || request instanceof Request.OpenSession
-        || request instanceof Request.CloseSession
-        || request instanceof Request.Fence
-        || request instanceof Request.Watermark
-        || request instanceof Request.Abort
-        || request instanceof Request.Settled
-        || request instanceof Request.ReadLeaseHolders
-        || request instanceof Request.Upload
-        || request instanceof Request.UploadParts
-        || request instanceof Request.AbortUpload;
+  private static boolean isOfLock(LeaseStep step) {
+    return step instanceof LeaseStep.Acquire
+        || step instanceof LeaseStep.Keep
+        || step instanceof LeaseStep.Release;
   }
 
   /**
@@ -134,7 +154,8 @@ public final class Footprint {
     return !(request instanceof Request.Lease
         || request instanceof Request.DeletePrefix
         || request instanceof Request.Clock
-        || changesNoKey(request));
+        || request instanceof Request.Watermark
+        || NO_KEY.equals(KINDS.get(request.getClass())));
   }
 
   private static boolean setExpiry(List<Mutation> mutations, List<Update> updates) {
@@ -157,14 +178,16 @@ public final class Footprint {
    * request has caused that. The end of a lease leaves a key for later if a transaction locks it.
    */
   public static long firstLeaseEnd(Request request, Outcome outcome) {
-    if (!(request instanceof Request.Lease lease)) {
+    if (!(request instanceof Request.Lease lease) || !(outcome instanceof Outcome.Leased done)) {
       return Long.MAX_VALUE;
-    } else if (!isOfLocks(lease)) {
-      return 0;
     }
-    return lease.batch().ends() && outcome instanceof Outcome.Leased ended
-        ? LogTime.after(ended.reply().commitTs(), LockGrants.POLL_MILLIS)
-        : Long.MAX_VALUE;
+    LeaseBatch batch = lease.batch();
+    if (batch.ends()) {
+      return LogTime.after(done.reply().commitTs(), LockGrants.POLL_MILLIS);
+    }
+    return batch.steps().stream().allMatch(Footprint::isOfLock)
+        ? Long.MAX_VALUE
+        : LogTime.after(done.reply().commitTs(), batch.timeToLiveMillis());
   }
 
   public boolean touches(byte[] key) {
@@ -195,6 +218,11 @@ public final class Footprint {
   /** The prepared transactions that the command may commit. It does not name their keys. */
   public List<TransactionId> commits() {
     return commits;
+  }
+
+  /** The leases that the command ends. It does not name their keys. */
+  public List<UUID> closedLeases() {
+    return closedLeases;
   }
 
   /** The command may make the timestamps below this one unreadable. */

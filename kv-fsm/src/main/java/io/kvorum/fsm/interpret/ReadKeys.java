@@ -63,6 +63,10 @@ public sealed interface ReadKeys {
 
   List<KeyRange> ranges();
 
+  default boolean contain(byte[] key) {
+    return ranges().stream().anyMatch(range -> range.contains(key));
+  }
+
   /** Whether a command names some of these keys. */
   default boolean meet(Footprint changes) {
     return ranges().stream().anyMatch(changes::touches);

@@ -98,6 +98,22 @@
  * level that the group must have before its log may hold the command: see {@link
  * io.kvorum.fsm.interpret.FeatureLevel}. Clients write 1, and the leader appends the right version.
  *
+ * <p>The compiler does not check the code that tells kinds of requests apart. For a new kind or a
+ * new field, go through these classes:
+ *
+ * <ul>
+ *   <li>Its bytes: {@code RequestEncoder}, {@code RequestDecoder}, {@code Commands}, {@code
+ *       PlainPuts}.
+ *   <li>Its effect: {@code Interpreter}; {@code Uploads}, {@code StagedWrite} and {@code
+ *       GroupWrites} if it can be long.
+ *   <li>The reads that must wait for it: {@code Footprint} and {@code UnappliedEntries}. A test
+ *       fails for a kind without a footprint, but not for a field.
+ *   <li>How it moves the time: {@code Command}, {@code LeaderClock}, {@code RestorePlan}.
+ *   <li>Who may send it: {@code Authorization}, {@code OperatorCalls}, {@code Proposable}.
+ *   <li>When a leader admits it: {@code FoundingGate}, {@code ReplicaEvents}, {@code ReserveGate},
+ *       {@code WriteBarrier}, {@code MoveThrottle}, {@code Urgency}, {@code ReservationBypass}.
+ * </ul>
+ *
  * <p>Versions:
  *
  * <ul>

@@ -26,7 +26,9 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -85,18 +87,21 @@ final class UnappliedEntriesProperties {
     Universe universe = Universe.of(seed);
     List<Logged> log = new ArrayList<>();
     long term = 1;
+    int announced = 0;
     try (Follower leader = new Follower()) {
       for (int index = 0; index < COMMANDS; index++) {
         long now = leader.store.lastCommitTs();
         byte[] key = Universe.ALL.get(random.nextInt(Universe.ALL.size()));
         int choice = random.nextInt(30);
         term += choice == 0 ? 1 : 0;
+        announced = choice == 2 || choice == 3 ? index : announced;
         Command command =
             switch (choice) {
               case 0 -> new Command(0, List.of(new Request.Fence()));
               case 1 -> new Command(now, List.of(new Request.Clock(0, Request.Clock.Kind.CEILING)));
               case 2, 3 -> new Command(now, List.of(announce(index, key, 1 + random.nextInt(3))));
               case 4, 5 -> new Command(LogTime.after(now, 1), List.of(new Request.Clock(0)));
+              case 6 -> command(now, close(announced));
               default -> universe.next(now);
             };
         LogPosition position = new LogPosition(term, index);
@@ -112,6 +117,77 @@ final class UnappliedEntriesProperties {
     return new Request.Lease(
         new LeaseBatch(
             id, 1, 0, millis, "", List.of(new LeaseStep.Announce(id, key, B, true)), false));
+  }
+
+  private static Request close(int number) {
+    return new Request.Lease(new LeaseBatch(new UUID(1, number), 2, 1, 1, "", List.of(), true));
+  }
+
+  @Example
+  void eachKindOfRequestHasAFootprint() {
+    assertThat(Footprint.KINDS.keySet()).isEqualTo(Set.of(Request.class.getPermittedSubclasses()));
+  }
+
+  @Example
+  void theExpiryOfAReplacedValueHoldsUpNobody() {
+    try (Follower follower = new Follower()) {
+      follower.apply(
+          at(0), command(START, new Request.Write(List.of(Mutation.put(A, A, START + 100)))));
+      follower.apply(
+          at(1), command(START, new Request.Write(List.of(Mutation.put(A, A, START + 900)))));
+      follower.note(at(2), command(START + 200, new Request.Clock(0)));
+      assertThat(follower.readsAtOnce(at(2), KeyRange.only(A))).isTrue();
+    }
+  }
+
+  @Example
+  void aLongEntryHoldsUpOnlyTheReadsOfItsKeys() {
+    try (Follower follower = new Follower()) {
+      follower.apply(at(0), command(START, new Request.Clock(0)));
+      follower.note(
+          at(1), command(START, new Request.Write(List.of(Mutation.put(A, new byte[2 << 20])))));
+      assertThat(
+              Objects.requireNonNull(follower.unapplied.upTo(1, 1))
+                  .settlesAt(ReadKeys.of(B), task -> {}))
+          .as("only a reader decodes it")
+          .isNotDone();
+      assertHoldsUpOnlyA(follower, at(1));
+    }
+  }
+
+  @Example
+  void aLeaseHoldsUpOnlyTheReadsOfItsKeys() {
+    for (Command end :
+        List.of(
+            command(START, close(1)), command(LogTime.after(START, 2_000), new Request.Clock(0)))) {
+      try (Follower follower = new Follower()) {
+        follower.apply(at(0), command(START, announce(2, B, 60_000)));
+        follower.note(at(1), command(START, announce(1, A, 1_000)));
+        assertHoldsUpOnlyA(follower, at(1));
+        follower.apply(at(1), command(START, announce(1, A, 1_000)));
+        follower.note(at(2), end);
+        assertHoldsUpOnlyA(follower, at(2));
+
+        UnappliedEntries.Span earlier = Objects.requireNonNull(follower.unapplied.upTo(1, 2));
+        follower.apply(at(2), end);
+        assertThat(earlier.settlesAt(ReadKeys.of(A))).as("its record is gone").isEqualTo(2);
+      }
+    }
+  }
+
+  @Example
+  void anAnnouncementNeedsNoLookAtOtherLeases() {
+    try (Follower follower = new Follower()) {
+      Request announcement = announce(1, A, 1_000);
+      Outcome outcome = follower.apply(at(0), command(START, announcement)).get(0);
+      assertThat(Footprint.firstLeaseEnd(announcement, outcome))
+          .isEqualTo(StateReads.nextLeaseEnd(follower.store));
+    }
+  }
+
+  private static void assertHoldsUpOnlyA(Follower follower, LogPosition upTo) {
+    assertThat(follower.readsAtOnce(upTo, KeyRange.only(A))).isFalse();
+    assertThat(follower.readsAtOnce(upTo, KeyRange.only(B))).isTrue();
   }
 
   @Example
@@ -140,7 +216,7 @@ final class UnappliedEntriesProperties {
       follower.note(at(1), command(START + 50, new Request.Clock(0)));
       follower.note(at(2), command(START + 100, new Request.Clock(0)));
       assertThat(follower.readsAtOnce(at(1), KeyRange.only(A))).isTrue();
-      assertThat(follower.readsAtOnce(at(2), KeyRange.only(A))).isFalse();
+      assertHoldsUpOnlyA(follower, at(2));
     }
   }
 
@@ -234,7 +310,7 @@ final class UnappliedEntriesProperties {
       List<Outcome> outcomes;
       try (RaftBatch batch = store.openRaftBatch()) {
         outcomes = new Interpreter(batch).interpret(position, command);
-        unapplied.carriedOut(command, outcomes);
+        unapplied.carriedOut(position.index(), command, outcomes);
         batch.commit(position);
       }
       unapplied.applied(position);
@@ -242,7 +318,18 @@ final class UnappliedEntriesProperties {
     }
 
     boolean readsAtOnce(LogPosition upTo, KeyRange range) {
-      return unapplied.leaveAlone(upTo.term(), upTo.index(), each -> each.touches(range));
+      byte[] start = range.start();
+      boolean atOnce = readsAtOnce(upTo, ReadKeys.of(range));
+      if (start != null && range.equals(KeyRange.only(start))) {
+        assertThat(readsAtOnce(upTo, ReadKeys.of(start))).as("a get").isEqualTo(atOnce);
+      }
+      return atOnce;
+    }
+
+    private boolean readsAtOnce(LogPosition upTo, ReadKeys keys) {
+      UnappliedEntries.Span span = unapplied.upTo(upTo.term(), upTo.index());
+      return span != null
+          && span.settlesAt(keys, Runnable::run).join() <= store.appliedPosition().index();
     }
 
     Map<String, String> state() {

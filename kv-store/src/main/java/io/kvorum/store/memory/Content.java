@@ -189,6 +189,14 @@ record Content(
         .min();
   }
 
+  /** See {@link io.kvorum.api.StoreReader#expiringKeys}. Looks at everything. */
+  List<byte[]> expiringKeys(long afterTs, long upToTs) {
+    return keys.entrySet().stream()
+        .filter(each -> each.getValue().garbageTs().anyMatch(due -> due > afterTs && due <= upToTs))
+        .map(each -> each.getKey().clone())
+        .toList();
+  }
+
   // ---- state records -----------------------------------------------------------------------
 
   Content putRecord(byte[] key, byte[] value) {

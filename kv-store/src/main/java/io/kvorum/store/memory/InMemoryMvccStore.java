@@ -167,6 +167,15 @@ public final class InMemoryMvccStore implements CheckpointableStore {
     return call(() -> content.minRetainedTs());
   }
 
+  /**
+   * @hidden
+   */
+  @Override
+  public @Nullable List<byte[]> expiringKeys(long afterTs, long upToTs, int maxBytes) {
+    List<byte[]> keys = call(() -> content.expiringKeys(afterTs, upToTs));
+    return keys.stream().mapToLong(key -> key.length).sum() > maxBytes ? null : keys;
+  }
+
   @Override
   public OptionalLong nextGarbageTs(long ts) {
     return call(

@@ -27,6 +27,7 @@ import io.kvorum.store.rocks.db.RecordReader;
 import io.kvorum.store.rocks.db.WalTail;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -371,6 +372,25 @@ final class Engine implements AutoCloseable {
     try (QueriedKeys keys = new QueriedKeys(this, Ranges.span(query.ranges()), ts, blockKeys)) {
       return query.run(keys, hasTime);
     }
+  }
+
+  /** See {@link io.kvorum.api.StoreReader#expiringKeys}. */
+  @Nullable List<byte[]> expiringKeys(long afterTs, long upToTs, int maxBytes) {
+    List<byte[]> keys = new ArrayList<>();
+    long bytes = 0;
+    try (RecordIterator due =
+        db.records(
+            StoreKeys.garbageAfter(afterTs), StoreKeys.garbageAfter(Math.max(afterTs, upToTs)))) {
+      for (boolean stands = due.first(); stands; stands = due.next()) {
+        byte[] record = due.value();
+        bytes += record.length;
+        if (bytes > maxBytes) {
+          return null;
+        }
+        keys.addAll(StoreRecords.decodeKeys(record));
+      }
+    }
+    return keys;
   }
 
   /** Pins this moment for a cursor or a snapshot. */

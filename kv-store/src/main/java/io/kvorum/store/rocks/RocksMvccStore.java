@@ -40,6 +40,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -412,6 +413,16 @@ public final class RocksMvccStore implements CheckpointableStore {
         () ->
             new RocksRecordCursor(
                 live.users(), live.get().view(), range.isEmpty() ? EMPTY : range));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public @Nullable List<byte[]> expiringKeys(long afterTs, long upToTs, int maxBytes) {
+    return live.reading(
+            () -> Optional.ofNullable(live.get().expiringKeys(afterTs, upToTs, maxBytes)))
+        .orElse(null);
   }
 
   @Override

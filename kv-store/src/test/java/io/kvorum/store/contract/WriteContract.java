@@ -220,6 +220,17 @@ public interface WriteContract extends StoreSuite {
   }
 
   @Test
+  default void namesTheKeysThatExpireInASpan() {
+    for (int i = 1; i <= 4; i++) {
+      store().putAt(b("k" + i), b("1"), i, 10L * i);
+    }
+    assertThat(store().expiringKeys(10, 30, 100)).containsExactly(b("k2"), b("k3"));
+    assertThat(store().expiringKeys(20, 20, 100)).isEmpty();
+    assertThat(store().expiringKeys(30, Long.MAX_VALUE, 100)).containsExactly(b("k4"));
+    assertThat(store().expiringKeys(10, 30, 3)).isNull();
+  }
+
+  @Test
   default void compactionAtZeroCollectsWhatIsWrittenThereLater() {
     store().putAt(b("k"), b("1"), 0, 0);
     store().compact(0, Cancellation.NEVER);

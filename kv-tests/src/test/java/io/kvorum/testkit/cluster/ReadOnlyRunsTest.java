@@ -3,6 +3,7 @@ package io.kvorum.testkit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
@@ -11,6 +12,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.Transaction;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.internal.client.txn.TransactionAttempt;
 import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.ThrowawayGroup;
 import io.kvorum.testkit.simulation.Simulated;
@@ -58,6 +60,9 @@ class ReadOnlyRunsTest {
       assertThat(runs(kv, reads, () -> kv.deletePrefix(b("r")))).isEqualTo(2);
       assertThat(runs(kv, reads.andThen(Transaction::readTimestamp), elsewhere)).isEqualTo(2);
       assertThat(runs(kv, tx -> kv.get(b("a")), elsewhere)).isEqualTo(2);
+      assertThat(runs(kv, ReadOnlyRunsTest::failedCount, () -> kv.delete(b("z"))))
+          .as("a scan has thrown")
+          .isEqualTo(2);
       for (String key : List.of("a", "r/2")) {
         kv.put(b(key), b("1"), Duration.ofSeconds(3));
         assertThat(
@@ -73,6 +78,18 @@ class ReadOnlyRunsTest {
             .isEqualTo(2);
       }
     }
+  }
+
+  private static void failedCount(Transaction tx) {
+    var unused =
+        catchThrowable(
+            () ->
+                ((TransactionAttempt) tx)
+                    .count(
+                        KeyRange.prefix(b("z")),
+                        key -> {
+                          throw new IllegalStateException("a bad key");
+                        }));
   }
 
   private static int runs(ReplicatedKv kv, Consumer<Transaction> reads, Runnable meanwhile) {

@@ -18,6 +18,7 @@ import io.kvorum.raft.internal.group.health.TimeObservers;
 import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
+import io.kvorum.raft.internal.net.protocol.ReadKind;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.store.ArgumentChecks;
@@ -48,7 +49,7 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
       KeyRange scope, List<KeyRange> keys, ReadOptions options) {
     Deadline deadline = client.check(keys.get(0), options);
     if (!router.group().isLocal()
-        || !ReadTimestamps.isNewest(options)
+        || !ReadKind.of(options).isNewest()
         || StoreReads.isInBody(router.storeId())) {
       return null;
     }

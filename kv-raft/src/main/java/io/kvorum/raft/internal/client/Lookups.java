@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.raft.internal.client.group.GroupReads;
@@ -43,14 +44,21 @@ record Lookups(Routing routing, Deadline deadline) {
   /** The keys, and the likely target of the first one. */
   List<byte[]> withGuess(List<byte[]> keys, byte[] targetPrefix) {
     List<byte[]> all = new ArrayList<>(keys);
-    for (KeyValue link :
-        routing.readsOf(keys.get(0), APPLIED).getAll(keys.subList(0, 1), APPLIED, deadline)) {
+    for (KeyValue link : applied(keys.get(0))) {
       long length = targetPrefix.length + link.valueLength();
       if (!link.isLarge() && length <= MvccStore.MAX_KEY_BYTES) {
         all.add(ByteBuffer.allocate((int) length).put(targetPrefix).put(link.value()).array());
       }
     }
     return all;
+  }
+
+  private List<KeyValue> applied(byte[] key) {
+    try {
+      return routing.readsOf(key, APPLIED).getAll(List.of(key), APPLIED, deadline);
+    } catch (ReadTimestampCompactedException e) {
+      return List.of(); // the replica is catching up, so there is no guess
+    }
   }
 
   /** See {@link io.kvorum.api.internal.ListingReads#leadingEntries}. */

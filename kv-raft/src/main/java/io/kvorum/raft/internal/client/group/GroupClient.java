@@ -102,6 +102,11 @@ public interface GroupClient {
         .find(ReadKeys.all(), ReadOptions.atLeast(writes().lastOwnCommitTs()), deadline);
   }
 
+  /** Whether a replica of this node relies on a lease for reads without options. */
+  default boolean readsByLease() {
+    return false;
+  }
+
   /** Whether its store is on this node, so that no read of it waits for the network. */
   boolean isLocal();
 

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.ConflictKind;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.call.DefaultRead;
@@ -42,8 +43,13 @@ public final class GroupBackend
    * The snapshot that a run reads.
    *
    * @param isConfirmed whether it holds every write that was acknowledged before, for certain
+   * @param isStrict whether that was confirmed without a clock, as a read of a lock needs
    */
-  public record Snapshot(long readTs, boolean isConfirmed) {}
+  public record Snapshot(long readTs, boolean isConfirmed, boolean isStrict) {
+    Snapshot(long readTs, boolean isConfirmed) {
+      this(readTs, isConfirmed, false);
+    }
+  }
 
   /**
    * {@inheritDoc}
@@ -83,16 +89,19 @@ public final class GroupBackend
   @Override
   public CompletableFuture<Optional<Snapshot>> confirm(
       Snapshot start, OpenTransaction run, Deadline deadline) {
-    if (start.isConfirmed() && !run.hasReadAhead()) {
+    boolean isStrict = group.readsByLease() && run.hasReadLock();
+    if (start.isConfirmed() && !run.hasReadAhead() && (start.isStrict() || !isStrict)) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
+    ReadOptions options = isStrict ? ReadOptions.linearizable() : DefaultRead.OPTIONS;
     // A timestamp that the body has seen may serve as a clock, so it must cover all keys.
     CompletableFuture<NarrowTimestamp> found =
         group.isLocal() && run.canAdvanceTo(run.snapshotTs())
-            ? group
+            ? group.timestamps().findNarrow(new ReadKeys.Ranges(run.readSet()), options, deadline)
+            : group
                 .timestamps()
-                .findNarrow(new ReadKeys.Ranges(run.readSet()), DefaultRead.OPTIONS, deadline)
-            : newest(deadline).thenApply(newest -> NarrowTimestamp.ofAllKeys(newest.readTs()));
+                .find(ReadKeys.all(), options, deadline)
+                .thenApply(NarrowTimestamp::ofAllKeys);
     return found.thenCompose(
         confirmed ->
             readsTheSame(run, confirmed.value(), deadline)
@@ -100,12 +109,16 @@ public final class GroupBackend
                     counts ->
                         counts
                             ? CompletableFuture.completedFuture(Optional.empty())
-                            : rerun(confirmed)));
+                            : rerun(confirmed, isStrict)));
   }
 
   /* The next run may read other keys. With a snapshot that is confirmed for all, it is the last. */
-  private static CompletableFuture<Optional<Snapshot>> rerun(NarrowTimestamp confirmed) {
-    return confirmed.widened().get().thenApply(readTs -> Optional.of(new Snapshot(readTs, true)));
+  private static CompletableFuture<Optional<Snapshot>> rerun(
+      NarrowTimestamp confirmed, boolean isStrict) {
+    return confirmed
+        .widened()
+        .get()
+        .thenApply(readTs -> Optional.of(new Snapshot(readTs, true, isStrict)));
   }
 
   private CompletableFuture<Boolean> readsTheSame(

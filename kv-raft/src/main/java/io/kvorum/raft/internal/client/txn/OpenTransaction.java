@@ -16,6 +16,7 @@ import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.fsm.interpret.InterpreterLimits;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -91,7 +92,9 @@ public final class OpenTransaction extends TransactionAttempt {
   private long bytes;
   private boolean hasExposedTimestamp;
   private boolean hasStoreScans;
-  private int unfinishedScans; // a scan that throws leaves no range
+
+  /** The whole ranges of scans that run or have thrown. An exception tells of the snapshot, too. */
+  private final List<KeyRange> unfinishedScans = new ArrayList<>();
 
   /** A large value, and the key that has it in the snapshot. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -230,7 +233,7 @@ public final class OpenTransaction extends TransactionAttempt {
   @Override
   public boolean hasRead() {
     return hasExposedTimestamp
-        || unfinishedScans > 0
+        || !unfinishedScans.isEmpty()
         || readRanges.size() > 0
         || !readKeys.isEmpty()
         || !storeKeys.isEmpty();
@@ -244,7 +247,7 @@ public final class OpenTransaction extends TransactionAttempt {
     return ts >= readTs
         && isReadOnly()
         && !hasExposedTimestamp
-        && unfinishedScans == 0
+        && unfinishedScans.isEmpty()
         && storeKeys.isEmpty()
         && !hasStoreScans
         && ts < snapshot.firstExpiry();
@@ -254,7 +257,13 @@ public final class OpenTransaction extends TransactionAttempt {
   public List<KeyRange> readSet() {
     List<KeyRange> read = new ArrayList<>(readRanges.keys());
     Stream.concat(readKeys.stream(), storeKeys.stream()).map(KeyRange::only).forEach(read::add);
+    read.addAll(unfinishedScans);
     return read;
+  }
+
+  /** Whether the body has read a lock, as a guard does. */
+  public boolean hasReadLock() {
+    return new ReadKeys.Ranges(readSet()).nameLock();
   }
 
   /** The keys that the body has read one by one. Must not be changed. */
@@ -543,7 +552,7 @@ public final class OpenTransaction extends TransactionAttempt {
     if (limit <= 0 || range.isEmpty()) {
       return List.of();
     }
-    unfinishedScans++;
+    unfinishedScans.add(range);
     List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
     ScanProgress progress = new ScanProgress(range, reverse);
     List<KeyValue> found =
@@ -555,7 +564,7 @@ public final class OpenTransaction extends TransactionAttempt {
           return copy == null ? entry : KeyValue.large(entry.key(), copy.length());
         });
     progress.passed().forEach(this::remember);
-    unfinishedScans--;
+    unfinishedScans.remove(range);
     return found;
   }
 
@@ -609,7 +618,7 @@ public final class OpenTransaction extends TransactionAttempt {
     if (range.isEmpty()) {
       return 0;
     }
-    unfinishedScans++;
+    unfinishedScans.add(range);
     List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
     ScanProgress progress = new ScanProgress(range, false);
     long count =
@@ -624,7 +633,7 @@ public final class OpenTransaction extends TransactionAttempt {
     }
     progress.complete();
     progress.passed().forEach(this::remember);
-    unfinishedScans--;
+    unfinishedScans.remove(range);
     return count;
   }
 

@@ -6,6 +6,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.raft.internal.net.protocol.ReadKind;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
@@ -48,7 +49,7 @@ public final class StoreReads {
   /** Notes the read of a key if a body must check it. Returns the options to read with. */
   public static ReadOptions ofKey(StoreId store, byte[] key, ReadOptions options) {
     TransactionAttempt run =
-        DefaultRead.is(options) ? CurrentTransaction.transactionOf(store) : null;
+        ReadKind.of(options) == ReadKind.DEFAULT ? CurrentTransaction.transactionOf(store) : null;
     return run == null ? options : run.storeReads().read(key);
   }
 
@@ -62,7 +63,7 @@ public final class StoreReads {
       }
     }
     TransactionAttempt run =
-        DefaultRead.is(options) ? CurrentTransaction.transactionOf(store) : null;
+        ReadKind.of(options) == ReadKind.DEFAULT ? CurrentTransaction.transactionOf(store) : null;
     return run == null
         ? Map.of(options, keys)
         : keys.stream()
@@ -79,7 +80,8 @@ public final class StoreReads {
   /** Begins the read of a range; null if no body must check it. */
   public static @Nullable Scan ofRange(
       StoreId store, KeyRange range, boolean reverse, ReadOptions options) {
-    boolean mayCount = DefaultRead.is(options) || options instanceof ReadOptions.At;
+    boolean mayCount =
+        ReadKind.of(options) == ReadKind.DEFAULT || options instanceof ReadOptions.At;
     TransactionAttempt run = mayCount ? CurrentTransaction.transactionOf(store) : null;
     return run == null || range.isEmpty() ? null : run.storeReads().scan(range, reverse, options);
   }
@@ -102,7 +104,9 @@ public final class StoreReads {
     if (options instanceof ReadOptions.At at && !continuesListing(range, at.timestamp())) {
       return null;
     }
-    Scan scan = new Scan(range, reverse, DefaultRead.is(options) ? optionsFor(range) : options);
+    Scan scan =
+        new Scan(
+            range, reverse, ReadKind.of(options) == ReadKind.DEFAULT ? optionsFor(range) : options);
     scans.add(scan.progress);
     return scan;
   }

@@ -250,13 +250,16 @@ final class DistributedBackend
   private CompletableFuture<Start> newestOfOne(
       Start start, DistributedTransaction run, String group, KeySet read, Deadline deadline) {
     Shard shard = shards.get(group);
-    long readTs = Objects.requireNonNull(run.parts().get(group)).snapshotTs();
-    boolean wasNewest = run.snapshots().isConfirmed(group) && !run.hasReadAhead();
+    OpenTransaction part = Objects.requireNonNull(run.parts().get(group));
+    long readTs = part.snapshotTs();
+    boolean isStrict = shard.access().readsByLease() && part.hasReadLock();
+    boolean wasNewest = run.snapshots().isConfirmed(group) && !run.hasReadAhead() && !isStrict;
+    ReadOptions newest = isStrict ? ReadOptions.linearizable() : DefaultRead.OPTIONS;
     return shard
         .timestamps()
         .findNarrow(
             new ReadKeys.Ranges(read.ranges()),
-            wasNewest ? ReadOptions.atLeast(readTs) : DefaultRead.OPTIONS,
+            wasNewest ? ReadOptions.atLeast(readTs) : newest,
             deadline)
         .thenApply(NarrowTimestamp::value)
         .thenCompose(

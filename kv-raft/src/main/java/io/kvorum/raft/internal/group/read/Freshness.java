@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.read;
 
 import io.kvorum.api.internal.time.HostTime;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class Freshness {
 
+  /** A replica that needs longer for a passed index is slow or cut off, and nobody waits for it. */
+  private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /**
+   * The index of a read that has not waited for it.
+   *
+   * @param began when that read began
+   * @param awaitedUntil by the monotonic clock
+   */
+  record Passed(ReadIndex upTo, HostTime began, long awaitedUntil) {}
+
   private final Supplier<HostTime> clock;
+  private volatile @Nullable Passed passed; // written under this
 
   private @Nullable HostTime known;
 
@@ -25,6 +38,34 @@ final class Freshness {
     if (known == null || began.isAfter(known)) {
       known = began;
     }
+  }
+
+  /** A read that began at that moment has passed the unapplied entries up to its index. */
+  void pass(ReadIndex upTo, HostTime began) {
+    if (isHighest(upTo)) { // most reads take no lock
+      synchronized (this) {
+        if (isHighest(upTo)) {
+          passed = new Passed(upTo, began, clock.get().nanos() + PATIENCE_NANOS);
+        }
+      }
+    }
+  }
+
+  private boolean isHighest(ReadIndex upTo) {
+    Passed last = passed;
+    return last == null
+        || upTo.term() > last.upTo().term()
+        || (upTo.term() == last.upTo().term() && upTo.index() > last.upTo().index());
+  }
+
+  /** The highest passed index, if it is still to be applied. Else its read is caught up with. */
+  @Nullable Passed passedAbove(long appliedIndex) {
+    Passed last = passed;
+    if (last != null && last.upTo().index() <= appliedIndex) {
+      caughtUp(last.began());
+      return null;
+    }
+    return last;
   }
 
   /** Whether no write older than the given age is missing. */

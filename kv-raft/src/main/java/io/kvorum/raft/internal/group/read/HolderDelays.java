@@ -52,8 +52,14 @@ final class HolderDelays {
 
   private long waitEndedAt;
 
-  /** Of the late waits that have ended under a lease, since the last lapse. */
+  /** Of the late waits that have ended since the last bar, under a lease or on probation. */
   private long cost;
+
+  /**
+   * From a lapse for its cost until its next lease, a replica is judged as if it held one. So its
+   * lapses go on while it stays slow. Those of a replica that catches up after a crash do not.
+   */
+  private boolean isOnProbation;
 
   private int lapses;
   private long lapsedAt;
@@ -80,7 +86,7 @@ final class HolderDelays {
     if (index >= owed) {
       lateWaits = isLate() ? Math.min(lateWaits + 1, STEADILY_LATE) : 0;
       waitEndedAt = now;
-      cost += isLate() && holds && !isBarred(now) ? waited : 0;
+      cost += isLate() && (holds || isOnProbation) && !isBarred(now) ? waited : 0;
       owed = NONE;
       waited = 0;
     }
@@ -96,11 +102,13 @@ final class HolderDelays {
 
   /** Whether the replica may get a lease, or keep the one that it holds. */
   boolean deservesLease(boolean holds, long now) {
-    if (holds && (waited > STUCK_NANOS || cost > MAX_COST_NANOS)) {
+    if (cost > MAX_COST_NANOS || (holds && waited > STUCK_NANOS)) {
       lapse(now);
     }
     boolean isInDoubt = isLate() || (lateWaits == STEADILY_LATE && now - waitEndedAt < DOUBT_NANOS);
-    return !isBarred(now) && (holds || !isInDoubt);
+    boolean deserves = !isBarred(now) && (holds || !isInDoubt);
+    isOnProbation &= !(deserves && holds);
+    return deserves;
   }
 
   /** The lease has run out without a renewal. */
@@ -118,6 +126,7 @@ final class HolderDelays {
     if (!isBarred(now)) {
       lapses = lapses(now) + 1;
       lapsedAt = now;
+      isOnProbation = cost > MAX_COST_NANOS;
       cost = 0;
     }
   }

@@ -1,26 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
-import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.ReadCounts;
-import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.fsm.apply.UnappliedEntries;
-import io.kvorum.fsm.interpret.Footprint;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.net.protocol.ReadKind;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,122 +24,79 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadTimestamps implements TimestampSource {
 
+  /** How often a read of a replica that is far behind looks for the newest state. */
+  private static final int MAX_ROUNDS = 3;
+
   private final RaftGroup server;
   private final ReadIndexes indexes;
   private final ReadLease lease;
   private final ReadCounters counts;
+  private final BoundedWaits waits;
   private final AppliedWaiters applied;
   private final UnappliedEntries unapplied;
   private final ForkCheck forks;
   private final Executor readers;
   private final Scheduler scheduler;
-  private final Supplier<KvException> closed;
+  private final long maxRoundNanos;
   private final Freshness freshness;
 
   /**
    * @param readers read the records that are not in memory
-   * @param closed the exception with which a read fails once the timer is closed
    */
   public ReadTimestamps(
       RaftGroup server,
       ReadIndexes indexes,
       ReadLease lease,
       ReadCounters counts,
-      AppliedWaiters applied,
+      BoundedWaits waits,
       UnappliedEntries unapplied,
       ForkCheck forks,
       Executor readers,
-      Scheduler scheduler,
-      Supplier<KvException> closed) {
+      Duration retention) {
     this.server = server;
     this.indexes = indexes;
     this.lease = lease;
     this.counts = counts;
-    this.applied = applied;
+    this.waits = waits;
+    this.applied = waits.applied();
     this.unapplied = unapplied;
     this.forks = forks;
     this.readers = readers;
-    this.scheduler = scheduler;
-    this.closed = closed;
+    this.scheduler = waits.scheduler();
+    this.maxRoundNanos = retention.toNanos() / 2;
     this.freshness = new Freshness(scheduler::hostTime);
   }
 
   @Override
   public CompletableFuture<Long> find(ReadKeys keys, ReadOptions options, Deadline deadline) {
-    ArgumentChecks.notNull(options, "options");
     if (options instanceof ReadOptions.AtLeast atLeast) {
-      return committed(atLeast.commitTs(), deadline);
+      return waits.forCommit(atLeast.commitTs(), deadline);
     } else if (options instanceof ReadOptions.At at) {
-      return committed(at.timestamp(), deadline)
+      return waits
+          .forCommit(at.timestamp(), deadline)
           .thenCompose(reached -> forks.check(at.timestamp(), readers));
     } else if (options instanceof ReadOptions.Stale stale) {
       return notOlderThan(stale.maxAge(), deadline);
     }
-    return confirm(footprint -> true, keys.nameLock(), options, deadline)
-        .thenApply(NarrowTimestamp::value);
+    return ofAllKeys(kindFor(keys, ReadKind.of(options)), deadline);
   }
 
   @Override
   public CompletableFuture<NarrowTimestamp> findNarrow(
       ReadKeys keys, ReadOptions options, Deadline deadline) {
-    return isNewest(options)
-        ? confirm(keys::meet, keys.nameLock(), options, deadline)
+    ReadKind kind = ReadKind.of(options);
+    return kind.isNewest()
+        ? new NewestRead(keys, kindFor(keys, kind), deadline).find(1)
         : find(keys, options, deadline).thenApply(NarrowTimestamp::ofAllKeys);
   }
 
-  /** Whether the options ask for the newest state. */
-  public static boolean isNewest(ReadOptions options) {
-    return options instanceof ReadOptions.Linearizable || options instanceof ReadOptions.Lease;
-  }
-
   /* A read of a lock decides who holds it, so it relies on no clock unless its caller says so. */
-  private CompletableFuture<NarrowTimestamp> confirm(
-      Predicate<Footprint> isRead, boolean isOfLocks, ReadOptions options, Deadline deadline) {
-    boolean asksForLease = options instanceof ReadOptions.Lease;
-    boolean mayBeLocal = asksForLease || (DefaultRead.is(options) && !isOfLocks);
-    boolean byLease = (mayBeLocal && lease.want()) || asksForLease;
-    HostTime began = scheduler.hostTime(); // before any index is taken
-    ReadIndex known = byLease ? knownHere() : null;
-    if (known != null && known.index() <= applied.applied().index()) {
-      counts.read(ReadCounts.Way.LOCAL);
-      return CompletableFuture.completedFuture(NarrowTimestamp.ofAllKeys(applied.lastCommitTs()));
-    } else if (known != null && leaveAlone(known, isRead)) {
-      counts.read(ReadCounts.Way.LOCAL);
-      return CompletableFuture.completedFuture(
-          passing(known, () -> find(ReadKeys.all(), options, deadline)));
-    }
-    if (known != null && known.index() <= server.commitIndex()) { // else it may never commit
-      counts.read(ReadCounts.Way.LOCAL);
-      return reach(known, began, deadline).thenApply(NarrowTimestamp::ofAllKeys);
-    }
-    counts.read(mayBeLocal ? ReadCounts.Way.ASKED : ReadCounts.Way.LINEARIZABLE);
-    return indexes
-        .find(deadline, true, byLease)
-        .thenCompose(
-            found ->
-                found.index() > applied.applied().index() && leaveAlone(found, isRead)
-                    ? CompletableFuture.completedFuture(
-                        passing(found, () -> reach(found, began, deadline)))
-                    : reach(found, began, deadline).thenApply(NarrowTimestamp::ofAllKeys));
+  private static ReadKind kindFor(ReadKeys keys, ReadKind asked) {
+    return asked == ReadKind.DEFAULT && keys.nameLock() ? ReadKind.LINEARIZABLE : asked;
   }
 
-  /* An entry that is applied later no longer shows among the unapplied ones, so it voids the check. */
-  private NarrowTimestamp passing(ReadIndex upTo, Supplier<CompletableFuture<Long>> widened) {
-    long timestamp = applied.lastCommitTs();
-    return new NarrowTimestamp(
-        timestamp,
-        more -> leaveAlone(upTo, more::meet) && applied.lastCommitTs() == timestamp,
-        widened);
-  }
-
-  /* An index for a read that begins now, found without a message; null if there is none. */
-  private @Nullable ReadIndex knownHere() {
-    ReadIndex held = lease.index();
-    return held != null ? held : indexes.leased();
-  }
-
-  private boolean leaveAlone(ReadIndex upTo, Predicate<Footprint> isRead) {
-    return unapplied.leaveAlone(upTo.term(), upTo.index(), isRead);
+  private CompletableFuture<Long> ofAllKeys(ReadKind kind, Deadline deadline) {
+    return new NewestRead(ReadKeys.all(), kind, deadline).find(1).thenApply(NarrowTimestamp::value);
   }
 
   /**
@@ -161,26 +111,7 @@ public final class ReadTimestamps implements TimestampSource {
 
   /** Completes once the log entry with this index is applied. */
   public CompletableFuture<LogPosition> applied(long index, Deadline deadline) {
-    return within(
-        deadline,
-        applied.await(index),
-        () ->
-            "log index "
-                + index
-                + " was not applied before the deadline; this replica is at "
-                + applied.applied().index());
-  }
-
-  /* The newest timestamp once it is at or above the requested timestamp. */
-  private CompletableFuture<Long> committed(long commitTs, Deadline deadline) {
-    return within(
-        deadline,
-        applied.awaitTimestamp(commitTs),
-        () ->
-            "no commit at or above timestamp "
-                + commitTs
-                + " was applied before the deadline; this replica is at "
-                + applied.lastCommitTs());
+    return waits.forIndex(index, deadline);
   }
 
   private CompletableFuture<Long> reach(ReadIndex found, HostTime began, Deadline deadline) {
@@ -193,27 +124,104 @@ public final class ReadTimestamps implements TimestampSource {
   }
 
   private CompletableFuture<Long> notOlderThan(Duration maxAge, Deadline deadline) {
-    if (freshness.isWithin(maxAge)) {
+    Freshness.Passed passed = freshness.passedAbove(applied.applied().index());
+    if (!freshness.isWithin(maxAge)) {
+      HostTime began = scheduler.hostTime();
+      return indexes
+          .find(deadline, true, false)
+          .thenCompose(found -> reach(found, began, deadline));
+    } else if (passed == null || passed.awaitedUntil() - scheduler.nanos() <= 0) {
       return CompletableFuture.completedFuture(applied.lastCommitTs());
     }
-    HostTime began = scheduler.hostTime();
-    return indexes.find(deadline, true, false).thenCompose(found -> reach(found, began, deadline));
+    // The state is fresh enough already, so a wait in vain is no failure.
+    long patience =
+        Math.min(passed.awaitedUntil() - scheduler.nanos(), deadline.remainingNanos() / 2);
+    return applied(
+            passed.upTo().index(), scheduler.deadline(Duration.ofNanos(Math.max(1, patience))))
+        .handle((reached, inVain) -> applied.lastCommitTs());
   }
 
-  private <T> CompletableFuture<T> within(
-      Deadline deadline, CompletableFuture<T> future, Supplier<String> problem) {
-    if (future.isDone()) {
-      return future;
+  /** One round of a read that must see every acknowledged write to its keys. */
+  private final class NewestRead {
+    private final ReadKeys keys;
+    private final ReadKind kind;
+    private final Deadline deadline;
+    private final boolean byLease;
+    private final HostTime began = scheduler.hostTime(); // before any index is taken
+
+    NewestRead(ReadKeys keys, ReadKind kind, Deadline deadline) {
+      this.keys = keys;
+      this.kind = kind;
+      this.deadline = deadline;
+      this.byLease = (kind != ReadKind.LINEARIZABLE && lease.want()) || kind == ReadKind.LEASE;
     }
-    Future<?> alarm =
-        scheduler.after(
-            deadline.remainingNanos(),
-            () -> future.completeExceptionally(new UnavailableException(problem.get(), null)));
-    if (alarm == null) {
-      future.completeExceptionally(closed.get());
-    } else {
-      CompletableFuture<T> unused = future.whenComplete((v, error) -> alarm.cancel(false));
+
+    /* A state that took much of the retention to reach is about to be compacted, while the replica races on. */
+    CompletableFuture<NarrowTimestamp> find(int round) {
+      ReadIndex known = byLease ? knownHere() : null;
+      CompletableFuture<NarrowTimestamp> found = known == null ? ask() : settle(known, true);
+      if (found.isDone() || round == MAX_ROUNDS) {
+        return found;
+      }
+      return found.thenCompose(
+          timestamp ->
+              scheduler.hostTime().maxNanosSince(began) <= maxRoundNanos
+                  ? found
+                  : new NewestRead(keys, kind, deadline).find(round + 1));
     }
-    return future;
+
+    /* An index that is found without a message; null if there is none. */
+    private @Nullable ReadIndex knownHere() {
+      ReadIndex held = lease.index();
+      return held != null ? held : indexes.leased();
+    }
+
+    private CompletableFuture<NarrowTimestamp> ask() {
+      counts.read(
+          kind == ReadKind.LINEARIZABLE ? ReadCounts.Way.LINEARIZABLE : ReadCounts.Way.ASKED);
+      return indexes.find(deadline, true, byLease).thenCompose(found -> settle(found, false));
+    }
+
+    private CompletableFuture<NarrowTimestamp> settle(ReadIndex upTo, boolean isLocal) {
+      boolean isApplied = upTo.index() <= applied.applied().index();
+      if (isApplied && isLocal) {
+        counts.read(ReadCounts.Way.LOCAL);
+        return CompletableFuture.completedFuture(NarrowTimestamp.ofAllKeys(applied.lastCommitTs()));
+      }
+      UnappliedEntries.Span span =
+          isApplied || keys.equals(ReadKeys.all())
+              ? null
+              : unapplied.upTo(upTo.term(), upTo.index());
+      return span == null
+          ? await(upTo.index(), upTo, null, isLocal)
+          : span.settlesAt(keys, readers).thenCompose(needed -> await(needed, upTo, span, isLocal));
+    }
+
+    private CompletableFuture<NarrowTimestamp> await(
+        long needed, ReadIndex upTo, UnappliedEntries.@Nullable Span span, boolean isLocal) {
+      if (isLocal && !isCommitted(needed)) { // H6
+        return ask();
+      } else if (isLocal) {
+        counts.read(ReadCounts.Way.LOCAL);
+      }
+      if (span == null || needed >= upTo.index()) {
+        return reach(upTo, began, deadline).thenApply(NarrowTimestamp::ofAllKeys);
+      }
+      freshness.pass(upTo, began);
+      return applied(needed, deadline)
+          .thenApply(
+              reached ->
+                  new NarrowTimestamp(
+                      applied.lastCommitTs(),
+                      more -> span.settlesAt(more) <= reached.index(),
+                      () ->
+                          isLocal && !isCommitted(upTo.index())
+                              ? ofAllKeys(kind, deadline)
+                              : reach(upTo, began, deadline)));
+    }
+
+    private boolean isCommitted(long index) {
+      return index <= applied.applied().index() || index <= server.commitIndex();
+    }
   }
 }

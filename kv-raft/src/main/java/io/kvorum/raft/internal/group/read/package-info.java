@@ -62,10 +62,11 @@
  *
  * <p><b>Entries that a read may pass.</b> A replica notes what each entry may change when it
  * appends it ({@code UnappliedEntries}). A read that knows its keys does not wait for its index if
- * the log holds the leader's entries up to there, and no unapplied one may change those keys, by a
- * write or by moving the time past an expiry. Those keys then look the same at the applied
- * timestamp. That timestamp is right for them only, so it is never returned to a caller ({@code
- * NarrowTimestamp}).
+ * the log holds the leader's entries up to there, and no unapplied one may change those keys: by a
+ * write, by ending the lease that has announced one, or by moving the time past the expiry of one.
+ * Those keys then look the same at the applied timestamp. That timestamp is right for them only, so
+ * it is never returned to a caller ({@code NarrowTimestamp}). A later stale read waits briefly for
+ * the entries that were passed.
  *
  * <p><b>Read leases</b> let any replica find an index without a message ({@code ReadLease} at the
  * holder, {@code ReadLeaseGrants} at the leader). {@code docs/design/tla/ReadLeases.tla} models
@@ -83,8 +84,9 @@
  *       a committed entry names, and confirms its leadership afterwards. A new leader commits
  *       nothing until each replica that its log may name has answered in its term, or a lease's
  *       time has passed. A removal of a member ends all leases first.
- *   <li>H5. A holder that lags gets no renewal, and waits twice as long after each lapse. One that
- *       closes or is no longer read returns its lease.
+ *   <li>H5. A holder that costs writes too much time ({@code HolderDelays}) gets no renewal, and
+ *       waits twice as long after each lapse. One that closes or is no longer read returns its
+ *       lease.
  *   <li>H6. A read never waits for an entry that may not commit. It asks the leader instead.
  * </ul>
  *

@@ -64,7 +64,7 @@ public final class Protos {
     }
     return options instanceof ReadOptions.Lease
         ? read.setConsistency(Consistency.LEASE)
-        : read.setIsDefault(DefaultRead.is(options));
+        : read.setIsDefault(ReadKind.of(options) == ReadKind.DEFAULT);
   }
 
   /** A read at a timestamp that the client has found. */

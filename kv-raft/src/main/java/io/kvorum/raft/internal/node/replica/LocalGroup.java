@@ -107,6 +107,11 @@ public record LocalGroup(Replica replica) implements GroupClient {
   }
 
   @Override
+  public boolean readsByLease() {
+    return replica.readSide().lease.isInUse();
+  }
+
+  @Override
   public boolean isLocal() {
     return true;
   }

@@ -7,6 +7,7 @@ import io.kvorum.raft.internal.client.group.LargeReads;
 import io.kvorum.raft.internal.group.blob.BlobSource;
 import io.kvorum.raft.internal.group.maintenance.OutageGate;
 import io.kvorum.raft.internal.group.member.Handshake;
+import io.kvorum.raft.internal.group.read.BoundedWaits;
 import io.kvorum.raft.internal.group.read.ForkCheck;
 import io.kvorum.raft.internal.group.read.ReadCounters;
 import io.kvorum.raft.internal.group.read.ReadIndexes;
@@ -92,12 +93,11 @@ final class ReadSide {
             indexes,
             lease,
             counts,
-            state.applied(),
+            new BoundedWaits(state.applied(), scheduler, lifecycle::refusal),
             state.machine().unapplied(),
             new ForkCheck(ServedStore.of(state)),
             context.threads().readers(),
-            scheduler,
-            lifecycle::refusal);
+            context.settings().retention());
     this.watches =
         new Watches(context.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
     this.blobSource = new BlobSource(context.blobs(), true, others, handle.links());

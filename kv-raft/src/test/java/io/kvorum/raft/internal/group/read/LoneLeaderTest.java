@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.fsm.apply.NamedHolders;
@@ -34,6 +35,8 @@ import org.junit.jupiter.api.Test;
 class LoneLeaderTest {
 
   private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final Duration RETENTION = Duration.ofSeconds(10);
+  private static final ReadOptions STALE = ReadOptions.stale(Duration.ofMinutes(1));
 
   private final ManualClock clock = new ManualClock();
   private final Scheduler scheduler = clock.scheduler();
@@ -44,6 +47,20 @@ class LoneLeaderTest {
           .links("a", List.of());
   private final ReadIndexes indexes =
       new ReadIndexes(server, links, scheduler, asker -> OptionalLong.empty());
+  private final AppliedWaiters applied = new AppliedWaiters(new LogPosition(1, 0), 10);
+  private final UnappliedEntries unapplied = new UnappliedEntries(store);
+  private final ReadTimestamps reads =
+      new ReadTimestamps(
+          server,
+          indexes,
+          new ReadLease(
+              server, indexes, applied, unapplied, links, scheduler, "", false, () -> false),
+          new ReadCounters(),
+          new BoundedWaits(applied, scheduler, () -> new KvException("closed")),
+          unapplied,
+          new ForkCheck(store),
+          Runnable::run,
+          RETENTION);
   private long commitIndex = 1;
   private Duration pause = Duration.ZERO; // once, after the commit index was taken
 
@@ -93,36 +110,67 @@ class LoneLeaderTest {
 
   @Test
   void aPauseInALeaseReadCountsTowardsTheAgeOfStaleReads() {
-    AppliedWaiters applied = new AppliedWaiters(new LogPosition(1, 0), 10);
-    UnappliedEntries unapplied = new UnappliedEntries(store);
-    ReadTimestamps reads =
-        new ReadTimestamps(
-            server,
-            indexes,
-            new ReadLease(
-                server, indexes, applied, unapplied, links, scheduler, "", false, () -> false),
-            new ReadCounters(),
-            applied,
-            unapplied,
-            new ForkCheck(store),
-            Runnable::run,
-            scheduler,
-            () -> new KvException("closed"));
     pause = SECOND.multipliedBy(2);
-    CompletableFuture<Long> paused = find(reads, ReadOptions.lease());
+    CompletableFuture<Long> paused = find(ReadOptions.lease());
     commitIndex = 2; // during the pause
     applied.advance(new LogPosition(1, 1), 11);
     assertThat(paused).isCompletedWithValue(11L);
 
-    assertThat(find(reads, ReadOptions.stale(SECOND.multipliedBy(3)))).isCompletedWithValue(11L);
-    CompletableFuture<Long> recent = find(reads, ReadOptions.stale(SECOND));
+    assertThat(find(ReadOptions.stale(SECOND.multipliedBy(3)))).isCompletedWithValue(11L);
+    CompletableFuture<Long> recent = find(ReadOptions.stale(SECOND));
     applied.advance(new LogPosition(1, 2), 12);
     clock.advance(SECOND);
 
     assertThat(recent).isCompletedWithValue(12L);
   }
 
-  private CompletableFuture<Long> find(ReadTimestamps reads, ReadOptions options) {
+  @Test
+  void aStaleReadWaitsForTheEntriesThatAGetHasPassed() {
+    getBesideAnUnappliedWrite();
+    CompletableFuture<Long> stale = find(STALE);
+    applied.advance(new LogPosition(1, 1), 11);
+    assertThat(stale).isCompletedWithValue(11L);
+  }
+
+  @Test
+  void aStaleReadAnswersWithoutEntriesThatDoNotCome() {
+    getBesideAnUnappliedWrite();
+    CompletableFuture<Long> stale = find(STALE);
+    CompletableFuture<Long> hurried =
+        reads.find(ReadKeys.all(), STALE, scheduler.deadline(Duration.ofMillis(100)));
+    clock.advance(Duration.ofMillis(60));
+    assertThat(hurried).isCompletedWithValue(10L);
+    clock.advance(SECOND);
+    assertThat(stale).isCompletedWithValue(10L);
+    assertThat(find(STALE)).as("later reads do not wait again").isCompletedWithValue(10L);
+  }
+
+  private void getBesideAnUnappliedWrite() {
+    commitIndex = 0;
+    CompletableFuture<Long> first = find(STALE);
+    clock.advance(SECOND);
+    assertThat(first).isCompletedWithValue(10L);
+    unapplied.applied(applied.applied());
+    unapplied.note(
+        new LogPosition(1, ++commitIndex),
+        Commands.write(List.of(Mutation.delete(new byte[] {1}))));
+    assertThat(
+            reads.findNarrow(
+                ReadKeys.of(new byte[] {2}), ReadOptions.lease(), scheduler.deadline(SECOND)))
+        .isCompleted();
+  }
+
+  @Test
+  void aStateThatTookTheRetentionToReachIsNotRead() {
+    CompletableFuture<Long> read = find(ReadOptions.lease());
+    clock.advance(RETENTION);
+    commitIndex = 2;
+    applied.advance(new LogPosition(1, 1), 11);
+    applied.advance(new LogPosition(1, 2), 12);
+    assertThat(read).isCompletedWithValue(12L);
+  }
+
+  private CompletableFuture<Long> find(ReadOptions options) {
     return reads.find(ReadKeys.all(), options, scheduler.deadline(Duration.ofMinutes(1)));
   }
 

@@ -151,6 +151,26 @@ final class ReadLeaseHoldersTest {
   }
 
   @Test
+  void aReplicaThatStaysSlowLapsesAgainWithoutALease() {
+    for (int i = 0; i < 70; i++) {
+      assertThat(take("1").verdict() == Verdict.GRANTED).isEqualTo(i < 9);
+      confirmAfter(120);
+    }
+    assertThat(take("1").lapses()).isEqualTo(3);
+  }
+
+  @Test
+  void aReplicaThatCatchesUpAfterACrashLapsesOnce() {
+    assertThat(take("1").verdict()).isEqualTo(Verdict.GRANTED);
+    write();
+    pass(5_000);
+    for (int i = 0; i < 70; i++) {
+      assertThat(take("2").lapses()).isEqualTo(1);
+      confirmAfter(300);
+    }
+  }
+
+  @Test
   void eachLapseDoublesTheTimeWithoutALease() {
     for (int lapses = 1; lapses <= 3; lapses++) {
       assertThat(take("1").verdict()).isEqualTo(Verdict.GRANTED);
