@@ -4,13 +4,17 @@ package io.kvorum.raft;
 import static io.kvorum.raft.ThreeGroups.BOUND;
 import static io.kvorum.raft.ThreeGroups.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.Request;
@@ -33,6 +37,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -62,6 +67,7 @@ class SnapshotRoundsTest {
   private final Map<String, GroupClient> asked = new ConcurrentHashMap<>();
   private final AtomicInteger questions = new AtomicInteger();
   private volatile IntConsumer beforeQuestion = number -> {};
+  private volatile Predicate<ReadOptions> isCompacted = options -> false;
   private ThreeGroups groups;
   private Sharding sharding;
   private ReplicatedKv reader;
@@ -158,6 +164,36 @@ class SnapshotRoundsTest {
     var unusedLast = groups.kv.put(A, NEW); // behind those that were held up
   }
 
+  @Test
+  void onlyACallerWhoNamesATimestampHearsThatItIsCompacted() {
+    beforeQuestion = number -> {};
+    long written = reader.put(A, NEW).timestamp();
+    KeyRange range = KeyRange.only(A);
+    try {
+      isCompacted = ReadOptions.atLeast(0)::equals;
+      assertThat(StoreInternals.of(reader).listingReads().getAllWithTarget(List.of(A), A))
+          .as("a failed guess is no guess")
+          .containsExactly(new KeyValue(A, NEW));
+
+      isCompacted = options -> true;
+      for (Runnable read :
+          List.<Runnable>of(
+              () -> reader.get(A),
+              () -> reader.getAll(List.of(A)),
+              () -> reader.openStream(A),
+              () -> reader.scan(range, 1),
+              () -> reader.openCursor(range),
+              () -> reader.entries(range).count())) {
+        assertThatThrownBy(read::run).isInstanceOf(UnavailableException.class);
+      }
+      assertThatThrownBy(reader.getAsync(A)::join).hasCauseInstanceOf(UnavailableException.class);
+      assertThatThrownBy(() -> reader.get(A, ReadOptions.at(written)))
+          .isInstanceOf(ReadTimestampCompactedException.class);
+    } finally {
+      isCompacted = options -> false;
+    }
+  }
+
   private void write(String group, Mutation mutation) {
     groups.carryOut(group, new Request.Write(List.of(mutation)));
   }
@@ -166,14 +202,16 @@ class SnapshotRoundsTest {
     GroupClient real = groups.replica(name).router().group();
     TimestampSource timestamps =
         (keys, options, deadline) ->
-            !options.equals(ReadOptions.linearizable())
-                ? real.timestamps().find(ReadKeys.all(), options, deadline)
-                : CompletableFuture.supplyAsync(
-                    () -> {
-                      beforeQuestion.accept(questions.getAndIncrement());
-                      return real.timestamps().find(ReadKeys.all(), options, deadline).join();
-                    },
-                    line);
+            isCompacted.test(options)
+                ? CompletableFuture.failedFuture(new ReadTimestampCompactedException(1, 2))
+                : !options.equals(ReadOptions.linearizable())
+                    ? real.timestamps().find(ReadKeys.all(), options, deadline)
+                    : CompletableFuture.supplyAsync(
+                        () -> {
+                          beforeQuestion.accept(questions.getAndIncrement());
+                          return real.timestamps().find(ReadKeys.all(), options, deadline).join();
+                        },
+                        line);
     return (GroupClient)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),

@@ -14,7 +14,10 @@ import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.JavaPackage;
 import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.call.DefaultRead;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -294,4 +297,14 @@ final class NodeRules {
     return type.getModifiers().contains(JavaModifier.PUBLIC)
         && type.getEnclosingClass().map(NodeRules::isPublic).orElse(true);
   }
+
+  @ArchTest
+  static final ArchRule ONLY_READ_KIND_COMPARES_OPTIONS_BY_IDENTITY =
+      noClasses()
+          .that()
+          .resideInAPackage("io.kvorum.raft..")
+          .and()
+          .doNotHaveSimpleName("ReadKind")
+          .should()
+          .callMethod(DefaultRead.class, "is", ReadOptions.class);
 }

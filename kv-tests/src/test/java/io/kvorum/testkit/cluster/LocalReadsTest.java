@@ -15,6 +15,7 @@ import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvGroups;
+import io.kvorum.records.JobState;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
@@ -76,6 +77,8 @@ class LocalReadsTest {
       assertThat(rows.getBy("email", "a")).isEqualTo(row);
       assertThat(rows.entries().page(null, 5).items()).hasSize(1);
       assertThat(rows.entries().stream()).hasSize(1);
+      assertThat(rows.entries().count()).isEqualTo(1);
+      assertThat(idle.jobs(JobState.WAITING, null, 5).items()).hasSize(1);
       assertThat(rows.entriesBy("email").page(null, 5).items()).hasSize(1);
       assertThat(kv.<Boolean>transact(tx -> row.equals(rows.in(tx).get(1)))).isTrue();
     };

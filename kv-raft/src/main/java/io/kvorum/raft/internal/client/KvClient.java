@@ -439,7 +439,9 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
           Deadline deadline = check(key, asked);
           ReadOptions options = StoreReads.ofKey(router.storeId(), key, asked);
           return router.read(
-              deadline, routing -> routing.readsOf(key, options).get(key, options, deadline));
+              options,
+              deadline,
+              routing -> routing.readsOf(key, options).get(key, options, deadline));
         });
   }
 
@@ -452,7 +454,9 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
           byte[] key = given.clone();
           ReadOptions options = StoreReads.ofKey(router.storeId(), key, asked);
           return router.readAsync(
-              deadline, routing -> routing.readsOf(key, options).getAsync(key, options, deadline));
+              options,
+              deadline,
+              routing -> routing.readsOf(key, options).getAsync(key, options, deadline));
         });
   }
 
@@ -464,6 +468,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
           Deadline deadline = check(key, asked);
           ReadOptions options = StoreReads.ofKey(router.storeId(), key, asked);
           return router.read(
+              options,
               deadline,
               routing -> routing.readsOf(key, options).openStream(key, options, deadline));
         });
@@ -489,7 +494,8 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
     reads.forEach(
         (options, own) ->
             found.addAll(
-                router.read(deadline, routing -> getAll(routing, own, options, deadline))));
+                router.read(
+                    options, deadline, routing -> getAll(routing, own, options, deadline))));
     return reads.size() == 1 ? found : KeyOrder.of(keys, found);
   }
 

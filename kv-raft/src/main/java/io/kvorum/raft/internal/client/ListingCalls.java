@@ -16,9 +16,8 @@ import io.kvorum.raft.internal.client.txn.CurrentTransaction;
 import io.kvorum.raft.internal.client.txn.StoreReads;
 import io.kvorum.raft.internal.group.health.TimeObservers;
 import io.kvorum.raft.internal.group.read.NarrowTimestamp;
-import io.kvorum.raft.internal.group.read.ReadTimestamps;
-import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.net.protocol.ReadKind;
+import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.store.ArgumentChecks;
@@ -109,7 +108,10 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
   private List<KeyValue> getAllWithTarget(List<byte[]> keys, byte[] prefix, Deadline deadline) {
     if (!CurrentTransaction.isRunning(router.storeId())) {
       Optional<List<KeyValue>> found =
-          router.read(deadline, routing -> new Lookups(routing, deadline).atMember(keys, prefix));
+          router.read(
+              DefaultRead.OPTIONS,
+              deadline,
+              routing -> new Lookups(routing, deadline).atMember(keys, prefix));
       if (found.isPresent()) {
         return found.get();
       }
@@ -144,6 +146,7 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
         Call.SCAN,
         () ->
             router.<@Nullable Step>read(
+                options,
                 deadline,
                 routing -> {
                   List<Routing.Piece> pieces = routing.pieces(scope, options);

@@ -28,6 +28,7 @@ record RangeCalls(KvClient client, Router router, CallThreads threads) {
 
   MvccCursor openCursor(KeyRange range, boolean reverse, ReadOptions options, Deadline deadline) {
     return router.read(
+        options,
         deadline,
         routing -> {
           List<Piece> pieces = routing.pieces(range, options);
@@ -61,6 +62,7 @@ record RangeCalls(KvClient client, Router router, CallThreads threads) {
       Kind kind,
       Deadline deadline) {
     return router.read(
+        options,
         deadline,
         routing -> {
           List<Piece> pieces = routing.pieces(range, options);
@@ -135,6 +137,7 @@ record RangeCalls(KvClient client, Router router, CallThreads threads) {
       Kind kind,
       Deadline deadline) {
     return router.readAsync(
+        options,
         deadline,
         routing -> {
           List<Piece> pieces = routing.pieces(range, options);

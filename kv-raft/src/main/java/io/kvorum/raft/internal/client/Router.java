@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.MvccCursor;
@@ -16,6 +17,7 @@ import io.kvorum.raft.internal.client.txn.StoreId;
 import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.TimestampSource;
+import io.kvorum.raft.internal.net.protocol.ReadKind;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -172,15 +174,39 @@ public final class Router implements TimestampSource {
         });
   }
 
-  /** The asynchronous form of {@link #read}. */
+  /** As {@link #read(Deadline, Function)}, with the options that the application has chosen. */
+  <T extends @Nullable Object> T read(
+      ReadOptions options, Deadline deadline, Function<Routing, T> read) {
+    try {
+      return read(deadline, read);
+    } catch (ReadTimestampCompactedException e) {
+      throw forCaller(options, e);
+    }
+  }
+
+  /* A caller who has asked for the newest state gets another timestamp with the next try. */
+  private static KvException forCaller(ReadOptions options, ReadTimestampCompactedException e) {
+    return ReadKind.of(options).isNewest()
+        ? new UnavailableException(
+            "the replica has moved on by more than the retention during the read; read again", e)
+        : e;
+  }
+
+  /** The asynchronous form of {@link #read(ReadOptions, Deadline, Function)}. */
   <T extends @Nullable Object> CompletableFuture<T> readAsync(
-      Deadline deadline, Function<Routing, CompletableFuture<T>> read) {
-    return callAsync(
-        deadline,
-        routing ->
-            routes.isOutdated(routing)
-                ? CompletableFuture.failedFuture(WrongShardException.forCaller())
-                : countedAsync(routing, read.apply(routing)));
+      ReadOptions options, Deadline deadline, Function<Routing, CompletableFuture<T>> read) {
+    return this.<T>callAsync(
+            deadline,
+            routing ->
+                routes.isOutdated(routing)
+                    ? CompletableFuture.failedFuture(WrongShardException.forCaller())
+                    : countedAsync(routing, read.apply(routing)))
+        .exceptionallyCompose(
+            error ->
+                CompletableFuture.failedFuture(
+                    CompletionCause.of(error) instanceof ReadTimestampCompactedException e
+                        ? forCaller(options, e)
+                        : error));
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> countedAsync(
@@ -221,7 +247,7 @@ public final class Router implements TimestampSource {
         keys instanceof ReadKeys.Range one ? List.of(notEmpty(one.range())) : keys.ranges();
     return options instanceof ReadOptions.At at
         ? CompletableFuture.completedFuture(at.timestamp())
-        : readAsync(deadline, routing -> routing.timestampOf(ranges, options, deadline));
+        : readAsync(options, deadline, routing -> routing.timestampOf(ranges, options, deadline));
   }
 
   private static KeyRange notEmpty(KeyRange range) {
@@ -238,6 +264,7 @@ public final class Router implements TimestampSource {
       return TimestampSource.super.findNarrow(keys, options, deadline);
     }
     return readAsync(
+        options,
         deadline,
         routing -> {
           List<Routing.Piece> pieces = routing.pieces(one.range(), options);

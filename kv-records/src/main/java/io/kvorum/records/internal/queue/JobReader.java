@@ -18,6 +18,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.records.JobState;
 import io.kvorum.records.internal.Arguments;
@@ -82,7 +83,9 @@ public final class JobReader {
   }
 
   public static JobReader snapshot(QueueStore queue, ReadOptions options) {
-    ReadOptions at = ReadOptions.at(queue.kv.readTimestamp(queue.range(""), options));
+    ReadOptions at =
+        ReadOptions.at(
+            StoreInternals.of(queue.kv).listingReads().snapshotOf(queue.range(""), options));
     return new JobReader(
         queue,
         keys -> queue.kv.getAll(keys, at),

@@ -585,7 +585,7 @@ public final class OpenTransaction extends TransactionAttempt {
     if (query.limit() <= puts) {
       return query.stepTo(Ranges.farBound(query.range(0), query.reverse()), this::countByScan);
     }
-    unfinishedScans++;
+    unfinishedScans.addAll(query.ranges());
     KeyCount stored = query.atMost(Math.min(query.limit() - puts, InterpreterLimits.RANGE_KEYS));
     KeyQuery.Answer answer = snapshot.count(stored, ticker.lasting(KeyQuery.STEP_MILLIS));
     for (int i = 0; answer != null && i < answer.counts().length; i++) {
@@ -595,7 +595,7 @@ public final class OpenTransaction extends TransactionAttempt {
           visibleWrites(passed)
               - snapshot.countPresent(List.copyOf(Ranges.within(writes, passed).keySet()));
     }
-    unfinishedScans--;
+    query.ranges().forEach(unfinishedScans::remove);
     return answer;
   }
 
