@@ -442,8 +442,8 @@ public final class KvMap<K, V> {
    *
    * <p>Each call on one key is atomic, and a function may run more than once. {@code put} and
    * {@code remove} return the earlier value, so they are transactions and cost more than those of
-   * {@code KvMap}. {@code size} scans all entries. An iterator reads one state, as {@link
-   * #stream()} does.
+   * {@code KvMap}. {@code size} is a {@link KvListing#count}. An iterator reads one state, as
+   * {@link #stream()} does.
    *
    * <p>Its methods compare values as this map does, except for {@code equals} and {@code hashCode}.
    * {@code forEach}, {@code replaceAll} and the bulk removals of values and entries process all
@@ -483,7 +483,7 @@ public final class KvMap<K, V> {
     return stored(format.range(from, to)).reverse().stream().map(format::toEntry);
   }
 
-  /** Returns the number of entries. This call scans all of them. */
+  /** Returns the number of entries, with the cost and the timeout of {@link KvListing#count}. */
   public long size() {
     return entries().count();
   }

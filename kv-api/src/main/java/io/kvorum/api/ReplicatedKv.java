@@ -38,8 +38,9 @@ import org.jspecify.annotations.Nullable;
  * InvalidArgumentException} that names the limit. Reads accept the empty key and report it as
  * absent.
  *
- * <p><b>Deadlines.</b> No call waits longer than its timeout, which {@link #withTimeout} sets. A
- * write that ends with {@link TryLaterException}, {@link ConflictException} or {@link
+ * <p><b>Deadlines.</b> No call waits longer than its timeout, which {@link #withTimeout} sets. For
+ * a stream, count or removal of a {@link KvListing}, the timeout bounds each step. A write that
+ * ends with {@link TryLaterException}, {@link ConflictException} or {@link
  * InvalidArgumentException} has changed nothing and never will. {@link KvException} shows how to
  * handle each of them. When its thread is interrupted, a call ends as at its deadline.
  *

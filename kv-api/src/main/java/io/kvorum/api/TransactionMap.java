@@ -94,7 +94,8 @@ public final class TransactionMap<K, V> {
   }
 
   /**
-   * Returns the number of entries. This scans all of them, so any change of the map is a conflict.
+   * Returns the number of entries, see {@link KvListing#count}. Any change of the map is a
+   * conflict.
    */
   public long size() {
     return entries().count();

@@ -8,6 +8,7 @@ import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
 import io.kvorum.records.JobState;
 import io.kvorum.records.QueuedJob;
 import io.kvorum.records.Schedule;
@@ -23,7 +24,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -69,6 +72,26 @@ class RecordsGuideTest {
     lines.insert(new Line(new LineKey(8, 1), "milk", 1));
     assertThat(ofOrder).containsExactly(first);
     assertThat(lines.entries().under(7L).count()).isOne();
+  }
+
+  @Test
+  void exchange() {
+    record Guest(String name, String seat) {}
+    Table<String, Guest> guests =
+        Table.builder("guests", Guest.class, "name", String.class)
+            .uniqueIndex("by-seat", "seat")
+            .open(kv);
+    guests.insertAll(List.of(new Guest("ann", "1A"), new Guest("bob", "1B")));
+    // guide: exchange
+    kv.transact(
+        tx -> {
+          guests.in(tx).update("ann", old -> new Guest(old.name(), null)); // frees seat 1A
+          guests.in(tx).update("bob", old -> new Guest(old.name(), "1A")); // frees seat 1B
+          return guests.in(tx).update("ann", old -> new Guest(old.name(), "1B"));
+        });
+    // guide ends
+    assertThat(guests.entriesBy("by-seat").map(KvEntry::getValue).stream())
+        .containsExactly(new Guest("bob", "1A"), new Guest("ann", "1B"));
   }
 
   @Test
@@ -187,6 +210,41 @@ class RecordsGuideTest {
     // guide ends
     assertThat(page.items()).map(QueuedJob::id).containsExactly("o1");
     assertThat(inTime).isTrue();
+  }
+
+  // guide: refresh
+  record Refresh(String page) {} // its queue is orderedBy(Refresh::page)
+
+  static boolean requestRefresh(WorkQueue<Refresh> queue, Transaction tx, String page) {
+    return queue.in(tx).enqueueIfAbsent(page + "/a", new Refresh(page))
+        || queue.in(tx).enqueueIfAbsent(page + "/b", new Refresh(page));
+  }
+
+  // guide ends
+
+  @Test
+  void oneJobRunsAndOneWaits() throws InterruptedException {
+    WorkQueue<Refresh> queue =
+        WorkQueue.builder("refreshes", Refresh.class).orderedBy(Refresh::page).open(kv);
+    Supplier<Boolean> request = () -> kv.transact(tx -> requestRefresh(queue, tx, "home"));
+    Semaphore mayEnd = new Semaphore(0);
+    assertThat(request.get()).isTrue();
+    try (Workers unused =
+        queue.work(
+            2,
+            job -> {
+              send(job.id());
+              mayEnd.acquire();
+            })) {
+      for (String running : List.of("home/a", "home/b")) {
+        assertThat(nextSent()).isEqualTo(running);
+        assertThat(List.of(request.get(), request.get())).containsExactly(true, false);
+        assertThat(sent).isEmpty();
+        mayEnd.release();
+      }
+      assertThat(nextSent()).isEqualTo("home/a");
+      mayEnd.release();
+    }
   }
 
   @Test
