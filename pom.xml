@@ -553,6 +553,10 @@
     <profile>
       <!-- Javadoc jars and kv-cli/target/kv.jar as well: see docs/installing.md. -->
       <id>release</id>
+      <properties>
+        <!-- The Javadoc has only what users may call. The few other public types are tagged @hidden. -->
+        <javadoc.internal>*.internal:*.internal.*:io.kvorum.fsm.*:io.kvorum.store:io.kvorum.store.codec:io.kvorum.store.snapshot:io.kvorum.store.rocks.db</javadoc.internal>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -560,8 +564,7 @@
             <configuration>
               <doclint>all,-missing</doclint>
               <quiet>true</quiet>
-              <!-- Only what users may call. The few other public types are tagged @hidden. -->
-              <excludePackageNames>*.internal:*.internal.*:io.kvorum.fsm.*:io.kvorum.store:io.kvorum.store.codec:io.kvorum.store.snapshot:io.kvorum.store.rocks.db</excludePackageNames>
+              <excludePackageNames>${javadoc.internal}</excludePackageNames>
               <!-- The build needs no network for links. -->
               <detectJavaApiLink>false</detectJavaApiLink>
               <detectLinks>false</detectLinks>
@@ -576,6 +579,15 @@
               <execution>
                 <id>javadoc</id>
                 <goals><goal>jar</goal></goals>
+              </execution>
+              <execution>
+                <!-- .ci/javadoc: all libraries in one site. -->
+                <id>site</id>
+                <configuration>
+                  <overview>${project.basedir}/docs/javadoc/overview.html</overview>
+                  <excludePackageNames>${javadoc.internal}:io.kvorum.fsm</excludePackageNames>
+                  <legacyMode>true</legacyMode> <!-- the jars of Ratis cannot be modules -->
+                </configuration>
               </execution>
             </executions>
           </plugin>

@@ -2,10 +2,20 @@
 /**
  * The interfaces, records and exceptions that users of Kvorum compile against.
  *
- * <p>There are two main interfaces. {@link io.kvorum.api.ReplicatedKv} is the replicated store of a
- * node: a Raft log orders its writes, and its reads are linearizable. {@link
- * io.kvorum.api.MvccStore} is one store on one disk, without replication. A replica keeps its state
- * in an {@code MvccStore}, and your service may use a second one for node-local data.
+ * <p>Begin with these:
+ *
+ * <ul>
+ *   <li>{@link io.kvorum.api.ReplicatedKv} is the replicated store, which {@code KvNode.kv()} of
+ *       kv-raft returns.
+ *   <li>{@link io.kvorum.api.KvMap} is a sorted map in that store. A {@link io.kvorum.api.Codec}
+ *       turns its keys and values into bytes.
+ *   <li>{@link io.kvorum.api.Transaction} makes reads and writes one atomic step.
+ *   <li>{@link io.kvorum.api.lock.Lease} takes locks and elects leaders.
+ *   <li>{@link io.kvorum.api.KvException} shows how to handle each kind of error.
+ * </ul>
+ *
+ * <p>{@code Table}, {@code WorkQueue} and {@code Job} are in kv-records. You need {@link
+ * io.kvorum.api.MvccStore}, a store on one disk, only for data that is not replicated.
  *
  * <p>{@link io.kvorum.api.CheckpointableStore}, {@link io.kvorum.api.RaftBatch}, {@link
  * io.kvorum.api.RecordCursor} and {@link io.kvorum.api.LargeReference} are for the state machine.

@@ -24,6 +24,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * One attempt to run a job of a {@link WorkQueue}. It is valid until its handler returns.
  *
+ * <pre>{@code
+ * Workers workers =
+ *     parcels.work(
+ *         4,
+ *         (Job<Parcel> job) -> {
+ *           String order = job.payload().order();
+ *           if ("paid".equals(states.get(order))) {
+ *             job.complete(tx -> states.in(tx).put(order, "shipped")); // commits exactly once
+ *           } else {
+ *             job.postpone(Duration.ofHours(1)); // uses no attempt
+ *           }
+ *         });
+ * }</pre>
+ *
  * @param <J> the type of the payload
  */
 public final class Job<J> {

@@ -74,6 +74,20 @@ import org.jspecify.annotations.Nullable;
  * each group uses its own clock, so an index entry may expire before its row by the difference
  * between those clocks.
  *
+ * <pre>{@code
+ * record User(String id, String email, String city, LocalDate joined) {}
+ *
+ * Table<String, User> users =
+ *     Table.builder("users", User.class, "id", String.class) // "id" is the primary key
+ *         .uniqueIndex("by-email", "email")
+ *         .index("by-city", "city", "joined")
+ *         .open(kv);
+ *
+ * users.insert(new User("ann", "ann@example.com", "Oslo", LocalDate.of(2024, 5, 1)));
+ * users.update("ann", old -> new User(old.id(), old.email(), "Rome", old.joined()));
+ * User ann = users.getBy("by-email", "ann@example.com");
+ * }</pre>
+ *
  * @param <K> the type of the primary key
  * @param <R> the type of the rows
  */

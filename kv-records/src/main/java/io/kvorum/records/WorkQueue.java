@@ -57,6 +57,23 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A payload is a record of up to 64 KiB as JSON, with the field types of a {@link Table}.
  *
+ * <pre>{@code
+ * record Charge(String order, long cents) {}
+ * WorkQueue<Charge> charges = WorkQueue.builder("charges", Charge.class).open(kv);
+ *
+ * kv.transact(tx -> charges.in(tx).enqueue(new Charge("o1", 450))); // with other writes
+ * charges.enqueue(new Charge("o2", 900), Duration.ofDays(14)); // for later
+ *
+ * Workers workers =
+ *     charges.work(
+ *         8, // threads in this process
+ *         job -> {
+ *           Charge charge = job.payload();
+ *           String receipt = chargeCard(job.id(), charge.cents()); // at least once
+ *           job.complete(tx -> receipts.in(tx).put(charge.order(), receipt)); // exactly once
+ *         });
+ * }</pre>
+ *
  * @param <J> the type of the payloads
  */
 public final class WorkQueue<J extends Record> {

@@ -26,12 +26,16 @@ final class JavadocExamples {
 
   private static final Path TESTS = Path.of("src/test/java");
   private static final Path STORE = Path.of("../kv-store/src/main/java/io/kvorum/store");
+  private static final Path RECORDS = Path.of("../kv-records/src/main/java/io/kvorum/records");
 
   /** Where the types are that users name. What lies deeper in kv-raft is its own. */
   private static final Map<Path, Integer> DEPTHS =
       Map.of(
           Path.of("../kv-api/src/main/java"), Integer.MAX_VALUE,
           Path.of("../kv-raft/src/main/java/io/kvorum/raft"), 1,
+          RECORDS.resolve("Table.java"), 0,
+          RECORDS.resolve("WorkQueue.java"), 0,
+          RECORDS.resolve("Job.java"), 0,
           STORE.resolve("rocks/RocksMvccStore.java"), 0,
           STORE.resolve("memory/InMemoryMvccStore.java"), 0,
           STORE.resolve("check/StoreCheck.java"), 0,
@@ -43,6 +47,7 @@ final class JavadocExamples {
           "(/\\*\\*(?:(?!\\*/).)*\\*/\\s+)?^(?:@[^\n]*\n)*public (?:(?:final|sealed|abstract) )*"
               + "(?:class|interface|record|enum) (\\w+)",
           FLAGS);
+  private static final Pattern INTERNAL = Pattern.compile("(?m)^package \\S+[.]internal[.;]");
   private static final Pattern BLOCK = Pattern.compile("<pre>\\{@code\n(.*?)^ *\\* }</pre>", FLAGS);
   private static final Pattern LINK =
       Pattern.compile("(?:@see|\\{@link(?:plain)?)\\s+(?:[a-z]\\w*\\.)*([A-Z]\\w*)");
@@ -101,7 +106,7 @@ final class JavadocExamples {
         String text = Files.readString(file);
         Matcher type = TYPE.matcher(text);
         boolean needsNone = text.contains("\n * @hidden\n") && !text.contains("<pre>");
-        if (type.find() && !needsNone && !file.getParent().endsWith("internal")) {
+        if (type.find() && !needsNone && !INTERNAL.matcher(text).find()) {
           String javadoc = type.group(1) == null ? "" : type.group(1);
           Type old = types.put(type.group(2), new Type(file, type.group(2), text, javadoc));
           if (old != null) {

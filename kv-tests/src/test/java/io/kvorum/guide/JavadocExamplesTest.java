@@ -4,7 +4,10 @@ package io.kvorum.guide;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -53,6 +56,15 @@ class JavadocExamplesTest {
   @Test
   void everyExampleIsThatOfAType() throws IOException {
     assertThat(JavadocExamples.types().keySet()).containsAll(JavadocExamples.code().keySet());
+  }
+
+  @Test
+  void eachTypeOfTheOverviewHasItsOwnExample() throws IOException {
+    String overview = Files.readString(Path.of("../docs/javadoc/overview.html"));
+    assertThat(Pattern.compile("<li>\\{@link [a-z.]+(\\w+)}").matcher(overview).results())
+        .map(link -> link.group(1))
+        .hasSize(10)
+        .isSubsetOf(JavadocExamples.code().keySet());
   }
 
   /** There a brace must be closed, and a line must not look like a tag. */

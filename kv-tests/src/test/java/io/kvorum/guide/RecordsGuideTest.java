@@ -2,6 +2,7 @@
 package io.kvorum.guide;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KvEntry;
@@ -9,6 +10,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.records.Job;
 import io.kvorum.records.JobState;
 import io.kvorum.records.QueuedJob;
 import io.kvorum.records.Schedule;
@@ -117,7 +119,7 @@ class RecordsGuideTest {
 
   @Test
   void tables() {
-    // guide: open
+    // javadoc: Table
     record User(String id, String email, String city, LocalDate joined) {}
 
     Table<String, User> users =
@@ -129,7 +131,7 @@ class RecordsGuideTest {
     users.insert(new User("ann", "ann@example.com", "Oslo", LocalDate.of(2024, 5, 1)));
     users.update("ann", old -> new User(old.id(), old.email(), "Rome", old.joined()));
     User ann = users.getBy("by-email", "ann@example.com");
-    // guide ends
+    // javadoc ends
     String token = null;
     // guide: page
     KvPage<User> newestInRome =
@@ -174,7 +176,7 @@ class RecordsGuideTest {
   @Test
   void queues() throws Exception {
     KvMap<String, String> receipts = kv.map("receipts/", Codec.utf8(), Codec.utf8());
-    // guide: work
+    // javadoc: WorkQueue
     record Charge(String order, long cents) {}
     WorkQueue<Charge> charges = WorkQueue.builder("charges", Charge.class).open(kv);
 
@@ -189,12 +191,45 @@ class RecordsGuideTest {
               String receipt = chargeCard(job.id(), charge.cents()); // at least once
               job.complete(tx -> receipts.in(tx).put(charge.order(), receipt)); // exactly once
             });
-    // guide ends
+    // javadoc ends
     try (workers) {
       assertThat(nextSent()).isEqualTo(450L);
     }
     assertThat(receipts.keys().stream()).containsExactly("o1");
     assertThat(charges.statistics().depth()).isOne();
+  }
+
+  @Test
+  void aJobWaitsOrCompletes() {
+    record Parcel(String order) {}
+    KvMap<String, String> states = kv.map("states/", Codec.utf8(), Codec.utf8());
+    WorkQueue<Parcel> parcels = WorkQueue.builder("parcels", Parcel.class).open(kv);
+    states.put("o1", "paid");
+    String paid = parcels.enqueue(new Parcel("o1"));
+    String unpaid = parcels.enqueue(new Parcel("o2"));
+    // javadoc: Job
+    Workers workers =
+        parcels.work(
+            4,
+            (Job<Parcel> job) -> {
+              String order = job.payload().order();
+              if ("paid".equals(states.get(order))) {
+                job.complete(tx -> states.in(tx).put(order, "shipped")); // commits exactly once
+              } else {
+                job.postpone(Duration.ofHours(1)); // uses no attempt
+              }
+            });
+    // javadoc ends
+    try (workers) {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () ->
+                  parcels.find(paid).isEmpty()
+                      && parcels.find(unpaid).orElseThrow().state() == JobState.DELAYED);
+    }
+    assertThat(states.get("o1")).isEqualTo("shipped");
+    assertThat(states.get("o2")).isNull();
   }
 
   @Test

@@ -20,22 +20,12 @@
  *       it.
  * </ol>
  *
- * <p>The keys, whose components are written as {@link io.kvorum.api.Codec#ofRecord} writes them:
- *
- * <pre>
- *   kvorum.lock/seat/  lock number     -> owner holder queueFrom        number 0 except in semaphores
- *   kvorum.lock/queue/ lock since id   -> holder timeToLiveMillis
- * </pre>
- *
- * <p>The id of a claim is a UUID: of version 8 for a candidate of an election, else of version 4.
- *
- * <p>The Spring Boot starter keeps the locks of ShedLock below {@code kvorum.lock/shedlock/}.
- *
- * <p>The state machine writes these keys and the announced keys, and deletes them with their lease.
- * Where the state machine cannot do so, the lease writes the same keys in transactions, each with a
- * time to live, and hands them to the state machine as soon as it can. This happens while a member
- * runs release 0.2, while the keys of locks lie in several groups, for the entries of a guarded
- * map, and on other implementations of {@link io.kvorum.api.ReplicatedKv}.
+ * <p>The state machine writes the keys under {@code kvorum.lock/} and the announced keys, and
+ * deletes them with their lease. Where the state machine cannot do so, the lease writes the same
+ * keys in transactions, each with a time to live, and hands them to the state machine as soon as it
+ * can. This happens while a member runs release 0.2, while the keys of locks lie in several groups,
+ * for the entries of a guarded map, and on other implementations of {@link
+ * io.kvorum.api.ReplicatedKv}.
  */
 @NullMarked
 package io.kvorum.api.lock;

@@ -85,6 +85,14 @@
  *
  * <p>Version history: 1, every older version in 'h' with a 'g' record for it; 2, undo records. A
  * store of version 1 is refused: a snapshot stream carries its content over.
+ *
+ * <p>A store's directory:
+ *
+ * <pre>
+ * LOCK             held while the store is open; "used" once there has been a generation in force
+ * CURRENT          the name of the generation in force, replaced by one rename
+ * gen-NNNNNN/      a RocksDB database; restore and install build the next one beside it
+ * </pre>
  */
 @NullMarked
 package io.kvorum.store.codec;

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 
 /**
  * Finds the backups in a folder. A bucket cannot rename, so empty files beside a backup mark it as
- * unfinished; package {@code io.kvorum.s3} specifies them. A download of a bucket has them too.
+ * unfinished; this package specifies them. A download of a bucket has them too.
  */
 public final class BackupListing {
 
