@@ -9,7 +9,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.cli.data.Expiries;
-import io.kvorum.cli.data.GuardedWrite;
+import io.kvorum.cli.data.ConditionalWrite;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.raft.internal.client.KvClient;
@@ -32,7 +32,7 @@ final class PlanWriter {
   private final boolean overwrites;
   private final LongSupplier millis;
   private final Progress progress;
-  private final List<GuardedWrite> batch = new ArrayList<>();
+  private final List<ConditionalWrite> batch = new ArrayList<>();
   private Consumer<Transaction> guard = tx -> {};
   private boolean writesRows;
   private long writtenRows;
@@ -64,8 +64,8 @@ final class PlanWriter {
     flush();
   }
 
-  private GuardedWrite guarded(Mutation mutation, Expected expected) {
-    return new GuardedWrite(mutation, entry -> expected.matches(entry, kv));
+  private ConditionalWrite guarded(Mutation mutation, Expected expected) {
+    return new ConditionalWrite(mutation, entry -> expected.matches(entry, kv));
   }
 
   private void add(PlanFile.Change change, InputStream value) throws IOException {
@@ -101,8 +101,8 @@ final class PlanWriter {
     if (batch.isEmpty()) {
       return;
     }
-    GuardedWrite.Result result =
-        overwrites ? GuardedWrite.force(kv, batch, guard) : GuardedWrite.commit(kv, batch, guard);
+    ConditionalWrite.Result result =
+        overwrites ? ConditionalWrite.force(kv, batch, guard) : ConditionalWrite.commit(kv, batch, guard);
     count(batch.size(), result);
     batch.clear();
     batchBytes = 0;
@@ -140,9 +140,9 @@ final class PlanWriter {
       } else {
         commit = kv.putStream(put.key(), value, put.expireAt());
       }
-      count(1, new GuardedWrite.Result(1, commit.timestamp()));
+      count(1, new ConditionalWrite.Result(1, commit.timestamp()));
     } catch (WriteConflictException newer) {
-      count(1, new GuardedWrite.Result(0, 0));
+      count(1, new ConditionalWrite.Result(0, 0));
     }
   }
 
@@ -155,7 +155,7 @@ final class PlanWriter {
     }
   }
 
-  private void count(int keys, GuardedWrite.Result result) {
+  private void count(int keys, ConditionalWrite.Result result) {
     written += result.written();
     writtenRows += writesRows ? result.written() : 0;
     raced += keys - result.written();

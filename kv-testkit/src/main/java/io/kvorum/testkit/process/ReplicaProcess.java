@@ -56,7 +56,7 @@ public final class ReplicaProcess implements AutoCloseable {
   private volatile boolean ended;
 
   // guarded by this
-  private @Nullable PauseGuard guard;
+  private @Nullable KillAtExit guard;
 
   private ReplicaProcess(String id, Process process) {
     this.id = id;
@@ -176,7 +176,7 @@ public final class ReplicaProcess implements AutoCloseable {
   /** Freezes the process (SIGSTOP) until {@link #resume} or {@link #kill}. */
   public synchronized void pause() {
     if (guard == null) {
-      guard = PauseGuard.of(process.pid());
+      guard = KillAtExit.of(process.pid());
       Signals.send("STOP", process.pid());
     }
   }

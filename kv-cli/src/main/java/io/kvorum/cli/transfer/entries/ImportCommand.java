@@ -60,7 +60,7 @@ public final class ImportCommand implements Callable<Integer> {
   private boolean keepExisting;
 
   @Option(
-      names = RecordsGuard.REPAIR,
+      names = RecordsCheck.REPAIR,
       description =
           "load the rows of tables, even of existing ones, and compute their indexes anew")
   private boolean repairIndexes;
@@ -79,7 +79,7 @@ public final class ImportCommand implements Callable<Integer> {
     int maxValueBytes = keySpace.maxValueBytes();
     try (Source source = input.open(file);
         KeySpace to = keySpace.toWrite()) {
-      RecordsGuard guard = new RecordsGuard(to, words(), keepExisting, repairIndexes);
+      RecordsCheck guard = new RecordsCheck(to, words(), keepExisting, repairIndexes);
       byte[] prefix = check(source, guard, maxValueBytes, terminal);
       guard.finish(
           visitor -> source.read("checking tables", maxValueBytes, new Notices(), visitor));
@@ -95,12 +95,12 @@ public final class ImportCommand implements Callable<Integer> {
             List.of("import", file.equals("-") ? file : Path.of(file).toAbsolutePath().toString()));
     words.addAll(
         Advice.given(
-            requireNonNull(spec), "--format", "--charset", "--keep-existing", RecordsGuard.REPAIR));
+            requireNonNull(spec), "--format", "--charset", "--keep-existing", RecordsCheck.REPAIR));
     return words;
   }
 
   /* Returns the prefix of all keys. */
-  private byte[] check(Source source, RecordsGuard guard, int maxValueBytes, Terminal terminal) {
+  private byte[] check(Source source, RecordsCheck guard, int maxValueBytes, Terminal terminal) {
     Notices notices = new Notices();
     SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST, keepExisting);
     long[] entries = {0};
@@ -125,7 +125,7 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   private void write(
-      Source source, KeySpace to, RecordsGuard guard, byte[] prefix, int maxValueBytes) {
+      Source source, KeySpace to, RecordsCheck guard, byte[] prefix, int maxValueBytes) {
     Terminal terminal = Terminal.of(spec);
     Loading loading = new Loading(to, keepExisting, guard::markOf);
     long before = to.timestamp(KeyRange.prefix(prefix));

@@ -6,7 +6,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.Transaction;
 import io.kvorum.cli.data.AuditedWrites;
 import io.kvorum.cli.data.Expiries;
-import io.kvorum.cli.data.GuardedWrite;
+import io.kvorum.cli.data.ConditionalWrite;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.transfer.format.EntryVisitor;
 import io.kvorum.cli.transfer.format.Place;
@@ -104,13 +104,13 @@ final class Loading implements EntryVisitor {
 
   /** Writes entries in one transaction, and waits for it. */
   void commit(List<Mutation> puts, boolean overwrites) {
-    List<GuardedWrite> writes =
-        puts.stream().map(put -> new GuardedWrite(put, Objects::isNull)).toList();
+    List<ConditionalWrite> writes =
+        puts.stream().map(put -> new ConditionalWrite(put, Objects::isNull)).toList();
     Consumer<Transaction> guard = tx -> reservationsOf(puts).forEach(each -> each.checkOwner(tx));
-    GuardedWrite.Result result =
+    ConditionalWrite.Result result =
         overwrites
-            ? GuardedWrite.force(keys.kv(), writes, guard)
-            : GuardedWrite.commit(keys.kv(), writes, guard);
+            ? ConditionalWrite.force(keys.kv(), writes, guard)
+            : ConditionalWrite.commit(keys.kv(), writes, guard);
     written += result.written();
     kept += puts.size() - result.written();
     committed(result.commitTs());

@@ -26,13 +26,13 @@ final class AppendRequests {
 
   private final LeaderState office;
   private final FollowerInfo follower;
-  private final GuardedServices services;
+  private final GatedServices services;
   private final AtomicLong callIds = new AtomicLong();
 
   private @Nullable AppendEntriesRequestProto listed; // the last message with the list
   private long listedAt;
 
-  AppendRequests(LeaderState office, FollowerInfo follower, GuardedServices services) {
+  AppendRequests(LeaderState office, FollowerInfo follower, GatedServices services) {
     this.office = office;
     this.follower = follower;
     this.services = services;

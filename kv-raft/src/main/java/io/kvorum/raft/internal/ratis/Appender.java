@@ -138,8 +138,8 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
     return follower.getId().toString();
   }
 
-  private GuardedServices services() {
-    return (GuardedServices) getServerRpc();
+  private GatedServices services() {
+    return (GatedServices) getServerRpc();
   }
 
   // ---- events: any thread --------------------------------------------------------------------

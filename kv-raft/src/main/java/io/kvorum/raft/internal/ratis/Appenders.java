@@ -53,7 +53,7 @@ public final class Appenders implements RpcType {
     return new GrpcFactory(parameters) {
       @Override
       public GrpcServices newRaftServerRpc(RaftServer server) {
-        return new GuardedServices(
+        return new GatedServices(
             GrpcServicesImpl.newBuilder()
                 .setServer(server)
                 .setCustomizer(GrpcConfigKeys.Server.servicesCustomizer(parameters))

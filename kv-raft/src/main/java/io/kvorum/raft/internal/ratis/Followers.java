@@ -100,7 +100,7 @@ public final class Followers {
     of(group).values().forEach(Follower::countMatch);
   }
 
-  /** A new member is about to count as caught up; see {@link AppendGuard#admitChange}. */
+  /** A new member is about to count as caught up; see {@link AppendOnce#admitChange}. */
   void admitChange(UUID group) {
     Optional.ofNullable(groups.apply(group)).ifPresent(RatisGroup::admitChange);
   }

@@ -75,7 +75,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   private final RatisElection election;
   private final @Nullable RaftPeer own;
   private final Followers followers;
-  private final AppendGuard appends;
+  private final AppendOnce appends;
 
   /*
    * Every request gets a call id of its own and is never sent twice, so Ratis's retry cache, which
@@ -115,7 +115,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
     this.group = group;
     this.self = server.getId();
     this.election = new RatisElection(division);
-    this.appends = new AppendGuard(division);
+    this.appends = new AppendOnce(division);
   }
 
   /** To be called once, as soon as the server has started; see {@link RatisVoter}. */
@@ -349,7 +349,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   }
 
   private RaftConnections connections() {
-    return ((GuardedServices) server.getServerRpc()).connections();
+    return ((GatedServices) server.getServerRpc()).connections();
   }
 
   @Override
@@ -388,7 +388,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
     return appends.duringChange(() -> DaemonCall.of(call, failed)).handle(RatisGroup::changed);
   }
 
-  /** See {@link AppendGuard#admitChange}. */
+  /** See {@link AppendOnce#admitChange}. */
   void admitChange() {
     appends.admitChange();
   }

@@ -50,7 +50,7 @@ final class RatisServer implements Environment.Raft {
   private final RaftConnections connections;
   private final ExecutorService threads;
   private final Environment.Inbox inbox;
-  private final PortGuard guard;
+  private final PortFilter guard;
   private final Heartbeats heartbeats;
   private final NetworkErrors errors;
 
@@ -77,7 +77,7 @@ final class RatisServer implements Environment.Raft {
             new HeapSensor(),
             new PortProbe(node.settings().bound(), PortProbe.TIMEOUT, threads),
             appends::pollForLostEnd);
-    this.guard = new PortGuard(RpcServer.SERVICE, inbox.gates());
+    this.guard = new PortFilter(RpcServer.SERVICE, inbox.gates());
     this.heartbeats =
         new Heartbeats(
             followers,

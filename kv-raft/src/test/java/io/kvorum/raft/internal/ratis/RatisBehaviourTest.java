@@ -513,7 +513,7 @@ final class RatisBehaviourTest {
 
   // ---- the port ------------------------------------------------------------------------------
 
-  /** A further one needs a case in {@code PortGuard}. */
+  /** A further one needs a case in {@code PortFilter}. */
   @Test
   void replicasSendEachOtherFiveKindsOfMessages() {
     assertThat(RaftServerProtocolServiceGrpc.getServiceDescriptor().getMethods())

@@ -40,7 +40,7 @@ final class SimRaft implements Environment.Raft, SimNetwork.Port {
   private final Random random = new Random(kernel.random().nextLong());
   private final Map<UUID, SimReplica> groups = new LinkedHashMap<>();
 
-  // As in GuardedServices: the first address of a replica stays until another one is known to be
+  // As in GatedServices: the first address of a replica stays until another one is known to be
   // newer.
   private final Map<String, String> logged = new HashMap<>();
   private final Map<String, String> reached = new HashMap<>();
@@ -155,7 +155,7 @@ final class SimRaft implements Environment.Raft, SimNetwork.Port {
     return inbox.callers().accept(PeerIdentity.TRUSTED);
   }
 
-  /* The order of CallTap and PortGuard. */
+  /* The order of CallTap and PortFilter. */
   @Override
   public void receive(RaftMessage message) {
     if (isTaken(inbox.calls(), message)) {

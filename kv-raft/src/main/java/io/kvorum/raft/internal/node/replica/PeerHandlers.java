@@ -72,7 +72,7 @@ record PeerHandlers(
         PeerRequest.TermProbe.class,
         (probe, sender) ->
             handshake.term(probe.asker(), replica.handle().gate().promiseTo(probe.asker())));
-    IdGuard ids = new IdGuard(replica.context(), replica.handle(), handshake);
+    IdCheck ids = new IdCheck(replica.context(), replica.handle(), handshake);
     dispatcher.onFrom(
         PeerRequest.HandshakeRequest.class,
         (greeting, sender) ->

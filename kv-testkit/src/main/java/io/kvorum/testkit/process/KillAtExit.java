@@ -9,20 +9,20 @@ import java.util.concurrent.TimeUnit;
  * Kills a paused process when this JVM ends: a paused process does not notice that its stdin has
  * ended.
  */
-final class PauseGuard {
+final class KillAtExit {
 
   private static final long WAIT_SECONDS = 10;
 
   private final Process shell;
 
-  private PauseGuard(Process shell) {
+  private KillAtExit(Process shell) {
     this.shell = shell;
   }
 
-  static PauseGuard of(long pid) {
+  static KillAtExit of(long pid) {
     try {
       // The end of stdin makes read fail; a line makes it succeed.
-      return new PauseGuard(
+      return new KillAtExit(
           new ProcessBuilder("sh", "-c", "read -r line || kill -KILL \"$0\"", Long.toString(pid))
               .start());
     } catch (IOException e) {

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("gate")
 @Timeout(300)
 @SuppressWarnings("NullAway.Init")
-final class RecordsGuardTest extends OneNodeFixture {
+final class RecordsCheckTest extends OneNodeFixture {
 
   record Mail(int number) {}
 
@@ -126,7 +126,7 @@ final class RecordsGuardTest extends OneNodeFixture {
         RunningMember to = RunningMember.reach(List.of(address), new TlsFiles().dialling(), null)) {
       Consumer<EntryVisitor> file =
           visitor -> source.read("reading", 1 << 20, new Notices(), visitor);
-      RecordsGuard guard = new RecordsGuard(to, List.of("import", export.toString()), false, false);
+      RecordsCheck guard = new RecordsCheck(to, List.of("import", export.toString()), false, false);
       file.accept(guard::add);
       guard.finish(file);
       afterCheck.run();

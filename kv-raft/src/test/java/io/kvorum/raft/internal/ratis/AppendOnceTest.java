@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** On the log of a real Ratis. */
 @Timeout(120)
-final class AppendGuardTest {
+final class AppendOnceTest {
 
   enum Entry {
     COMMAND,
@@ -45,7 +45,7 @@ final class AppendGuardTest {
     RaftProperties settings = PlainRatis.settings(dir);
     PlainRatis.firstElectionAfter(settings, TimeDuration.valueOf(10, TimeUnit.MILLISECONDS));
     try (PlainRatis ratis = PlainRatis.start(settings, new Parameters(), new Gated(), "n1")) {
-      AppendGuard guard = new AppendGuard(ratis.division());
+      AppendOnce guard = new AppendOnce(ratis.division());
       guard.watchWriter();
       await().until(ratis.division().getInfo()::isLeaderReady);
       append(Entry.COMMAND, ratis, guard);
@@ -68,7 +68,7 @@ final class AppendGuardTest {
     RaftProperties settings = PlainRatis.settings(dir);
     PlainRatis.firstElectionAfter(settings, TimeDuration.valueOf(10, TimeUnit.MILLISECONDS));
     try (PlainRatis ratis = PlainRatis.start(settings, new Parameters(), new Gated(), "n1")) {
-      AppendGuard guard = new AppendGuard(ratis.division());
+      AppendOnce guard = new AppendOnce(ratis.division());
       await().until(ratis.division().getInfo()::isLeaderReady);
       long index = ratis.log().getNextIndex();
 
@@ -77,12 +77,12 @@ final class AppendGuardTest {
           .hasStackTraceContaining("OutOfMemoryError: in an append");
 
       assertThatThrownBy(() -> admitAndAppend(next, ratis, guard))
-          .hasStackTraceContaining("AppendGuard.");
+          .hasStackTraceContaining("AppendOnce.");
       assertThat(ratis.log().getNextIndex()).isEqualTo(index);
     }
   }
 
-  private static void admitAndAppend(Entry entry, PlainRatis ratis, AppendGuard guard)
+  private static void admitAndAppend(Entry entry, PlainRatis ratis, AppendOnce guard)
       throws IOException {
     if (entry == Entry.COMMAND) {
       append(entry, ratis, guard);
@@ -105,14 +105,14 @@ final class AppendGuardTest {
   void aFollowerReplacesItsLastEntry() throws Exception {
     try (PlainRatis ratis =
         PlainRatis.start(PlainRatis.settings(dir), new Parameters(), new Gated(), "n1", "n2")) {
-      new AppendGuard(ratis.division()).watchWriter();
+      new AppendOnce(ratis.division()).watchWriter();
       ratis.append(PlainRatis.entries(1, 0, 3)).get();
       ratis.append(PlainRatis.entries(2, 3, 3)).get();
       assertThat(ratis.log().getLastEntryTermIndex().getTerm()).isEqualTo(2);
     }
   }
 
-  private static void append(Entry entry, PlainRatis ratis, AppendGuard guard) throws IOException {
+  private static void append(Entry entry, PlainRatis ratis, AppendOnce guard) throws IOException {
     long call = CallId.getAndIncrement();
     if (entry == Entry.MEMBERS) {
       RaftPeer changed = RaftPeer.newBuilder(PlainRatis.peer("n1")).setPriority(1).build();

@@ -42,9 +42,9 @@ import org.slf4j.LoggerFactory;
  * administrators to the same port; any process that reaches the port could delete a replica with
  * them.
  */
-final class PortGuard implements ServerInterceptor {
+final class PortFilter implements ServerInterceptor {
 
-  private static final Logger LOG = LoggerFactory.getLogger(PortGuard.class);
+  private static final Logger LOG = LoggerFactory.getLogger(PortFilter.class);
 
   private final Set<String> services;
   private final Gates gates;
@@ -53,7 +53,7 @@ final class PortGuard implements ServerInterceptor {
   /**
    * @param peerService name of Kvorum's own service
    */
-  PortGuard(String peerService, Gates gates) {
+  PortFilter(String peerService, Gates gates) {
     this.services = Set.of(RaftServerProtocolServiceGrpc.SERVICE_NAME, peerService);
     this.gates = gates;
   }

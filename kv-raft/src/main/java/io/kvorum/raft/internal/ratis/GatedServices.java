@@ -35,7 +35,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
  * the {@link VoteGate}, and all travel on {@link RaftConnections}. Ratis's own services only
  * listen.
  */
-final class GuardedServices implements GrpcServices {
+final class GatedServices implements GrpcServices {
 
   private static final long CALL_SECONDS = 3;
 
@@ -45,7 +45,7 @@ final class GuardedServices implements GrpcServices {
   private final Map<UUID, UnknownFieldSet> stamps = new ConcurrentHashMap<>(); // by history
   private volatile boolean started; // until then the log may name older addresses
 
-  GuardedServices(GrpcServicesImpl services, Gates gates, RaftConnections connections) {
+  GatedServices(GrpcServicesImpl services, Gates gates, RaftConnections connections) {
     this.services = services;
     this.gates = gates;
     this.connections = connections;

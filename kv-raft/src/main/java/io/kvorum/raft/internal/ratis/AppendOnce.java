@@ -23,7 +23,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * <p>If the JVM allows it, the guard checks each entry in the writer's queue instead, and writes
  * need not wait. Thread-safe.
  */
-final class AppendGuard {
+final class AppendOnce {
 
   private static final String INTERRUPTED =
       "this leader's last log append was interrupted by an error";
@@ -42,7 +42,7 @@ final class AppendGuard {
   // Guarded by the write lock of the log.
   private long queuedIndex = NONE; // of the last entry in the writer's queue
 
-  AppendGuard(RaftServer.Division division) {
+  AppendOnce(RaftServer.Division division) {
     this.division = division;
   }
 

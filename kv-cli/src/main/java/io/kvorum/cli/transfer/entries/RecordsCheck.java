@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *       its indexes are computed from the rows.
  * </ul>
  */
-final class RecordsGuard {
+final class RecordsCheck {
 
   static final String REPAIR = "--repair-indexes";
 
@@ -115,7 +115,7 @@ final class RecordsGuard {
   /**
    * @param command the words of the import after {@code kv}
    */
-  RecordsGuard(KeySpace to, List<String> command, boolean keepsExisting, boolean repairs) {
+  RecordsCheck(KeySpace to, List<String> command, boolean keepsExisting, boolean repairs) {
     this.to = to;
     this.schemas = Schemas.of(to.kv());
     this.command = command;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param expects gets the key's entry, or null if there is none. It runs in a transaction, so its
  *     own reads are checked too
  */
-public record GuardedWrite(Mutation mutation, Predicate<@Nullable KeyValue> expects) {
+public record ConditionalWrite(Mutation mutation, Predicate<@Nullable KeyValue> expects) {
 
   /**
    * The end of some writes.
@@ -29,14 +29,14 @@ public record GuardedWrite(Mutation mutation, Predicate<@Nullable KeyValue> expe
   public record Result(int written, long commitTs) {}
 
   /** Makes those writes in one commit whose keys are as expected, and drops the others. */
-  public static Result commit(ReplicatedKv kv, List<GuardedWrite> writes) {
+  public static Result commit(ReplicatedKv kv, List<ConditionalWrite> writes) {
     return commit(kv, writes, tx -> {});
   }
 
   /** Likewise, unless the guard throws. It runs first in the transaction. */
   public static Result commit(
-      ReplicatedKv kv, List<GuardedWrite> writes, Consumer<Transaction> guard) {
-    List<GuardedWrite> pending = new ArrayList<>(writes);
+      ReplicatedKv kv, List<ConditionalWrite> writes, Consumer<Transaction> guard) {
+    List<ConditionalWrite> pending = new ArrayList<>(writes);
     long[] commitTs = {0};
     // A run that has read a dropped key writes nothing: a busy key would make each run conflict.
     while (!pending.isEmpty() && commitTs[0] == 0) {
@@ -55,7 +55,7 @@ public record GuardedWrite(Mutation mutation, Predicate<@Nullable KeyValue> expe
 
   /** Makes all writes in one commit, whatever their keys hold, unless the guard throws. */
   public static Result force(
-      ReplicatedKv kv, List<GuardedWrite> writes, Consumer<Transaction> guard) {
+      ReplicatedKv kv, List<ConditionalWrite> writes, Consumer<Transaction> guard) {
     long[] commitTs = {0};
     kv.transact(
         tx -> {
@@ -67,8 +67,8 @@ public record GuardedWrite(Mutation mutation, Predicate<@Nullable KeyValue> expe
     return new Result(writes.size(), commitTs[0]);
   }
 
-  private static boolean dropChanged(Transaction tx, List<GuardedWrite> pending) {
-    List<GuardedWrite> kept = new ArrayList<>();
+  private static boolean dropChanged(Transaction tx, List<ConditionalWrite> pending) {
+    List<ConditionalWrite> kept = new ArrayList<>();
     KeyPages.forEach(
         tx,
         pending.stream().map(write -> write.mutation.key()).toList(),

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
  * old address is silent. Otherwise a second deployment with the same ids would take the places of
  * the members, and outdate their directories. Thread-safe.
  */
-record IdGuard(NodeContext context, GroupHandle handle, Handshake handshake) {
+record IdCheck(NodeContext context, GroupHandle handle, Handshake handshake) {
 
   private static final long SILENCE_MILLIS = 2_000;
 
