@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Greets the other members after a start, and takes this replica through the steps of its {@link
- * VotingEligibility}. Its thread ends when the replica is admitted and each member has answered.
+ * VotingEligibility}, as its {@link AdmissionPlan} decides. Its thread ends when the replica is admitted and each member has answered.
  * Other peers are greeted when they first matter.
  */
 public final class EligibilityCheck implements AutoCloseable {
@@ -68,18 +68,11 @@ public final class EligibilityCheck implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(EligibilityCheck.class);
 
-  /* A replica that starts this much later than a majority is no part of the first start, see the
-   * package. */
-  private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(4);
-
   private static final long PAUSE_MILLIS = 100;
   private static final long LONG_PAUSE_MILLIS = 300;
-  private static final long LOG_AFTER_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final String self;
   private final String address;
-  private final boolean joins;
-  private final Supplier<Optional<String>> foundingObjection;
   private final AdmissionState memory;
   private final PeerIncarnations incarnations;
   private final VotingEligibility eligibility;
@@ -87,7 +80,6 @@ public final class EligibilityCheck implements AutoCloseable {
   private final Barrier barrier;
   private final GroupClock clock;
   private final Consumer<Throwable> failed;
-  private final long timeoutNanos;
   private final BooleanSupplier leads;
   private final Scheduler scheduler;
   private final Set<String> beingGreeted = ConcurrentHashMap.newKeySet(); // beside the rounds
@@ -109,9 +101,7 @@ public final class EligibilityCheck implements AutoCloseable {
 
   // Confined to the thread of the rounds.
   private final Map<String, HandshakeState> met = new TreeMap<>();
-  private boolean hasLogged;
-  private Optional<String> objection = Optional.empty();
-  private long majoritySince; // of a first start; 0: there was none yet
+  private final AdmissionPlan plan;
 
   /**
    * @param address where this replica is reached
@@ -145,8 +135,7 @@ public final class EligibilityCheck implements AutoCloseable {
     this.address = address;
     this.scheduler = scheduler;
     this.others = new OtherMembers(self, members, peers, scheduler);
-    this.joins = joins;
-    this.foundingObjection = foundingObjection;
+    this.plan = new AdmissionPlan(joins, foundingObjection, memory::isAfterRemoval, timeout, scheduler::nanos);
     this.memory = memory;
     this.hasForgotten = memory.isOlderCopy();
     this.incarnations = incarnations;
@@ -154,7 +143,6 @@ public final class EligibilityCheck implements AutoCloseable {
     this.barrier = barrier;
     this.clock = clock;
     this.failed = failed;
-    this.timeoutNanos = timeout.toNanos();
     this.leads = leads;
   }
 
@@ -214,7 +202,7 @@ public final class EligibilityCheck implements AutoCloseable {
   private void rounds(Worker worker) {
     long begin = scheduler.nanos();
     while (!worker.isStopping()) {
-      boolean waited = scheduler.nanos() - begin >= timeoutNanos;
+      long askedAfter = scheduler.nanos() - begin;
       Map<String, Throwable> silent = isOutdated ? Map.of() : greet();
       long since = scheduler.nanos() - begin;
       boolean slow = silent.values().stream().anyMatch(TimeoutException.class::isInstance);
@@ -230,14 +218,11 @@ public final class EligibilityCheck implements AutoCloseable {
           return;
         }
       } else if (claimsMemory()) {
-        // An unreachable member gets a shorter timeout than a slow member: the vote of this replica
-        // may be needed.
-
-        if (silent.isEmpty() || since >= (slow ? timeoutNanos : timeoutNanos / 4)) {
+        if (silent.isEmpty() || plan.goesOnWithoutAnswer(since, slow)) {
           goOn();
           continue;
         }
-      } else if (!findFloor(waited)) {
+      } else if (!takeStep(askedAfter)) {
         tell(begin, silent);
       }
       worker.rest(eligibility.hears() ? LONG_PAUSE_MILLIS : PAUSE_MILLIS, TimeUnit.MILLISECONDS);
@@ -485,46 +470,29 @@ public final class EligibilityCheck implements AutoCloseable {
   }
 
   /* Whether the replica is admitted or learning now; false when too few members have answered. */
-  private boolean findFloor(boolean waited) {
+  private boolean takeStep(long askedAfter) {
     Answers answers = new Answers(others.names().size() + 1, met.values());
     Map<String, Incarnation> newcomers = incarnations.newcomers();
-    if (met.values().stream().anyMatch(HandshakeState::beganWithAsker)) {
-      remember(0);
-      return true;
-    } else if (answers.showAFirstStart()) {
-      if (joins) {
-        return false; // the members that remember are away
+    return switch (plan.next(answers, newcomers.keySet().containsAll(met.keySet()), askedAfter)) {
+      case WAIT -> false;
+      case VOTE -> {
+        remember(0);
+        yield true;
       }
-      Optional<String> before = objection;
-      objection = foundingObjection.get();
-      if (objection.isPresent()) {
-        hasLogged &= objection.equals(before);
-        return false;
-      }
-      // The other members must be able to rely on this replica, too, once it has gone ahead.
-      if (majoritySince == 0) {
-        majoritySince = scheduler.nanos();
-      }
-      boolean late =
-          scheduler.nanos() - majoritySince >= LATE_NANOS
-              && answers.areOfAFirstGroup(memory.isAfterRemoval());
-      if ((answers.areAll() || late) && newcomers.keySet().containsAll(met.keySet())) {
+      case FOUND -> {
         memory.begin(Set.copyOf(newcomers.values()));
         eligibility.admit(0);
-        return true;
+        yield true;
       }
-      return false;
-    }
-    if (joins && met.isEmpty()) {
-      // Another replica may have joined a group of one meanwhile, and would take this replica for a
-      // stranger.
-      boolean unused = others.areAgreedBy(others.names());
-      return false;
-    }
-    // A vote that its lost directory has given is counted for one election timeout at most.
-    if (!waited || !others.areAgreedBy(remembering())) {
-      return false;
-    }
+      case ASK_FOR_MEMBERS -> {
+        boolean unused = others.areAgreedBy(others.names());
+        yield false;
+      }
+      case FIND_FLOOR -> others.areAgreedBy(remembering()) && findFloor(answers);
+    };
+  }
+
+  private boolean findFloor(Answers answers) {
     eligibility.follows(others.names());
     OptionalLong floor = answers.floor();
     if (floor.isPresent()) {
@@ -614,8 +582,8 @@ public final class EligibilityCheck implements AutoCloseable {
   }
 
   private void tell(long begin, Map<String, Throwable> silent) {
-    if (!hasLogged && scheduler.nanos() - begin >= LOG_AFTER_NANOS) {
-      hasLogged = true;
+    if (plan.takeWarning(begin)) {
+      Optional<String> objection = plan.objection();
       Map<String, String> reasons = new TreeMap<>();
       silent.forEach((peer, error) -> reasons.put(peer, CompletionCause.reason(error)));
       if (objection.isPresent()) {
