@@ -173,7 +173,7 @@ public final class KvGroups {
   public void remove(String name, boolean deleteData) {
     StackReserve.check();
     checkName(name);
-    services.reconciler().remove(name, deleteData);
+    services.replicaCalls().remove(name, deleteData);
   }
 
   /**

@@ -65,7 +65,7 @@ public final class ClusterMonitor implements AdditionalGroups {
   private int calmPolls; // in a row, that have shown no repair
   private int polls;
 
-  ClusterMonitor(NodeContext context, Replicas replicas, Sharding sharding) {
+  public ClusterMonitor(NodeContext context, Replicas replicas, Sharding sharding) {
     this.context = context;
     this.first = replicas.first();
     this.replicas = replicas;

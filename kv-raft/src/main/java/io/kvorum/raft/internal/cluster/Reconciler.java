@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster;
 
+import static io.kvorum.raft.internal.cluster.LeaderCalls.await;
+import static io.kvorum.raft.internal.cluster.LeaderCalls.STEP;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
@@ -54,13 +56,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides which replicas of additional groups this node starts and deletes, and has the leaders of
- * groups take steps. Calls by hand run in the caller's thread. All other work runs in rounds, one
+ * groups take steps. It works in rounds, one
  * at a time. A round begins with a new view, so any step may fail or be cut short. Thread-safe.
  */
 public final class Reconciler {
 
   private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
-  private static final Duration STEP = Duration.ofSeconds(10);
   private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long SLOWEST_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long DISCOVERY_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -72,6 +73,8 @@ public final class Reconciler {
   private final Replicas replicas;
   private final Sharding sharding;
   private final ClusterMonitor monitor;
+  private final ReplicaCalls replicaCalls;
+  private final LeaderCalls leaders;
   private final Worker rounds;
   private final SortedMap<String, Long> counts = new ConcurrentSkipListMap<>();
   private volatile boolean closed;
@@ -84,23 +87,21 @@ public final class Reconciler {
   private long routesFollowedAt;
   private String lastError = "";
 
-  public Reconciler(NodeContext context, Replicas replicas, Sharding sharding) {
+  public Reconciler(NodeContext context, Replicas replicas, Sharding sharding, ClusterMonitor monitor, ReplicaCalls replicaCalls, LeaderCalls leaders) {
     this.context = context;
     this.scheduler = context.scheduler();
     this.first = replicas.first();
     this.replicas = replicas;
     this.sharding = sharding;
-    this.monitor = new ClusterMonitor(context, replicas, sharding);
+    this.monitor = monitor;
+ this.replicaCalls = replicaCalls;
+ this.leaders = leaders;
     this.planner = new Planner(scheduler, first, sharding, monitor);
     this.rounds = scheduler.worker(this::round);
     this.leaderMoves = new LeaderMoves(context.settings().electionMax(), scheduler);
     this.routesFollowedAt = scheduler.nanos();
     Stream.of(Step.Kind.values()).forEach(kind -> counts.put(countedAs(kind), 0L));
     counts.put(FAILED, 0L);
-  }
-
-  public ClusterMonitor monitor() {
-    return monitor;
   }
 
   /** Begins the rounds, once the replicas in the directory were started. */
@@ -322,13 +323,13 @@ public final class Reconciler {
   }
 
   private void startPlaced(String name, ClusterView view) {
-    checkMayStart(name);
+    replicaCalls.checkMayStart(name);
     PlacementProto.Group placed = view.catalog().content().getGroupsOrThrow(name);
     if (placed.getFounding()) {
       SortedMap<String, String> voters = new TreeMap<>(placed.getVotersMap());
       voters.put(context.id(), context.settings().self().address());
       HostedReplica unused =
-          add(
+          replicaCalls.add(
               name,
               voters.entrySet().stream()
                   .map(voter -> voter.getKey() + "=" + voter.getValue())
@@ -389,150 +390,7 @@ public final class Reconciler {
     }
   }
 
-  // ---- this node's replicas, by hand -----------------------------------------------------------
-
-  /**
-   * Starts a replica that founds its group with these members, or joins the group if it runs.
-   *
-   * @param members {@code id=host:port,...}, this node included
-   * @throws GroupExistsException if that would be a second group of this name
-   */
-  public HostedReplica add(String name, String members) {
-    Set<String> given = Member.group(members).keySet();
-    return replicas.exclusively(
-        () -> {
-          checkMayStart(name);
-          Optional<ClusterView.Configuration> existing =
-              replicas.wouldStartEmpty(name) ? existing(name, given) : Optional.empty();
-          return existing
-              .filter(group -> !group.members().keySet().equals(given))
-              .map(group -> replicas.join(name, group.members()))
-              .orElseGet(() -> replicas.found(name, members));
-        });
-  }
-
-  /* The group that a new replica with these members belongs to; empty if it may found one. */
-  private Optional<ClusterView.Configuration> existing(String name, Set<String> members) {
-    ClusterView view = monitor.pollPatiently().join();
-    // A group of one begins at once, and a node on an empty disk has no routes of its own yet.
-    boolean asksForRoutes =
-        members.size() == 1
-            && !first.hasTakenPart()
-            && view.reporters().size() > view.members().size() / 2;
-    boolean isRouted =
-        asksForRoutes ? sharding.isRouted(name) : sharding.knownGroups().contains(name);
-    List<ClusterView.Configuration> found = view.named(name);
-    Optional<ClusterView.Configuration> meant =
-        found.stream().filter(group -> group.hasAnyOf(members)).findFirst();
-    if (meant.isPresent()) {
-      return meant;
-    } else if (!found.isEmpty()
-        && (members.size() > 1
-            || sharding.knownPlacement().groups().containsKey(name)
-            || sharding.isRouted(name))) {
-      // Without routes or placement, each node may keep a group of one under the same name.
-      throw new GroupExistsException(
-          "group "
-              + name
-              + " already exists with the members "
-              + found.get(0).members().keySet()
-              + ": call groups().join(name) to join it, or choose another name");
-    } else if (isRouted && view.reporters().containsAll(members)) {
-      throw new GroupExistsException(
-          "group "
-              + name
-              + " cannot be created: it already has routes, but none of the nodes "
-              + members
-              + " has the group's data: start the nodes that host the group, or restore a backup");
-    }
-    return Optional.empty();
-  }
-
-  /** Starts a replica that joins a group of other nodes. */
-  public HostedReplica join(String name) {
-    return replicas.exclusively(
-        () -> {
-          checkMayStart(name);
-          // A replica that was added while the group could not be reached does not ask to join.
-          if (replicas.running(name).filter(Replica::waitsToBeAdded).isPresent()) {
-            List<ClusterView.Configuration> found = monitor.pollPatiently().join().named(name);
-            if (!found.isEmpty() && !found.get(0).has(context.id())) {
-              replicas.unload(name);
-              return replicas.join(name, found.get(0).members());
-            }
-          }
-          return replicas.join(name);
-        });
-  }
-
-  private void checkMayStart(String name) {
-    replicas.checkOpen();
-    sharding.checkNotRetired(name);
-  }
-
-  /**
-   * Ends a replica.
-   *
-   * @throws InvalidArgumentException if the routes or the placement need it
-   */
-  public void remove(String name, boolean deleteData) {
-    replicas.runExclusively(
-        () -> {
-          boolean isMember = !replicas.get(name).isRemoved();
-          if (isMember && sharding.isRouted(name)) {
-            throw new InvalidArgumentException(
-                "group "
-                    + name
-                    + " cannot be removed while it has routes (key ranges assigned to it); move"
-                    + " its keys away and retire it instead");
-          } else if (isMember
-              && isPlaced()
-              && sharding.knownPlacement().wants(name, context.id())) {
-            throw new InvalidArgumentException(
-                "cannot remove the replica, because the cluster has placed group "
-                    + name
-                    + " on this node: drain the node instead");
-          } else if (deleteData) {
-            replicas.delete(name);
-          } else {
-            replicas.stop(name);
-          }
-        });
-  }
-
-  /**
-   * Checks the groups that are to get their first routes.
-   *
-   * @throws GroupExistsException if there are two of one name
-   */
-  public void checkUnique(Collection<String> names) {
-    if (sharding.knownGroups().containsAll(names)) {
-      return;
-    }
-    ClusterView view = monitor.pollPatiently().join();
-    for (String name : names) {
-      List<Set<String>> twins =
-          view.named(name).stream().map(group -> group.members().keySet()).toList();
-      if (twins.size() > 1) {
-        throw new GroupExistsException(
-            "several groups are named "
-                + name
-                + ", with the members "
-                + twins
-                + ": remove all but one of these groups");
-      }
-    }
-  }
-
   // ---- steps -----------------------------------------------------------------------------------
-
-  /** Spreads the leaders of the first group and of the routed groups; returns the problems left. */
-  public List<String> balanceLeaders(Deadline deadline) {
-    return LeaderMoves.balance(
-        () -> monitor.poll().layout(sharding.knownGroups()),
-        (step, leader) -> transfer(step, leader, deadline),
-        deadline);
-  }
 
   private void takeAll(List<Step> steps, ClusterView view) {
     Set<String> drained = new TreeSet<>(view.catalog().content().getDrainedMap().keySet());
@@ -561,7 +419,7 @@ public final class Reconciler {
     if (group.isFirst()) {
       takeInFirst(step, view, deadline);
     } else if (step.kind() == Step.Kind.LEAD) {
-      transfer(step, Objects.requireNonNull(group.leader()), deadline);
+      leaders.transfer(step, Objects.requireNonNull(group.leader()), deadline);
     } else if (step.kind() == Step.Kind.REMOVE) {
       // The node's calls would fail with its replica, so it first learns to ask other nodes.
       ReplicaStatusProto replica = view.replica(node, group.name());
@@ -570,7 +428,7 @@ public final class Reconciler {
       }
       await(
           deadline,
-          ask(
+          leaders.ask(
               group.name(),
               List.of(Objects.requireNonNull(group.leader())),
               new PeerRequest.RemoveMember(node, STEP.toMillis(), Origin.PLACEMENT)));
@@ -604,134 +462,4 @@ public final class Reconciler {
     }
   }
 
-  private void transfer(Step step, String leader, Deadline deadline) {
-    Deadline bounded = deadline.atMost(STEP.toMillis());
-    await(
-        bounded,
-        ask(
-            step.group(),
-            List.of(leader),
-            new PeerRequest.Transfer(step.node(), Math.max(1, bounded.remainingMillis()))));
-  }
-
-  /* Completes when one of these members, the leader, has carried the request out. */
-  private CompletableFuture<Void> ask(
-      String group, Collection<String> members, PeerRequest.Expects<PeerAnswer.Done> request) {
-    UUID id = group.equals(Layout.FIRST) ? null : context.group().groupId(group);
-    Peers links = first.handle().links().inGroup(id, first.membership()::all);
-    Map<String, String> refusals = new ConcurrentSkipListMap<>();
-    CompletableFuture<Void> end = new CompletableFuture<>();
-    CompletableFuture<?>[] asked =
-        members.stream()
-            .map(
-                member ->
-                    links
-                        .call(member, request)
-                        .thenAccept(
-                            response -> {
-                              if (response.isAnswered()) {
-                                end.complete(null);
-                              } else {
-                                refusals.put(member, response.why());
-                              }
-                            }))
-            .toArray(CompletableFuture<?>[]::new);
-    CompletableFuture<Boolean> unused =
-        CompletableFuture.allOf(asked)
-            .thenApply(
-                nothing ->
-                    end.completeExceptionally(new UnavailableException(refusals.toString(), null)));
-    return end;
-  }
-
-  private static void await(Deadline deadline, CompletableFuture<Void> work) {
-    Void unused = Waiting.until(deadline, work, UnavailableException::new);
-  }
-
-  // ---- a node that leaves ----------------------------------------------------------------------
-
-  /**
-   * Completes when no additional group counts a node that is to be removed. A silent node is
-   * removed from its groups: with a member that never returns, they would not survive the next lost
-   * disk. Fails with InvalidArgumentException if the node runs with such replicas, or a group needs
-   * it.
-   */
-  public CompletableFuture<Void> release(PeerRequest.RemoveMember remove) {
-    String node = remove.id();
-    List<String> routed = sharding.knownGroups();
-    return monitor
-        .pollPatiently()
-        .thenCompose(
-            view -> {
-              checkReleasable(view, node, routed);
-              return CompletableFuture.allOf(
-                  view.groupsOf(node).stream()
-                      .map(group -> removeFrom(group, remove))
-                      .toArray(CompletableFuture<?>[]::new));
-            });
-  }
-
-  private static void checkReleasable(ClusterView view, String node, List<String> routed) {
-    List<ClusterView.Configuration> counting = view.groupsOf(node);
-    if (!view.hasAnswered(node)) {
-      Set<String> stranded = view.strandedWithout(node, routed);
-      if (!stranded.isEmpty()) {
-        throw new InvalidArgumentException(
-            "cannot remove node "
-                + node
-                + ": doing so could strand the groups "
-                + stranded
-                + ", which have no reachable majority; start their members first. If a group has"
-                + " permanently lost all its disks, start "
-                + node
-                + ", on an empty directory if necessary, and then repeat the removal");
-      }
-    } else if (!counting.isEmpty()) {
-      throw new InvalidArgumentException(
-          "cannot remove the node: node "
-              + node
-              + " is a member of the groups "
-              + counting.stream().map(ClusterView.Configuration::group).toList()
-              + ": "
-              + counting.stream()
-                  .map(group -> wayOut(group, node, routed))
-                  .collect(Collectors.joining("; ")));
-    }
-  }
-
-  private static String wayOut(ClusterView.Configuration group, String node, List<String> routed) {
-    String name = '"' + group.group() + '"';
-    String move =
-        "call groups().join("
-            + name
-            + ") on another node, wait until that node is ready, and remove "
-            + node
-            + " from the group";
-    return group.members().size() == 1 && !routed.contains(group.group())
-        ? "call groups().remove("
-            + name
-            + ", deleteData) on "
-            + node
-            + ", or, to keep the group, "
-            + move
-        : move;
-  }
-
-  /* The group may be electing its leader, so all other members are asked. */
-  private CompletableFuture<Void> removeFrom(
-      ClusterView.Configuration group, PeerRequest.RemoveMember remove) {
-    Set<String> others = new TreeSet<>(group.members().keySet());
-    others.remove(remove.id());
-    return ask(group.group(), others, remove)
-        .exceptionally(
-            error -> {
-              throw new UnavailableException(
-                  remove.id()
-                      + " is still a member of group "
-                      + group.group()
-                      + ": "
-                      + error.getMessage(),
-                  error);
-            });
-  }
 }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.services;
 
+import io.kvorum.raft.internal.cluster.LeaderCalls;
+import io.kvorum.raft.internal.cluster.ReplicaCalls;
+import io.kvorum.raft.internal.cluster.ClusterMonitor;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccStore;
@@ -67,6 +70,9 @@ public final class NodeServices implements NodeExtension {
   private final Replica first;
   private final Replicas replicas;
   private final Sharding sharding;
+  private final ClusterMonitor monitor;
+  private final ReplicaCalls replicaCalls;
+  private final LeaderCalls leaderCalls;
   private final Reconciler reconciler;
   private final PlacementControl control;
   private final ReplicaAdmin firstAdmin;
@@ -96,8 +102,11 @@ public final class NodeServices implements NodeExtension {
             context.scheduler(),
             context.threads(),
             context.settings().requestTimeout());
-    this.reconciler = new Reconciler(context, replicas, sharding);
-    this.control = new PlacementControl(context, first, sharding, reconciler.monitor());
+    this.monitor = new ClusterMonitor(context, replicas, sharding);
+this.replicaCalls = new ReplicaCalls(context, replicas, sharding, monitor);
+this.leaderCalls = new LeaderCalls(context, first, sharding, monitor);
+this.reconciler = new Reconciler(context, replicas, sharding, monitor, replicaCalls, leaderCalls);
+    this.control = new PlacementControl(context, first, sharding, monitor);
     sharding.register();
     this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv(), sharding::isSharded);
     this.restore = new GroupRestore(replicas, sharding, control);
@@ -132,6 +141,10 @@ public final class NodeServices implements NodeExtension {
     return reconciler;
   }
 
+  public ReplicaCalls replicaCalls() {
+    return replicaCalls;
+  }
+
   public PlacementControl control() {
     return control;
   }
@@ -149,7 +162,7 @@ public final class NodeServices implements NodeExtension {
   /** Asks all nodes how they and their groups do. */
   public ClusterView poll() {
     first.state().lifecycle().check();
-    return reconciler.monitor().poll();
+    return monitor.poll();
   }
 
   /** See {@link io.kvorum.raft.KvCluster#raiseFeatureLevel}. */
@@ -177,13 +190,13 @@ public final class NodeServices implements NodeExtension {
               + ", but are "
               + members);
     }
-    return reconciler.add(name, members);
+    return replicaCalls.add(name, members);
   }
 
   /** See {@link io.kvorum.raft.KvGroups#join}. */
   public HostedReplica join(String name) {
     GroupFolder.checkName(name);
-    return reconciler.join(name);
+    return replicaCalls.join(name);
   }
 
   /** See {@link io.kvorum.raft.KvGroups#route}. */
@@ -199,7 +212,7 @@ public final class NodeServices implements NodeExtension {
             .filter(name -> !name.equals(Sharding.FIRST) && !sharding.isRetired(name))
             .toList();
     additional.forEach(this::find);
-    reconciler.checkUnique(additional);
+    replicaCalls.checkUnique(additional);
     sharding.define(routes);
   }
 
@@ -208,7 +221,7 @@ public final class NodeServices implements NodeExtension {
     ArgumentChecks.range(keys);
     Deadline.checkTimeout(timeout, "timeout");
     find(group);
-    reconciler.checkUnique(group.equals(Sharding.FIRST) ? List.of() : List.of(group));
+    replicaCalls.checkUnique(group.equals(Sharding.FIRST) ? List.of() : List.of(group));
     sharding.move(keys, group, timeout);
   }
 
@@ -221,7 +234,7 @@ public final class NodeServices implements NodeExtension {
   /** See {@link io.kvorum.raft.KvGroups#balance}. */
   public void balance(Duration timeout) {
     Deadline.checkTimeout(timeout, "timeout");
-    sharding.balance(timeout, reconciler::balanceLeaders);
+    sharding.balance(timeout, leaderCalls::balanceLeaders);
   }
 
   /** See {@link io.kvorum.raft.KvGroups#retire}. */
@@ -320,7 +333,7 @@ public final class NodeServices implements NodeExtension {
   private Optional<HostedReplica> answering(String name) {
     return replicas
         .find(name)
-        .filter(hosted -> !reconciler.monitor().isMoving(hosted))
+        .filter(hosted -> !monitor.isMoving(hosted))
         .filter(hosted -> hosted.running().filter(own -> !own.getsData()).isPresent());
   }
 
@@ -402,7 +415,7 @@ public final class NodeServices implements NodeExtension {
   @Override
   public CompletableFuture<Void> beforeRemoval(PeerRequest.RemoveMember remove) {
     ManualRemovals removals = context.settings().manualRemovals();
-    CompletableFuture<Void> released = reconciler.release(remove);
+    CompletableFuture<Void> released = leaderCalls.release(remove);
     return removals == null || Origin.PLACEMENT.equals(remove.caller())
         ? released
         : released.thenRun(() -> removals.add(remove.id()));
@@ -410,7 +423,7 @@ public final class NodeServices implements NodeExtension {
 
   @Override
   public Optional<AdditionalGroups> additionalGroups() {
-    return Optional.of(reconciler.monitor());
+    return Optional.of(monitor);
   }
 
   @Override

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster;
+
+import io.kvorum.api.GroupExistsException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.raft.internal.cluster.placement.Layout;
+import io.kvorum.raft.internal.cluster.placement.LeaderMoves;
+import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
+import io.kvorum.raft.internal.cluster.placement.PlacementPlan;
+import io.kvorum.raft.internal.cluster.placement.Step;
+import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.rpc.Peers;
+import io.kvorum.raft.internal.node.HostedReplica;
+import io.kvorum.raft.internal.node.Replicas;
+import io.kvorum.raft.internal.node.replica.Membership;
+import io.kvorum.raft.internal.node.replica.Replica;
+import io.kvorum.raft.internal.node.resources.DivergenceNote;
+import io.kvorum.raft.internal.node.resources.GroupFolder;
+import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.runtime.Worker;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts and ends this node's replicas of additional groups on request, and refuses a second group
+ * of one name. A call runs in the caller's thread. Thread-safe.
+ */
+public final class ReplicaCalls {
+
+  private final NodeContext context;
+  private final Replica first;
+  private final Replicas replicas;
+  private final Sharding sharding;
+  private final ClusterMonitor monitor;
+
+  public ReplicaCalls(NodeContext context, Replicas replicas, Sharding sharding, ClusterMonitor monitor) {
+    this.context = context;
+    this.first = replicas.first();
+    this.replicas = replicas;
+    this.sharding = sharding;
+    this.monitor = monitor;
+  }
+
+  /**
+   * Starts a replica that founds its group with these members, or joins the group if it runs.
+   *
+   * @param members {@code id=host:port,...}, this node included
+   * @throws GroupExistsException if that would be a second group of this name
+   */
+  public HostedReplica add(String name, String members) {
+    Set<String> given = Member.group(members).keySet();
+    return replicas.exclusively(
+        () -> {
+          checkMayStart(name);
+          Optional<ClusterView.Configuration> existing =
+              replicas.wouldStartEmpty(name) ? existing(name, given) : Optional.empty();
+          return existing
+              .filter(group -> !group.members().keySet().equals(given))
+              .map(group -> replicas.join(name, group.members()))
+              .orElseGet(() -> replicas.found(name, members));
+        });
+  }
+
+  /* The group that a new replica with these members belongs to; empty if it may found one. */
+  private Optional<ClusterView.Configuration> existing(String name, Set<String> members) {
+    ClusterView view = monitor.pollPatiently().join();
+    // A group of one begins at once, and a node on an empty disk has no routes of its own yet.
+    boolean asksForRoutes =
+        members.size() == 1
+            && !first.hasTakenPart()
+            && view.reporters().size() > view.members().size() / 2;
+    boolean isRouted =
+        asksForRoutes ? sharding.isRouted(name) : sharding.knownGroups().contains(name);
+    List<ClusterView.Configuration> found = view.named(name);
+    Optional<ClusterView.Configuration> meant =
+        found.stream().filter(group -> group.hasAnyOf(members)).findFirst();
+    if (meant.isPresent()) {
+      return meant;
+    } else if (!found.isEmpty()
+        && (members.size() > 1
+            || sharding.knownPlacement().groups().containsKey(name)
+            || sharding.isRouted(name))) {
+      // Without routes or placement, each node may keep a group of one under the same name.
+      throw new GroupExistsException(
+          "group "
+              + name
+              + " already exists with the members "
+              + found.get(0).members().keySet()
+              + ": call groups().join(name) to join it, or choose another name");
+    } else if (isRouted && view.reporters().containsAll(members)) {
+      throw new GroupExistsException(
+          "group "
+              + name
+              + " cannot be created: it already has routes, but none of the nodes "
+              + members
+              + " has the group's data: start the nodes that host the group, or restore a backup");
+    }
+    return Optional.empty();
+  }
+
+  /** Starts a replica that joins a group of other nodes. */
+  public HostedReplica join(String name) {
+    return replicas.exclusively(
+        () -> {
+          checkMayStart(name);
+          // A replica that was added while the group could not be reached does not ask to join.
+          if (replicas.running(name).filter(Replica::waitsToBeAdded).isPresent()) {
+            List<ClusterView.Configuration> found = monitor.pollPatiently().join().named(name);
+            if (!found.isEmpty() && !found.get(0).has(context.id())) {
+              replicas.unload(name);
+              return replicas.join(name, found.get(0).members());
+            }
+          }
+          return replicas.join(name);
+        });
+  }
+
+  void checkMayStart(String name) {
+    replicas.checkOpen();
+    sharding.checkNotRetired(name);
+  }
+
+  /**
+   * Ends a replica.
+   *
+   * @throws InvalidArgumentException if the routes or the placement need it
+   */
+  public void remove(String name, boolean deleteData) {
+    replicas.runExclusively(
+        () -> {
+          boolean isMember = !replicas.get(name).isRemoved();
+          if (isMember && sharding.isRouted(name)) {
+            throw new InvalidArgumentException(
+                "group "
+                    + name
+                    + " cannot be removed while it has routes (key ranges assigned to it); move"
+                    + " its keys away and retire it instead");
+          } else if (isMember
+              && context.settings().replicas() > 0
+              && sharding.knownPlacement().wants(name, context.id())) {
+            throw new InvalidArgumentException(
+                "cannot remove the replica, because the cluster has placed group "
+                    + name
+                    + " on this node: drain the node instead");
+          } else if (deleteData) {
+            replicas.delete(name);
+          } else {
+            replicas.stop(name);
+          }
+        });
+  }
+
+  /**
+   * Checks the groups that are to get their first routes.
+   *
+   * @throws GroupExistsException if there are two of one name
+   */
+  public void checkUnique(Collection<String> names) {
+    if (sharding.knownGroups().containsAll(names)) {
+      return;
+    }
+    ClusterView view = monitor.pollPatiently().join();
+    for (String name : names) {
+      List<Set<String>> twins =
+          view.named(name).stream().map(group -> group.members().keySet()).toList();
+      if (twins.size() > 1) {
+        throw new GroupExistsException(
+            "several groups are named "
+                + name
+                + ", with the members "
+                + twins
+                + ": remove all but one of these groups");
+      }
+    }
+  }
+
+}
