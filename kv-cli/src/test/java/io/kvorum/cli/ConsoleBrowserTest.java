@@ -18,7 +18,7 @@ import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.TlsOptions;
-import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.tools.Connector;
 import io.kvorum.records.Schedule;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
@@ -259,7 +259,7 @@ final class ConsoleBrowserTest {
         WebConsole console =
             new WebConsole(
                 List.of(cluster.address(cluster.awaitLeader().id())),
-                Dialling.PLAIN,
+                Connector.PLAIN,
                 Advice.at(List.of(cluster.address("n3"))),
                 0,
                 false)) {

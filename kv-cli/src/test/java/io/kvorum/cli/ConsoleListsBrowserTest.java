@@ -9,7 +9,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.cli.console.WebConsole;
 import io.kvorum.cli.text.Advice;
-import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.tools.Connector;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
@@ -43,7 +43,7 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
   void openBrowser(@TempDir Path folder) throws IOException {
     page = new Browser(folder, false);
     console =
-        new WebConsole(List.of(address), Dialling.PLAIN, Advice.at(List.of(address)), 0, true);
+        new WebConsole(List.of(address), Connector.PLAIN, Advice.at(List.of(address)), 0, true);
   }
 
   @AfterAll

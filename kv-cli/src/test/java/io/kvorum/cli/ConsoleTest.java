@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.cli.console.WebConsole;
 import io.kvorum.cli.text.Advice;
-import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.tools.Connector;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.testkit.ThrowawayGroup;
@@ -44,7 +44,7 @@ final class ConsoleTest {
 
   private static WebConsole open(boolean allowsChanges) {
     List<String> nodes = List.of(group.cluster().address("n1"));
-    return new WebConsole(nodes, Dialling.PLAIN, Advice.at(nodes), 0, allowsChanges);
+    return new WebConsole(nodes, Connector.PLAIN, Advice.at(nodes), 0, allowsChanges);
   }
 
   /** The whole response. A @ in the request line stands for the token. */

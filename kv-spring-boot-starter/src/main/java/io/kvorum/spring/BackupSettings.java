@@ -5,7 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.internal.backup.BackupKeeper;
+import io.kvorum.raft.internal.tools.NodeSetup;
 import io.kvorum.s3.S3Folder;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -165,8 +165,8 @@ final class BackupSettings implements AutoCloseable {
                   every,
                   Objects.requireNonNullElse(keep, 1),
                   Objects.requireNonNullElse(olderThan, Duration.ZERO));
-      if (isListed && backups instanceof BackupKeeper keeper) {
-        keeper.yieldToOwnBackups();
+      if (isListed) {
+        NodeSetup.yieldToOwnBackups(backups);
       }
     }
   }

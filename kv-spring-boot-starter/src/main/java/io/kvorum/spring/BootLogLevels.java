@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
-import io.kvorum.raft.internal.ratis.RatisLogLevels;
+import io.kvorum.raft.internal.tools.NodeSetup;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
@@ -11,7 +11,7 @@ import org.springframework.boot.logging.LoggerConfiguration;
 import org.springframework.boot.logging.LoggingSystem;
 
 /**
- * Lets {@link RatisLogLevels} set its levels through Spring Boot, which also reaches Log4j 2,
+ * Lets Kvorum set the levels of Ratis's loggers through Spring Boot, which also reaches Log4j 2,
  * before any bean starts a replica.
  */
 final class BootLogLevels implements BeanFactoryPostProcessor {
@@ -20,14 +20,14 @@ final class BootLogLevels implements BeanFactoryPostProcessor {
   public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
     if (beans.getSingleton("springBootLoggingSystem") instanceof LoggingSystem logging) {
       try {
-        RatisLogLevels.recommend(new Boot(logging));
+        NodeSetup.recommendLevels(new Boot(logging));
       } catch (UnsupportedOperationException e) {
         // Spring Boot's logging is switched off. The replica sets the levels when it starts.
       }
     }
   }
 
-  private record Boot(LoggingSystem logging) implements RatisLogLevels.Backend {
+  private record Boot(LoggingSystem logging) implements NodeSetup.Logging {
 
     @Override
     public boolean hasLevel(String logger) {

@@ -7,7 +7,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.TlsProperties;
-import io.kvorum.raft.internal.node.resources.NodeSettings;
+import io.kvorum.raft.internal.tools.NodeSetup;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -104,7 +104,7 @@ public record KvorumProperties(
         values.duration("request-timeout"),
         values.duration("retention"),
         values.size("memory-budget", Long.MAX_VALUE),
-        values.size("max-value-size", NodeSettings.MAX_VALUE_BYTES),
+        values.size("max-value-size", NodeSetup.MAX_VALUE_BYTES),
         values.size("disk-reserve", Long.MAX_VALUE),
         values.of("sync-mode", SyncMode.class, "sync, nosync and nowal"));
   }

@@ -3,7 +3,7 @@ package io.kvorum.spring;
 
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
-import io.kvorum.raft.internal.group.health.TransactionObserver;
+import io.kvorum.raft.internal.tools.NodeSetup;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
  * observed once the service has asked for it. Thread-safe.
  */
 final class TransactionObservations
-    implements TransactionObserver, BeanPostProcessor, SmartInitializingSingleton, AutoCloseable {
+    implements NodeSetup.Tracer, BeanPostProcessor, SmartInitializingSingleton, AutoCloseable {
 
   private final ConfigurableListableBeanFactory beans;
   private volatile ObservationRegistry registry = ObservationRegistry.NOOP;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
-import static io.kvorum.raft.internal.node.resources.NodeSettings.DEFAULT_BYTES_IN_FLIGHT;
-import static io.kvorum.raft.internal.node.resources.NodeSettings.DEFAULT_ELECTION_MAX;
-import static io.kvorum.raft.internal.node.resources.NodeSettings.DEFAULT_ELECTION_MIN;
-import static io.kvorum.raft.internal.node.resources.NodeSettings.DEFAULT_WRITES_IN_FLIGHT;
+import static io.kvorum.raft.internal.tools.NodeSetup.DEFAULT_BYTES_IN_FLIGHT;
+import static io.kvorum.raft.internal.tools.NodeSetup.DEFAULT_ELECTION_MAX;
+import static io.kvorum.raft.internal.tools.NodeSetup.DEFAULT_ELECTION_MIN;
+import static io.kvorum.raft.internal.tools.NodeSetup.DEFAULT_WRITES_IN_FLIGHT;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.KvNode;

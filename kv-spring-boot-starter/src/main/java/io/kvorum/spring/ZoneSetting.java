@@ -5,7 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.internal.cluster.PlacementControl;
+import io.kvorum.raft.internal.tools.NodeSetup;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -35,7 +35,7 @@ final class ZoneSetting implements AutoCloseable {
         throw new InvalidArgumentException("kvorum.zone needs kvorum.replicas to be set too");
       }
       try {
-        PlacementControl.checkZone(zone);
+        NodeSetup.checkZone(zone);
       } catch (InvalidArgumentException e) {
         throw new InvalidArgumentException("kvorum.zone: " + e.getMessage());
       }

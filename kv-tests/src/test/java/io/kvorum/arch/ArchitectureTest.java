@@ -34,6 +34,7 @@ final class ArchitectureTest {
   @ArchTest static final ArchTests RAFT_FAMILY = ArchTests.in(RaftFamilyRules.class);
   @ArchTest static final ArchTests INTERPRETER = ArchTests.in(InterpreterRules.class);
   @ArchTest static final ArchTests NODE = ArchTests.in(NodeRules.class);
+  @ArchTest static final ArchTests WRAPPERS = ArchTests.in(WrapperRules.class);
   @ArchTest static final ArchTests RUNTIME = ArchTests.in(RuntimeRules.class);
 
   static List<String> modules() {

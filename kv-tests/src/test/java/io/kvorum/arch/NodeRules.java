@@ -71,7 +71,8 @@ final class NodeRules {
           "cluster.shard",
           "cluster cluster.admin",
           "cluster.diagnosis cluster.restore",
-          "cluster.services");
+          "cluster.services",
+          "tools");
 
   @ArchTest
   void eachPackageUsesOnlyThoseBelowIt(JavaClasses product) {
@@ -173,7 +174,7 @@ final class NodeRules {
         .check(raft(product));
     noClasses()
         .that()
-        .resideOutsideOfPackages(INTERNAL + "ratis", "io.kvorum.raft")
+        .resideOutsideOfPackages(INTERNAL + "ratis", INTERNAL + "tools", "io.kvorum.raft")
         .should()
         .dependOnClassesThat()
         .resideInAPackage(INTERNAL + "ratis")
@@ -205,7 +206,10 @@ final class NodeRules {
     noClasses()
         .that()
         .resideInAnyPackage(
-            INTERNAL + "client..", INTERNAL + "cluster.admin", INTERNAL + "net.protocol")
+            INTERNAL + "client..",
+            INTERNAL + "cluster.admin",
+            INTERNAL + "tools",
+            INTERNAL + "net.protocol")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("io.kvorum.store.rocks..", INTERNAL + "node.replica")
@@ -229,13 +233,14 @@ final class NodeRules {
   }
 
   @ArchTest
-  void theCommandReachesNodesOnlyThroughTheClient(JavaClasses product) {
+  void theCommandAndTheStarterUseOneInternalPackage(JavaClasses product) {
     noClasses()
+        .that()
+        .resideInAnyPackage("io.kvorum.cli..", "io.kvorum.spring..")
         .should()
-        .dependOnClassesThat()
-        .resideInAnyPackage(
-            INTERNAL + "net.rpc", INTERNAL + "net.protocol", INTERNAL + "net.legacy")
-        .check(product.that(resideInAPackage("io.kvorum.cli..")));
+        .dependOnClassesThat(
+            resideInAPackage(INTERNAL + ".").and(resideOutsideOfPackage(INTERNAL + "tools")))
+        .check(product);
   }
 
   @ArchTest

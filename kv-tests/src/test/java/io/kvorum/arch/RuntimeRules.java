@@ -173,7 +173,10 @@ final class RuntimeRules {
     if (where.startsWith("io.kvorum.raft")) {
       boolean isEntryPoint =
           !where.contains(".internal") && access.getTargetOwner().isEquivalentTo(Scheduler.class);
-      return isEntryPoint || BELOW_THE_SEAMS.getOrDefault(where, Set.of()).contains(use);
+      boolean isOfACommand = where.equals("io.kvorum.raft.internal.tools") && use == Use.SYSTEM;
+      return isEntryPoint
+          || isOfACommand
+          || BELOW_THE_SEAMS.getOrDefault(where, Set.of()).contains(use);
     }
     if (use == Use.RANDOM && where.matches("io[.]kvorum[.](api|store|fsm|metrics).*")) {
       return true; // these modules have no scheduler

@@ -9,7 +9,7 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.backup.Backup;
-import io.kvorum.raft.internal.backup.format.BackupBlobs;
+import io.kvorum.raft.internal.tools.Wording;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -67,7 +67,8 @@ public final class BackupCommand implements Callable<Integer> {
 
   private int backUp(Path folder) {
     Terminal terminal = Terminal.of(spec);
-    try (RunningMember member = RunningMember.reach(at.addresses(), tls.dialling(), group.name())) {
+    try (RunningMember member =
+        RunningMember.reach(at.addresses(), tls.connector(), group.name())) {
       if (sharded) {
         Instant moment = member.backupAll(folder);
         terminal.print(
@@ -79,11 +80,11 @@ public final class BackupCommand implements Callable<Integer> {
                 : folder + " holds all groups as of " + moment);
         return 0;
       }
-      Backup backup = member.replica().backup(folder);
+      Backup backup = member.backup(folder);
       terminal.print(line(backup, json));
       List<byte[]> lost = backup.lostKeys();
       if (!lost.isEmpty()) {
-        terminal.say("the backup " + BackupBlobs.lacking(lost));
+        terminal.say("the backup " + Wording.lacking(lost));
       }
     }
     return 0;

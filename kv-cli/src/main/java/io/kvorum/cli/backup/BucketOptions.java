@@ -4,7 +4,7 @@ package io.kvorum.cli.backup;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.InputText;
-import io.kvorum.raft.internal.backup.format.Stage;
+import io.kvorum.raft.internal.tools.StageMeter;
 import io.kvorum.s3.S3Folder;
 import java.io.IOException;
 import java.io.InputStream;
@@ -62,7 +62,7 @@ public final class BucketOptions {
    * exit code.
    */
   public int in(String folder, ToIntFunction<Path> command) {
-    return Stage.observe(StageProgress::new, () -> run(folder, command));
+    return StageMeter.observe(StageProgress::new, () -> run(folder, command));
   }
 
   private int run(String folder, ToIntFunction<Path> command) {

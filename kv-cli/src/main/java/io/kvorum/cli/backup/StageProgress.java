@@ -2,10 +2,10 @@
 package io.kvorum.cli.backup;
 
 import io.kvorum.cli.text.Progress;
-import io.kvorum.raft.internal.backup.format.Stage;
+import io.kvorum.raft.internal.tools.StageMeter;
 
 /** Shows the progress of one stage of a backup, check or restore. */
-final class StageProgress extends Stage {
+final class StageProgress implements StageMeter {
 
   private final Progress progress;
   private long done;

@@ -11,7 +11,7 @@ import io.kvorum.cli.text.Progress;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
-import io.kvorum.raft.internal.backup.storage.BackupStorage;
+import io.kvorum.raft.internal.tools.BackupFiles;
 import io.kvorum.store.check.StoreCheck;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -67,7 +67,7 @@ public final class CheckCommand implements Callable<Integer> {
     try {
       if (BackupFolder.holdsBackups(dir)) {
         return backups(out, dir);
-      } else if (BackupStorage.isBucket(dir)) {
+      } else if (BackupFiles.isBucket(dir)) {
         throw new InvalidArgumentException("there is no backup in " + dir);
       }
       return print(out, stores(dir));

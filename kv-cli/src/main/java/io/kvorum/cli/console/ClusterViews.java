@@ -10,8 +10,7 @@ import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.cli.locks.LockClaim;
 import io.kvorum.cli.text.Advice;
-import io.kvorum.raft.internal.cluster.admin.RankedDiagnosis;
-import io.kvorum.raft.internal.cluster.diagnosis.Topic;
+import io.kvorum.raft.internal.tools.Problems;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Findings;
 import java.time.Instant;
@@ -40,10 +39,10 @@ record ClusterViews(Connection connection, Advice advice) {
   }
 
   Object diagnosis() {
-    RankedDiagnosis found = connection.admin().rankedDiagnosis();
+    Problems found = connection.admin().problems();
     List<Problem> problems = new ArrayList<>();
     for (String text : found.diagnosis().problems()) {
-      problems.add(ofNodes(text, found.ranks().getOrDefault(text, Integer.MAX_VALUE)));
+      problems.add(new Problem(text, found.isCritical(text), place(found.area(text))));
     }
     try {
       Findings findings = new Findings(connection.schemas());
@@ -63,17 +62,12 @@ record ClusterViews(Connection connection, Advice advice) {
         .with("backups", found.diagnosis().facts());
   }
 
-  private static Problem ofNodes(String text, int rank) {
-    return new Problem(
-        text, Topic.isCritical(rank), Topic.withRank(rank).map(ClusterViews::place).orElse(null));
-  }
-
-  private static @Nullable Object place(Topic topic) {
-    return switch (topic) {
+  private static @Nullable Object place(Problems.Area area) {
+    return switch (area) {
       case BACKUPS -> place("Backups", "cluster", Map.of("section", "backups"));
-      case STUCK_LOCK -> place("Locks", "cluster", Map.of("section", "locks"));
-      case HOT_KEY, GROWTH -> place("Data", "data", Map.of());
-      default -> null;
+      case LOCKS -> place("Locks", "cluster", Map.of("section", "locks"));
+      case DATA -> place("Data", "data", Map.of());
+      case OTHER -> null;
     };
   }
 

@@ -3,9 +3,8 @@ package io.kvorum.cli.console;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.cli.data.RunningMember;
-import io.kvorum.raft.internal.cluster.admin.AdminClient;
-import io.kvorum.raft.internal.net.tls.Dialling;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.tools.AdminClient;
+import io.kvorum.raft.internal.tools.Connector;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Findings;
 import io.kvorum.records.internal.tools.Schemas;
@@ -18,10 +17,10 @@ record Connection(RunningMember member, AdminClient admin) implements AutoClosea
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(4);
   private static final Duration ADMIN_TIMEOUT = Duration.ofSeconds(45);
 
-  static Connection open(List<String> addresses, Dialling dialling) {
+  static Connection open(List<String> addresses, Connector connector) {
     return new Connection(
-        RunningMember.reach(addresses, dialling, null),
-        new AdminClient(addresses, ADMIN_TIMEOUT, dialling, Scheduler.SYSTEM));
+        RunningMember.reach(addresses, connector, null),
+        connector.admin(addresses, ADMIN_TIMEOUT, null));
   }
 
   /** Has both clients learn the members, so that they outlive the nodes that the user has named. */

@@ -40,7 +40,7 @@ public final class ConsoleCommand implements Callable<Integer> {
     }
     Terminal terminal = Terminal.of(spec);
     try (WebConsole console =
-        new WebConsole(at.addresses(), tls.dialling(), terminal.advice(), port, allowsChanges)) {
+        new WebConsole(at.addresses(), tls.connector(), terminal.advice(), port, allowsChanges)) {
       terminal.print(console.address());
       terminal.out().flush();
       terminal.say("open this address in a browser; Ctrl-C ends the console");

@@ -18,8 +18,8 @@ import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.cli.data.MomentOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
-import io.kvorum.raft.internal.backup.format.CommitTimes;
-import io.kvorum.raft.internal.cluster.admin.PrefixSize;
+import io.kvorum.raft.internal.tools.PrefixSize;
+import io.kvorum.raft.internal.tools.Wording;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Rows;
 import java.time.Instant;
@@ -136,11 +136,11 @@ record DataViews(Connection connection) {
         long moment = MomentOptions.parse(at);
         long ts = connection.member().timestampOf(schema.keys(), moment);
         earlier = version(schema, key, new Snapshot(connection.kv(), ReadOptions.at(ts)));
-        compared = CommitTimes.time(moment);
+        compared = Wording.time(moment);
       } catch (ReadTimestampCompactedException e) {
         error =
             "That time is outside the retention, which reaches back to "
-                + CommitTimes.time(e.oldestReadable());
+                + Wording.time(e.oldestReadable());
       } catch (InvalidInputException | InvalidArgumentException | CodecException e) {
         error = e.getMessage();
       }

@@ -12,9 +12,8 @@ import io.kvorum.api.Transaction;
 import io.kvorum.cli.data.AuditedWrites;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
-import io.kvorum.raft.internal.cluster.diagnosis.Amounts;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.raft.internal.tools.CommandEvent;
+import io.kvorum.raft.internal.tools.Wording;
 import io.kvorum.records.JobState;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.JobEntry;
@@ -110,10 +109,8 @@ record JobViews(Connection connection, boolean allowsChanges) {
     Jobs jobs = open(query);
     String id = query.required("id");
     KeyRange keys = description(query).keys();
-    AuditEvent event =
-        AuditEvent.of(action, Origin.here())
-            .with("prefix", requireNonNull(keys.start()))
-            .with("jobs", id);
+    CommandEvent event =
+        CommandEvent.of(action).with("prefix", requireNonNull(keys.start())).with("jobs", id);
     return AuditedWrites.audited(
             connection.member(),
             event,
@@ -143,7 +140,7 @@ record JobViews(Connection connection, boolean allowsChanges) {
     return object()
         .with("name", queue.name())
         .with("depth", status.depth())
-        .with("age", Amounts.time(status.age()))
+        .with("age", Wording.duration(status.age()))
         .with("counts", tabs)
         .with("isClosed", queue.isClosed())
         .with("isUnattended", status.isUnattended())

@@ -6,8 +6,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.raft.KvGroups;
-import io.kvorum.raft.internal.cluster.admin.AdminClient;
-import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.tools.AdminClient;
+import io.kvorum.raft.internal.tools.Wording;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -145,8 +145,7 @@ final class NodeSurvey {
     return admin
         .report(address, cluster, group)
         .thenApply(facts -> new Report(facts, null))
-        .exceptionally(
-            e -> new Report(Map.of(), String.valueOf(CompletionCause.of(e).getMessage())))
+        .exceptionally(e -> new Report(Map.of(), Wording.failure(e)))
         .completeOnTimeout(
             new Report(Map.of(), "no answer within " + ANSWER_SECONDS + " s"),
             ANSWER_SECONDS,

@@ -5,7 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.raft.internal.backup.format.CommitTimes;
+import io.kvorum.raft.internal.tools.Wording;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -35,7 +35,7 @@ record Snapshot(ReplicatedKv kv, ReadOptions options) {
     try (MvccCursor cursor = kv.openCursor(span, options)) {
       while (cursor.next()) {
         if (cursor.expireAt() != 0) {
-          found.put(cursor.key(), CommitTimes.time(cursor.expireAt()));
+          found.put(cursor.key(), Wording.time(cursor.expireAt()));
         }
       }
     }

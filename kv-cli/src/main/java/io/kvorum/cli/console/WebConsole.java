@@ -2,7 +2,7 @@
 package io.kvorum.cli.console;
 
 import io.kvorum.cli.text.Advice;
-import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.tools.Connector;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +19,11 @@ public final class WebConsole implements AutoCloseable {
    * @param port 0 for a free one
    */
   public WebConsole(
-      List<String> addresses, Dialling dialling, Advice advice, int port, boolean allowsChanges) {
-    connection = Connection.open(addresses, dialling);
+      List<String> addresses, Connector connector, Advice advice, int port, boolean allowsChanges) {
+    connection = Connection.open(addresses, connector);
     try {
       connection.discoverMembers();
-      Map<String, String> contact = connection.member().replica().status();
+      Map<String, String> contact = connection.member().status();
       NodeSurvey survey = new NodeSurvey(connection.admin(), addresses, contact);
       ClusterViews cluster = new ClusterViews(connection, advice);
       DataViews data = new DataViews(connection);

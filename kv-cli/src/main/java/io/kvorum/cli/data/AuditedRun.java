@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.data;
 
-import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.tools.CommandEvent;
 
 /**
  * The two audit lines of a command that writes in many commits. The first line has the timestamp to
@@ -10,7 +10,7 @@ import io.kvorum.raft.internal.group.AuditEvent;
 public final class AuditedRun implements AutoCloseable {
 
   private final KeySpace keys;
-  private final AuditEvent event;
+  private final CommandEvent event;
   private final long before;
   private boolean isDone;
 
@@ -19,7 +19,7 @@ public final class AuditedRun implements AutoCloseable {
    *
    * @param before a timestamp below all commits of the command
    */
-  public AuditedRun(KeySpace keys, AuditEvent event, long before) {
+  public AuditedRun(KeySpace keys, CommandEvent event, long before) {
     this.keys = keys;
     this.event = event;
     this.before = before;

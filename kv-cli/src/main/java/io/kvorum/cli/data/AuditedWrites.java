@@ -8,8 +8,7 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.Transaction;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Schemas;
 import java.util.ArrayList;
@@ -29,8 +28,8 @@ public final class AuditedWrites {
   /** Writes, and returns the commit for the terminal. */
   static String of(KeySpace keys, String action, List<Mutation> mutations, boolean json) {
     checkUnowned(keys, action, mutations);
-    AuditEvent event =
-        AuditEvent.of(action, Origin.here())
+    CommandEvent event =
+        CommandEvent.of(action)
             .with("prefix", commonPrefix(mutations.stream().map(Mutation::key).toList()))
             .with("keys", mutations.size());
     return line(audited(keys, event, mutations), json);
@@ -67,13 +66,13 @@ public final class AuditedWrites {
   }
 
   /** Writes, and has the node log the event, unless the write was refused. */
-  public static Commit audited(KeySpace keys, AuditEvent event, List<Mutation> mutations) {
+  public static Commit audited(KeySpace keys, CommandEvent event, List<Mutation> mutations) {
     return audited(keys, event, () -> Optional.of(await(keys.write(mutations)))).orElseThrow();
   }
 
   /** Likewise for a transaction. Returns its commit; empty if it has written nothing. */
   public static Optional<Commit> audited(
-      KeySpace keys, AuditEvent event, Consumer<Transaction> body) {
+      KeySpace keys, CommandEvent event, Consumer<Transaction> body) {
     return audited(
         keys,
         event,
@@ -91,7 +90,7 @@ public final class AuditedWrites {
   }
 
   private static Optional<Commit> audited(
-      KeySpace keys, AuditEvent event, Supplier<Optional<Commit>> write) {
+      KeySpace keys, CommandEvent event, Supplier<Optional<Commit>> write) {
     Optional<Commit> result;
     try {
       result = write.get();

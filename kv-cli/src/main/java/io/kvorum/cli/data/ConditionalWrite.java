@@ -33,16 +33,16 @@ public record ConditionalWrite(Mutation mutation, Predicate<@Nullable KeyValue> 
     return commit(kv, writes, tx -> {});
   }
 
-  /** Likewise, unless the guard throws. It runs first in the transaction. */
+  /** Likewise, unless the check throws. It runs first in the transaction. */
   public static Result commit(
-      ReplicatedKv kv, List<ConditionalWrite> writes, Consumer<Transaction> guard) {
+      ReplicatedKv kv, List<ConditionalWrite> writes, Consumer<Transaction> check) {
     List<ConditionalWrite> pending = new ArrayList<>(writes);
     long[] commitTs = {0};
     // A run that has read a dropped key writes nothing: a busy key would make each run conflict.
     while (!pending.isEmpty() && commitTs[0] == 0) {
       kv.transact(
           tx -> {
-            guard.accept(tx);
+            check.accept(tx);
             if (!dropChanged(tx, pending)) {
               pending.forEach(write -> write.applyTo(tx));
               tx.onCommit(commit -> commitTs[0] = commit.timestamp());
@@ -53,13 +53,13 @@ public record ConditionalWrite(Mutation mutation, Predicate<@Nullable KeyValue> 
     return new Result(pending.size(), commitTs[0]);
   }
 
-  /** Makes all writes in one commit, whatever their keys hold, unless the guard throws. */
+  /** Makes all writes in one commit, whatever their keys hold, unless the check throws. */
   public static Result force(
-      ReplicatedKv kv, List<ConditionalWrite> writes, Consumer<Transaction> guard) {
+      ReplicatedKv kv, List<ConditionalWrite> writes, Consumer<Transaction> check) {
     long[] commitTs = {0};
     kv.transact(
         tx -> {
-          guard.accept(tx);
+          check.accept(tx);
           writes.forEach(write -> write.applyTo(tx));
           tx.onCommit(commit -> commitTs[0] = commit.timestamp());
           return true;

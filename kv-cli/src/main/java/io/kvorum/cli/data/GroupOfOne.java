@@ -9,16 +9,11 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.internal.group.Audit;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.group.log.StoredMembers;
-import io.kvorum.raft.internal.node.resources.DataDirectory;
-import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.tools.CommandEvent;
+import io.kvorum.raft.internal.tools.ReplicaFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -26,8 +21,6 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -42,11 +35,11 @@ final class GroupOfOne implements KeySpace {
 
   private final KvNode node;
   private final Path dir;
-  private final Audit audit;
+  private final ReplicaFiles files;
 
-  private GroupOfOne(KvNode node, Path dir, Audit audit) {
+  private GroupOfOne(KvNode node, Path dir, ReplicaFiles files) {
     this.dir = dir;
-    this.audit = audit;
+    this.files = files;
     this.node = node;
   }
 
@@ -56,8 +49,8 @@ final class GroupOfOne implements KeySpace {
    * @throws InvalidInputException if its group has other members
    */
   static GroupOfOne start(Path dir) {
-    ReplicaIdentity.Owner owner = ownerOf(dir);
-    int members = membersOf(dir, owner).size();
+    ReplicaFiles files = filesIn(dir);
+    int members = files.members().size();
     if (members > 1) {
       throw new InvalidInputException(
           "cannot write offline: "
@@ -70,41 +63,25 @@ final class GroupOfOne implements KeySpace {
     KvNode node =
         KvNode.builder()
             .dataDir(dir)
-            .cluster(owner.cluster())
-            .peer(owner.replica(), "127.0.0.1:" + freePort())
+            .cluster(files.cluster())
+            .peer(files.replica(), "127.0.0.1:" + freePort())
             .holdFeatureLevel(1) // the service decides when its level rises
             .start();
     try {
       node.awaitLeader(ELECTION);
-      return new GroupOfOne(node, dir, new Audit(owner.replica(), owner.cluster(), Ticker.SYSTEM));
+      return new GroupOfOne(node, dir, files);
     } catch (RuntimeException | Error e) {
       node.close();
       throw e;
     }
   }
 
-  private static ReplicaIdentity.Owner ownerOf(Path dir) {
+  private static ReplicaFiles filesIn(Path dir) {
     try {
-      return ReplicaIdentity.ownerOf(dir);
+      return ReplicaFiles.of(dir);
     } catch (IOException e) {
       throw new InvalidInputException(
           dir + " is not the data directory of a replica: " + DiskError.reason(e));
-    }
-  }
-
-  /* The members in the log, if it has any: members change after the start that IDENTITY records. */
-  static Set<String> membersOf(Path dir, ReplicaIdentity.Owner owner) {
-    try {
-      Set<String> members =
-          new TreeSet<>(StoredMembers.read(DataDirectory.log(dir, owner.cluster())).keySet());
-      if (members.isEmpty()) {
-        return owner.members();
-      }
-      members.add(owner.replica()); // the replica may have left, or have no vote yet
-      return members;
-    } catch (IOException e) {
-      throw new StoreFailedException(
-          "the log in " + dir + " cannot be read: " + DiskError.reason(e), e);
     }
   }
 
@@ -143,9 +120,9 @@ final class GroupOfOne implements KeySpace {
   }
 
   @Override
-  public void audit(AuditEvent event) {
+  public void audit(CommandEvent event) {
     try {
-      audit.logFor(dir, event);
+      files.audit(event);
     } catch (IOException e) {
       throw new KvException(
           "the audit log entry could not be written in " + dir + ": " + DiskError.reason(e), e);

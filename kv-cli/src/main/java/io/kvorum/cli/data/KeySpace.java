@@ -9,7 +9,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Schemas;
 import java.io.InputStream;
@@ -75,7 +75,7 @@ public interface KeySpace extends AutoCloseable {
   }
 
   /** Has the node log an action of this command; see {@link #write}. */
-  void audit(AuditEvent event);
+  void audit(CommandEvent event);
 
   /** A timestamp below all later commits in a range; 0 if the node cannot tell. */
   default long timestamp(KeyRange range) {

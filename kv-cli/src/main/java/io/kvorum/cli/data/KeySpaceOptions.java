@@ -4,9 +4,8 @@ package io.kvorum.cli.data;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.raft.internal.cluster.admin.AdminClient;
-import io.kvorum.raft.internal.cluster.admin.PrefixSize;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.tools.AdminClient;
+import io.kvorum.raft.internal.tools.PrefixSize;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -88,8 +87,7 @@ public final class KeySpaceOptions {
    */
   public List<PrefixSize> sizes(List<byte[]> prefixes) {
     try (AdminClient cluster =
-        new AdminClient(
-            addresses, SizesCommand.TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
+        tls.connector().admin(addresses, SizesCommand.TIMEOUT, group.name())) {
       return prefixes.stream()
           .map(
               prefix ->
@@ -101,8 +99,8 @@ public final class KeySpaceOptions {
 
   private RunningMember running() {
     return sharded
-        ? RunningMember.reachSharded(addresses, tls.dialling())
-        : RunningMember.reach(addresses, tls.dialling(), group.name());
+        ? RunningMember.reachSharded(addresses, tls.connector())
+        : RunningMember.reach(addresses, tls.connector(), group.name());
   }
 
   /* Null if the group runs. */

@@ -3,7 +3,7 @@ package io.kvorum.cli.data;
 
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.fsm.interpret.LogTime;
-import io.kvorum.raft.internal.backup.format.CommitTimes;
+import io.kvorum.raft.internal.tools.Wording;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.OptionalLong;
@@ -48,7 +48,7 @@ public final class MomentOptions {
   /* Seconds or milliseconds since 1970 would name the empty store before its first commit. */
   private static long checked(long ts) {
     if (ts < LogTime.ofMillis(Duration.ofDays(365).toMillis())
-        || CommitTimes.time(ts).isAfter(LATEST)) {
+        || Wording.time(ts).isAfter(LATEST)) {
       throw new InvalidInputException(
           ts
               + " is not a commit timestamp; to give a date and time, use the form"

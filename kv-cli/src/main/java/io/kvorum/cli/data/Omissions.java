@@ -4,7 +4,7 @@ package io.kvorum.cli.data;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.raft.internal.cluster.shard.Sharding;
+import io.kvorum.raft.internal.tools.StoredRoutes;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -25,7 +25,7 @@ final class Omissions {
     if (lacksKeys(group, range)) {
       return List.of("other groups hold some of these keys, which are missing or outdated here");
     }
-    List<String> others = Sharding.groupsWithKeys(group);
+    List<String> others = StoredRoutes.groupsWithKeys(group);
     return others.isEmpty() || StateReads.held(group).holdings().isPresent()
         ? List.of()
         : List.of(
@@ -35,7 +35,7 @@ final class Omissions {
   /** About those additional groups of a node that have no routes in its first group. */
   static List<String> ofUnrouted(StoreReader first, Collection<String> additional) {
     Set<String> own = new TreeSet<>(additional);
-    Sharding.groupsWithKeys(first).forEach(own::remove);
+    StoredRoutes.groupsWithKeys(first).forEach(own::remove);
     return own.isEmpty()
         ? List.of()
         : List.of(

@@ -13,13 +13,12 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.raft.internal.backup.format.CommitTimes;
-import io.kvorum.raft.internal.client.KvClient;
-import io.kvorum.raft.internal.client.remote.RemoteReplica;
-import io.kvorum.raft.internal.cluster.admin.RemoteCluster;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.net.tls.Dialling;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.internal.tools.CommandEvent;
+import io.kvorum.raft.internal.tools.CommandStore;
+import io.kvorum.raft.internal.tools.Connector;
+import io.kvorum.raft.internal.tools.DataClient;
+import io.kvorum.raft.internal.tools.Wording;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Schemas;
 import java.io.InputStream;
@@ -28,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -38,29 +38,27 @@ public final class RunningMember implements KeySpace {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final long CLOCK_SLACK_MILLIS = 5_000;
 
-  private final RemoteCluster cluster;
-  private final RemoteReplica replica;
-  private final Function<RemoteCluster, ReplicatedKv> store;
+  private final DataClient cluster;
+  private final Function<DataClient, CommandStore> opener;
   private final @Nullable String group;
   private final boolean isFirst;
   private final int maxValueBytes;
   private final boolean isOfOldRelease; // 0.2, whose followers forward no exactly-once write
-  private @Nullable ReplicatedKv kv; // guarded by this
+  private @Nullable CommandStore store; // guarded by this
   private volatile ReadOptions scans = ReadOptions.linearizable();
 
   private RunningMember(
-      RemoteCluster cluster,
+      DataClient cluster,
       @Nullable String group,
       boolean isFirst,
-      Function<RemoteCluster, ReplicatedKv> store) {
+      Function<DataClient, CommandStore> opener) {
     this.cluster = cluster;
-    this.store = store;
+    this.opener = opener;
     this.group = group;
     this.isFirst = isFirst;
     this.maxValueBytes = cluster.maxValueBytes();
     try {
-      this.replica = cluster.replica(group);
-      this.isOfOldRelease = !isSharded() && !replica.status().containsKey("clock");
+      this.isOfOldRelease = !isSharded() && !cluster.replicaStatus().containsKey("clock");
     } catch (RuntimeException | Error e) {
       cluster.close();
       throw e;
@@ -74,26 +72,28 @@ public final class RunningMember implements KeySpace {
    * @throws io.kvorum.api.UnavailableException if no member responds, with the reasons
    */
   public static RunningMember reach(
-      List<String> addresses, Dialling dialling, @Nullable String group) {
+      List<String> addresses, Connector connector, @Nullable String group) {
     return new RunningMember(
-        new RemoteCluster(addresses, dialling, TIMEOUT, true, Scheduler.SYSTEM),
+        connector.data(addresses, TIMEOUT, group),
         group,
         group == null,
-        cluster -> cluster.kv(group));
+        cluster -> cluster.group(group));
   }
 
   /** As {@link #reach}, for the sharded store. */
-  static RunningMember reachSharded(List<String> addresses, Dialling dialling) {
+  static RunningMember reachSharded(List<String> addresses, Connector connector) {
     return new RunningMember(
-        new RemoteCluster(addresses, dialling, TIMEOUT, true, Scheduler.SYSTEM),
-        null,
-        false,
-        RemoteCluster::sharded);
+        connector.data(addresses, TIMEOUT, null), null, false, DataClient::sharded);
   }
 
-  /** The member. */
-  public RemoteReplica replica() {
-    return replica;
+  /** The status of the member. */
+  public Map<String, String> status() {
+    return cluster.replicaStatus();
+  }
+
+  /** Adds a backup of the member to a folder. */
+  public Backup backup(Path folder) {
+    return cluster.backupReplica(folder);
   }
 
   /** Brings a folder of all groups up to date; returns the newest time that it can restore. */
@@ -113,7 +113,7 @@ public final class RunningMember implements KeySpace {
 
   /** The records of that additional group, or else of the first group. */
   public StoreReader records() {
-    return cluster.store(group);
+    return cluster.records(group);
   }
 
   /**
@@ -126,7 +126,7 @@ public final class RunningMember implements KeySpace {
     long newest = kv().readTimestamp(range, ReadOptions.linearizable());
     if (moment > newest && LogTime.millisOf(moment) > millis() + CLOCK_SLACK_MILLIS) {
       throw new InvalidInputException(
-          CommitTimes.time(moment)
+          Wording.time(moment)
               + " is in the future; the cluster's clock says "
               + Instant.ofEpochMilli(millis()));
     }
@@ -150,13 +150,13 @@ public final class RunningMember implements KeySpace {
       return List.of();
     }
     boolean isPart = group != null && Omissions.lacksKeys(records(), KeyRange.all());
-    return Schemas.of(isPart ? cluster.sharded() : kv()).owners(keys);
+    return Schemas.of(isPart ? cluster.sharded().kv() : kv()).owners(keys);
   }
 
   @Override
-  public void audit(AuditEvent event) {
+  public void audit(CommandEvent event) {
     if (!isOfOldRelease) {
-      ((KvClient) kv()).audit(event);
+      store().audit(event);
     }
   }
 
@@ -176,11 +176,15 @@ public final class RunningMember implements KeySpace {
   }
 
   @Override
-  public synchronized ReplicatedKv kv() {
-    if (kv == null) {
-      kv = store.apply(cluster);
+  public ReplicatedKv kv() {
+    return store().kv();
+  }
+
+  public synchronized CommandStore store() {
+    if (store == null) {
+      store = opener.apply(cluster);
     }
-    return kv;
+    return store;
   }
 
   @Override
@@ -209,7 +213,8 @@ public final class RunningMember implements KeySpace {
   @Override
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
     return CompletableFuture.completedFuture(mutations)
-        .thenCompose(given -> isOfOldRelease ? replica.write(given) : kv().writeAsync(given));
+        .thenCompose(
+            given -> isOfOldRelease ? cluster.writeAtReplica(given) : kv().writeAsync(given));
   }
 
   /**

@@ -5,10 +5,9 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.raft.internal.cluster.admin.AdminClient;
-import io.kvorum.raft.internal.cluster.admin.PrefixSize;
-import io.kvorum.raft.internal.cluster.diagnosis.Amounts;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.tools.AdminClient;
+import io.kvorum.raft.internal.tools.PrefixSize;
+import io.kvorum.raft.internal.tools.Wording;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -72,8 +71,7 @@ public final class SizesCommand implements Callable<Integer> {
     }
     byte[] start = start();
     List<PrefixSize> sizes;
-    try (AdminClient cluster =
-        new AdminClient(at.addresses(), TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
+    try (AdminClient cluster = tls.connector().admin(at.addresses(), TIMEOUT, group.name())) {
       sizes = cluster.sizes(start, sharded);
     }
     Terminal terminal = Terminal.of(spec);
@@ -108,7 +106,7 @@ public final class SizesCommand implements Callable<Integer> {
 
   private static String line(PrefixSize size, String name) {
     String about = size.isEstimate() ? "~" : "";
-    return columns(about + Amounts.count(size.keys()), about + Amounts.bytes(size.bytes()), name);
+    return columns(about + Wording.count(size.keys()), about + Wording.bytes(size.bytes()), name);
   }
 
   private static String columns(String keys, String bytes, String name) {

@@ -6,8 +6,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.raft.internal.cluster.admin.AdminClient;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.tools.AdminClient;
 import io.kvorum.raft.observe.Diagnosis;
 import io.kvorum.records.internal.tools.Findings;
 import io.kvorum.records.internal.tools.Schemas;
@@ -58,9 +57,7 @@ public final class StatusCommand implements Callable<Integer> {
     Terminal terminal = Terminal.of(spec);
     Map<String, String> status;
     Map<String, String> problems = new LinkedHashMap<>();
-    try (AdminClient member =
-        new AdminClient(
-            List.of(address), TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
+    try (AdminClient member = tls.connector().admin(List.of(address), TIMEOUT, group.name())) {
       status = member.status();
       // Older releases report no history, and lack this call. A failed replica queries no other
       // node.
@@ -107,7 +104,7 @@ public final class StatusCommand implements Callable<Integer> {
       return "not examined: this node cannot read";
     }
     try (RunningMember cluster =
-        RunningMember.reach(List.of(address), tls.dialling(), group.name())) {
+        RunningMember.reach(List.of(address), tls.connector(), group.name())) {
       Findings findings = new Findings(Schemas.of(cluster.kv().withTimeout(READ_TIMEOUT)));
       Schemas.Search search = findings.search();
       findings

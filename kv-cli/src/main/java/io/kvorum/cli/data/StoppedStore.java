@@ -16,9 +16,8 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.ReplicaCheck;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.node.resources.DivergenceNote;
-import io.kvorum.raft.internal.node.resources.GroupFolder;
+import io.kvorum.raft.internal.tools.CommandEvent;
+import io.kvorum.raft.internal.tools.ReplicaFiles;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
@@ -68,14 +67,14 @@ final class StoppedStore implements KeySpace {
       }
       lock = isReplica ? DirectoryLock.takeExisting(dir) : null;
       Path store = isReplica ? dir.resolve("store") : dir;
-      List<String> additional = GroupFolder.all(dir).stream().map(GroupFolder::name).toList();
+      List<String> additional = ReplicaFiles.additionalGroups(dir);
       StoppedStore opened =
           new StoppedStore(
               lock, RocksMvccStore.open(store, StoreOptions.defaults()), additional, warnings);
       if (isReplica) {
         UnappliedLog.warning(dir, opened.store.appliedPosition()).ifPresent(warnings);
       }
-      if (new DivergenceNote(dir).exists()) {
+      if (ReplicaFiles.hasDiverged(dir)) {
         warnings.accept("entries may be wrong: this replica has diverged from its group");
       }
       return opened;
@@ -146,7 +145,7 @@ final class StoppedStore implements KeySpace {
   }
 
   @Override
-  public void audit(AuditEvent event) {
+  public void audit(CommandEvent event) {
     throw new IllegalStateException("the store is read-only");
   }
 

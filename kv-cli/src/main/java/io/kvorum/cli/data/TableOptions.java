@@ -13,8 +13,7 @@ import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.FieldException;
@@ -130,8 +129,8 @@ public final class TableOptions {
   }
 
   /** An audit line with the prefix that {@code kv undo} needs. */
-  public static AuditEvent event(String action, Rows table) {
-    return AuditEvent.of(action, Origin.here())
+  public static CommandEvent event(String action, Rows table) {
+    return CommandEvent.of(action)
         .with("prefix", requireNonNull(table.description().keys().start()));
   }
 

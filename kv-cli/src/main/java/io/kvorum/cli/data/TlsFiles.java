@@ -3,7 +3,7 @@ package io.kvorum.cli.data;
 
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.raft.TlsOptions;
-import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.tools.Connector;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,14 +26,14 @@ public final class TlsFiles {
   private @Nullable Path authorities;
 
   /** How to connect. */
-  public Dialling dialling() {
+  public Connector connector() {
     if (certificate == null && key == null && authorities == null) {
-      return Dialling.PLAIN;
+      return Connector.PLAIN;
     }
     if (certificate == null || key == null || authorities == null) {
       throw new InvalidInputException("TLS needs all of --tls-cert, --tls-key and --tls-ca");
     }
-    return TlsOptions.pem(certificate, key, authorities).transport().dialling();
+    return Connector.of(TlsOptions.pem(certificate, key, authorities));
   }
 
   List<KeySpaceOptions.Argument> arguments() {

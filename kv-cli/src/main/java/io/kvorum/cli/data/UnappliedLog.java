@@ -4,13 +4,8 @@ package io.kvorum.cli.data;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
-import io.kvorum.raft.internal.group.log.RaftLogTail;
-import io.kvorum.raft.internal.group.log.StoredLog;
-import io.kvorum.raft.internal.node.resources.DataDirectory;
-import io.kvorum.raft.internal.node.resources.NodeSettings;
-import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
+import io.kvorum.raft.internal.tools.ReplicaFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -46,15 +41,10 @@ final class UnappliedLog {
   }
 
   private static Optional<LogPosition> end(Path dir) throws IOException {
-    if (!Files.exists(dir.resolve(ReplicaIdentity.FILE))) {
+    if (!ReplicaFiles.existIn(dir)) {
       return Optional.empty();
     }
-    ReplicaIdentity.Owner owner = ReplicaIdentity.ownerOf(dir);
-    if (GroupOfOne.membersOf(dir, owner).size() > 1) {
-      return Optional.empty();
-    }
-    Path log = DataDirectory.log(dir, owner.cluster());
-    RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.MAX_ENTRY_BYTES);
-    return StoredLog.last(log);
+    ReplicaFiles files = ReplicaFiles.of(dir);
+    return files.members().size() > 1 ? Optional.empty() : files.endOfLog();
   }
 }

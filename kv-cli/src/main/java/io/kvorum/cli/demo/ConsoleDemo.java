@@ -12,7 +12,7 @@ import io.kvorum.cli.text.Advice;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
-import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.tools.Connector;
 import io.kvorum.records.Job;
 import io.kvorum.records.Schedule;
 import io.kvorum.records.Table;
@@ -93,7 +93,7 @@ final class ConsoleDemo {
             Lease lease = Lease.open(client.kv(), PATIENCE);
             HeldLock lock = lease.lock("order-intake", PATIENCE);
             WebConsole console =
-                new WebConsole(addresses, Dialling.PLAIN, Advice.at(addresses), 0, true)) {
+                new WebConsole(addresses, Connector.PLAIN, Advice.at(addresses), 0, true)) {
           terminal.print(console.address());
           terminal.out().flush();
           terminal.say("open this address in a browser; Ctrl-C ends the demo");

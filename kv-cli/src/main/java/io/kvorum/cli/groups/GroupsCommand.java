@@ -8,8 +8,8 @@ import io.kvorum.cli.data.RangeOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.member.MemberOptions;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.raft.internal.backup.format.CommitTimes;
-import io.kvorum.raft.internal.cluster.admin.AdminClient;
+import io.kvorum.raft.internal.tools.AdminClient;
+import io.kvorum.raft.internal.tools.Wording;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
@@ -117,7 +117,7 @@ public final class GroupsCommand {
                     "restored group "
                         + group
                         + " up to "
-                        + CommitTimes.describe(routes.restore(group, backup))));
+                        + Wording.commit(routes.restore(group, backup))));
   }
 
   /** {@code kv groups join}. */

@@ -6,8 +6,7 @@ import io.kvorum.cli.data.AddressOption;
 import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.raft.internal.cluster.admin.AdminClient;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.tools.AdminClient;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -46,8 +45,7 @@ public final class MoveLargeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (AdminClient member =
-        new AdminClient(at.addresses(), TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
+    try (AdminClient member = tls.connector().admin(at.addresses(), TIMEOUT, group.name())) {
       AdminClient.Moved moved = member.moveLargeValues();
       while (!moved.ended()) {
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);

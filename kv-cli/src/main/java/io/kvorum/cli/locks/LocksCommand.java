@@ -14,8 +14,7 @@ import io.kvorum.cli.data.KeySpaceOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.raft.internal.tools.CommandEvent;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -95,8 +94,8 @@ public final class LocksCommand {
           holders.stream()
               .map(holder -> Mutation.delete(new SeatKey(lock, holder.seat()).encode()))
               .toList();
-      AuditEvent event =
-          AuditEvent.of("release-lock", Origin.here())
+      CommandEvent event =
+          CommandEvent.of("release-lock")
               .with("lock", lock)
               .with("holders", String.join(",", holders.stream().map(LockClaim::holder).toList()));
       Commit unused = AuditedWrites.audited(store, event, deletes);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.member;
 
-import io.kvorum.raft.internal.cluster.admin.AdminClient;
+import io.kvorum.raft.internal.tools.AdminClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;

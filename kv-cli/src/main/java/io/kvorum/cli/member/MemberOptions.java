@@ -4,8 +4,7 @@ package io.kvorum.cli.member;
 import io.kvorum.cli.data.AddressOption;
 import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.TlsFiles;
-import io.kvorum.raft.internal.cluster.admin.AdminClient;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.tools.AdminClient;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -36,7 +35,6 @@ public final class MemberOptions {
 
   /** The group that the option selects. */
   AdminClient connect(GroupOption group) {
-    return new AdminClient(
-        at.addresses(), timeout(), tls.dialling(), group.name(), Scheduler.SYSTEM);
+    return tls.connector().admin(at.addresses(), timeout(), group.name());
   }
 }

@@ -3,7 +3,7 @@ package io.kvorum.cli.member;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.cli.data.GroupOption;
-import io.kvorum.raft.internal.cluster.admin.AdminClient;
+import io.kvorum.raft.internal.tools.AdminClient;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;

@@ -2,7 +2,7 @@
 package io.kvorum.cli.member;
 
 import io.kvorum.cli.data.GroupOption;
-import io.kvorum.raft.internal.cluster.admin.AdminClient;
+import io.kvorum.raft.internal.tools.AdminClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;

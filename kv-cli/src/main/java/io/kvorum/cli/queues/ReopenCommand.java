@@ -6,8 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.cli.data.AuditedRun;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.entries.InvalidInputException;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Jobs;
 import io.kvorum.records.internal.tools.Schemas;
@@ -39,9 +38,8 @@ final class ReopenCommand implements Callable<Integer> {
     if (!queue.isClosed() && !jobs.isDamaged()) {
       throw new InvalidInputException(queue + " is already open; nothing was changed");
     }
-    AuditEvent event =
-        AuditEvent.of("reopen-queue", Origin.here())
-            .with("prefix", requireNonNull(queue.keys().start()));
+    CommandEvent event =
+        CommandEvent.of("reopen-queue").with("prefix", requireNonNull(queue.keys().start()));
     Jobs.Repair repair;
     try (AuditedRun audit = new AuditedRun(cluster, event, cluster.timestamp(queue.keys()))) {
       repair = jobs.reopen();

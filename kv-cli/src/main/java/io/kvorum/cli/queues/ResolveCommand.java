@@ -10,8 +10,7 @@ import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.records.JobState;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Jobs;
@@ -82,8 +81,8 @@ abstract class ResolveCommand implements Callable<Integer> {
       options.terminal().print("Nothing was changed.");
       return 1;
     }
-    AuditEvent event =
-        AuditEvent.of(action, Origin.here())
+    CommandEvent event =
+        CommandEvent.of(action)
             .with("prefix", requireNonNull(queue.keys().start()))
             .with("jobs", all ? "all" : String.join(",", named));
     long resolved = 0;

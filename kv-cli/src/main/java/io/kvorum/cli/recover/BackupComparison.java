@@ -4,15 +4,12 @@ package io.kvorum.cli.recover;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.MvccStore;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.raft.Recovery;
 import io.kvorum.raft.backup.BackupFolder;
-import io.kvorum.raft.internal.backup.format.CommitTimes;
-import io.kvorum.raft.internal.backup.format.NewestKept;
-import io.kvorum.raft.internal.backup.format.RestorePoint;
-import io.kvorum.raft.internal.node.resources.GroupFolder;
-import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
+import io.kvorum.raft.internal.tools.BackupFiles;
+import io.kvorum.raft.internal.tools.ReplicaFiles;
+import io.kvorum.raft.internal.tools.Wording;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -40,18 +37,19 @@ record BackupComparison(PrintWriter out, Path dir, @Nullable String group, Recov
       throw new InvalidInputException("there is no backup in " + folder);
     }
     try {
-      boolean isOfAll = RestorePoint.restoresAll(folder, MvccStore.LATEST);
+      boolean isOfAll = BackupFiles.restoresAllGroups(folder);
       boolean isNewer;
       if (group != null) {
-        isNewer = tell(group, isOfAll ? RestorePoint.of(folder, group) : folder, recovery.last());
+        isNewer =
+            tell(group, isOfAll ? BackupFiles.ofGroup(folder, group) : folder, recovery.last());
       } else {
-        isNewer = tell(null, isOfAll ? RestorePoint.ofFirst(folder) : folder, recovery.last());
+        isNewer = tell(null, isOfAll ? BackupFiles.ofFirstGroup(folder) : folder, recovery.last());
         if (isOfAll) {
           for (Map.Entry<String, LogPosition> additional : recovery.groups().entrySet()) {
             isNewer |=
                 tell(
                     additional.getKey(),
-                    RestorePoint.of(folder, additional.getKey()),
+                    BackupFiles.ofGroup(folder, additional.getKey()),
                     additional.getValue());
           }
         }
@@ -64,7 +62,7 @@ record BackupComparison(PrintWriter out, Path dir, @Nullable String group, Recov
       if (isNewer && isOfAll && group == null) {
         out.println(
             "A restore of all groups reaches "
-                + CommitTimes.time(RestorePoint.newest(folder, MvccStore.LATEST).ts())
+                + Wording.time(BackupFiles.newestOfAllGroups(folder))
                 + ".");
       }
     } catch (IOException e) {
@@ -75,14 +73,12 @@ record BackupComparison(PrintWriter out, Path dir, @Nullable String group, Recov
 
   private boolean tell(@Nullable String additional, Path folder, LogPosition last)
       throws IOException {
-    Optional<NewestKept> found = NewestKept.in(folder);
+    Optional<BackupFiles.End> found = BackupFiles.end(folder);
     if (found.isEmpty()) {
       return false;
     }
-    NewestKept kept = found.get();
-    UUID history =
-        ReplicaIdentity.read(additional == null ? dir : GroupFolder.of(dir, additional).path())
-            .history();
+    BackupFiles.End kept = found.get();
+    UUID history = ReplicaFiles.history(dir, additional);
     boolean isOther = history != null && kept.history() != null && !history.equals(kept.history());
     boolean isNewer = !isOther && kept.last().position().isAfter(last);
     out.printf(
@@ -94,7 +90,7 @@ record BackupComparison(PrintWriter out, Path dir, @Nullable String group, Recov
             : isNewer ? "NEWER than this replica" : "not newer than this replica",
         kept.last().position().index(),
         kept.last().position().term(),
-        CommitTimes.time(kept.last().timestamp()));
+        Wording.time(kept.last().timestamp()));
     return isNewer;
   }
 }

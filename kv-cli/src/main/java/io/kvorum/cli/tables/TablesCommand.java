@@ -9,8 +9,8 @@ import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.cli.transfer.rows.ExportRowsCommand;
 import io.kvorum.cli.transfer.rows.ImportRowsCommand;
-import io.kvorum.raft.internal.cluster.admin.PrefixSize;
-import io.kvorum.raft.internal.cluster.diagnosis.Amounts;
+import io.kvorum.raft.internal.tools.PrefixSize;
+import io.kvorum.raft.internal.tools.Wording;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.Schemas;
@@ -72,10 +72,10 @@ public final class TablesCommand extends ListingCommand {
           table.name()
               + ": "
               + (rows.isEstimate() ? "~" : "")
-              + Amounts.count(rows.keys())
+              + Wording.count(rows.keys())
               + (rows.keys() == 1 ? " row, " : " rows, ")
               + (all.isEstimate() ? "~" : "")
-              + Amounts.bytes(all.bytes())
+              + Wording.bytes(all.bytes())
               + (table.isClosed() ? ", closed by " + table.closedBy() : ""));
       addFields("", table.fields(), lines);
       for (Description.Index index : table.indexes()) {

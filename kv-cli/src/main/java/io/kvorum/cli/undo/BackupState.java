@@ -6,7 +6,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
-import io.kvorum.raft.internal.cluster.restore.RestoredState;
+import io.kvorum.raft.internal.tools.RestoredState;
 import java.io.IOException;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;

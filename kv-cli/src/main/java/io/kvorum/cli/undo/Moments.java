@@ -14,9 +14,8 @@ import io.kvorum.cli.folder.RunFolder;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.fsm.interpret.Lineage;
-import io.kvorum.raft.internal.backup.format.CommitTimes;
-import io.kvorum.raft.internal.cluster.restore.RestoredState;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.tools.RestoredState;
+import io.kvorum.raft.internal.tools.Wording;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -91,7 +90,7 @@ final class Moments implements AutoCloseable {
         .noneMatch(history -> history.isFoundedAfter(ts))) {
       try {
         state.walk(range).close();
-        terminal.say("reading " + CommitTimes.describe(ts) + " from the cluster's history");
+        terminal.say("reading " + Wording.commit(ts) + " from the cluster's history");
         return state;
       } catch (ReadTimestampCompactedException e) {
         lack = " is no longer in the cluster's history";
@@ -99,9 +98,7 @@ final class Moments implements AutoCloseable {
     }
     if (backups == null) {
       throw new InvalidInputException(
-          CommitTimes.time(moment)
-              + lack
-              + "; specify the cluster's backups with --backups FOLDER");
+          Wording.time(moment) + lack + "; specify the cluster's backups with --backups FOLDER");
     }
     return restore(backups, moment);
   }
@@ -111,10 +108,7 @@ final class Moments implements AutoCloseable {
     terminal.say("restoring " + source + " into " + dir);
     RestoredState state =
         new RestoredState(
-            source,
-            dir,
-            store -> RocksMvccStore.open(store, StoreOptions.defaults()),
-            Scheduler.SYSTEM);
+            source, dir, store -> RocksMvccStore.open(store, StoreOptions.defaults()));
     restored.add(state);
     ScheduledExecutorService meter = Executors.newSingleThreadScheduledExecutor();
     try (Progress progress = new Progress("restoring", "MiB", -1)) {
@@ -128,12 +122,11 @@ final class Moments implements AutoCloseable {
     } finally {
       meter.shutdownNow();
     }
-    terminal.say(
-        "reading " + CommitTimes.describe(Math.min(moment, state.end())) + " from the backups");
+    terminal.say("reading " + Wording.commit(Math.min(moment, state.end())) + " from the backups");
     if (moment != MvccStore.LATEST && state.end() < moment) {
       terminal.say(
           "the backups end there, before "
-              + CommitTimes.time(moment)
+              + Wording.time(moment)
               + "; they lack any commit in between");
     }
     Optional<UUID> theirs = origin(state.first());

@@ -6,13 +6,14 @@ import io.kvorum.api.ConflictKind;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.WriteConflictException;
-import io.kvorum.cli.data.Expiries;
 import io.kvorum.cli.data.ConditionalWrite;
+import io.kvorum.cli.data.Expiries;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
-import io.kvorum.raft.internal.client.KvClient;
+import io.kvorum.raft.internal.tools.CommandStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
@@ -28,12 +29,13 @@ final class PlanWriter {
   private static final int BATCH_KEYS = 1_000;
   private static final int BATCH_BYTES = 1 << 20;
 
-  private final KvClient kv;
+  private final CommandStore store;
+  private final ReplicatedKv kv;
   private final boolean overwrites;
   private final LongSupplier millis;
   private final Progress progress;
   private final List<ConditionalWrite> batch = new ArrayList<>();
-  private Consumer<Transaction> guard = tx -> {};
+  private Consumer<Transaction> check = tx -> {};
   private boolean writesRows;
   private long writtenRows;
   private long batchBytes;
@@ -45,8 +47,9 @@ final class PlanWriter {
    * @param overwrites whether a key is written although it has changed since the comparison
    * @param millis the cluster's clock
    */
-  PlanWriter(KvClient kv, boolean overwrites, LongSupplier millis, Progress progress) {
-    this.kv = kv;
+  PlanWriter(CommandStore store, boolean overwrites, LongSupplier millis, Progress progress) {
+    this.store = store;
+    this.kv = store.kv();
     this.overwrites = overwrites;
     this.millis = millis;
     this.progress = progress;
@@ -55,16 +58,16 @@ final class PlanWriter {
   /**
    * Makes all changes of a plan; they are durable on return.
    *
-   * @param guard runs in the transaction of each batch, and throws to stop the undo
+   * @param check runs in the transaction of each batch, and throws to stop the undo
    */
-  void write(PlanFile plan, Consumer<Transaction> guard, boolean areRows) throws IOException {
-    this.guard = guard;
+  void write(PlanFile plan, Consumer<Transaction> check, boolean areRows) throws IOException {
+    this.check = check;
     writesRows = areRows;
     plan.forEach(this::add);
     flush();
   }
 
-  private ConditionalWrite guarded(Mutation mutation, Expected expected) {
+  private ConditionalWrite conditional(Mutation mutation, Expected expected) {
     return new ConditionalWrite(mutation, entry -> expected.matches(entry, kv));
   }
 
@@ -73,7 +76,7 @@ final class PlanWriter {
       add(Mutation.delete(change.key()), change.expected(), 0);
     } else if (change.isLarge()) {
       flush(); // its entries could expire while the stream is sent
-      stream(change, new SequenceInputStream(value, guardedEnd()));
+      stream(change, new SequenceInputStream(value, checkedEnd()));
     } else {
       add(
           new Mutation.Put(
@@ -89,7 +92,7 @@ final class PlanWriter {
       flush();
     }
     batch.add(
-        guarded(
+        conditional(
             mutation instanceof Mutation.Put put
                 ? Expiries.accepted(put, millis.getAsLong())
                 : mutation,
@@ -102,20 +105,22 @@ final class PlanWriter {
       return;
     }
     ConditionalWrite.Result result =
-        overwrites ? ConditionalWrite.force(kv, batch, guard) : ConditionalWrite.commit(kv, batch, guard);
+        overwrites
+            ? ConditionalWrite.force(kv, batch, check)
+            : ConditionalWrite.commit(kv, batch, check);
     count(batch.size(), result);
     batch.clear();
     batchBytes = 0;
   }
 
-  /* A stream cannot join a transaction, so the guard runs between its last byte and its commit. */
-  private InputStream guardedEnd() {
+  /* A stream cannot join a transaction, so the check runs between its last byte and its commit. */
+  private InputStream checkedEnd() {
     return new InputStream() {
       @Override
       public int read() {
         return kv.transact(
             tx -> {
-              guard.accept(tx);
+              check.accept(tx);
               return -1;
             });
       }
@@ -134,7 +139,7 @@ final class PlanWriter {
     try {
       Commit commit;
       if (!overwrites) {
-        commit = kv.putStreamIfUnchanged(put, value, () -> unchangedSince(change));
+        commit = store.putStreamIfUnchanged(put, value, () -> unchangedSince(change));
       } else if (put.timeToLiveMillis() != 0) {
         commit = kv.putStream(put.key(), value, Duration.ofMillis(put.timeToLiveMillis()));
       } else {

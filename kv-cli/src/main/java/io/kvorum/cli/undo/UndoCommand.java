@@ -10,6 +10,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.cli.backup.BucketOptions;
 import io.kvorum.cli.data.AuditedRun;
 import io.kvorum.cli.data.Forms;
@@ -25,11 +26,10 @@ import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.backup.format.CommitTimes;
-import io.kvorum.raft.internal.client.KvClient;
-import io.kvorum.raft.internal.cluster.shard.Sharding;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.raft.internal.tools.CommandEvent;
+import io.kvorum.raft.internal.tools.CommandStore;
+import io.kvorum.raft.internal.tools.StoredRoutes;
+import io.kvorum.raft.internal.tools.Wording;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Schemas;
 import java.io.IOException;
@@ -147,7 +147,8 @@ public final class UndoCommand implements Callable<Integer> {
     RunFolder scratch = RunFolder.temporaryIn(tempDir, "kv-undo");
     try (Cleanup unused = Cleanup.ofFolder(scratch);
         RunningMember cluster = keySpace.toRunning("kv undo")) {
-      KvClient kv = (KvClient) cluster.kv().withTimeout(TIMEOUT);
+      CommandStore store = cluster.store().withTimeout(TIMEOUT);
+      ReplicatedKv kv = store.kv();
       try (Moments moments =
               new Moments(
                   cluster, kv, KeyRange.prefix(keys), folder, scratch.path(), Terminal.of(spec));
@@ -158,15 +159,15 @@ public final class UndoCommand implements Callable<Integer> {
                   kv,
                   new UndoRequest(keys, before, after, overwrite, source()),
                   scratch.path())) {
-        AuditEvent event =
-            AuditEvent.of("undo", Origin.here())
+        CommandEvent event =
+            CommandEvent.of("undo")
                 .with("prefix", keys)
                 .with("source", folder == null ? "history" : folder)
-                .with("moment", before == MvccStore.LATEST ? "newest" : CommitTimes.time(before))
+                .with("moment", before == MvccStore.LATEST ? "newest" : Wording.time(before))
                 .with("overwrite", overwrite)
                 .with("moment_ts", before == MvccStore.LATEST ? "newest" : before)
                 .with("end_ts", until == null ? "none" : after);
-        return run(undo, cluster, kv, KeyRange.prefix(keys), event);
+        return run(undo, cluster, store, KeyRange.prefix(keys), event);
       }
     } catch (ReadTimestampCompactedException e) {
       throw new KvException(
@@ -179,7 +180,7 @@ public final class UndoCommand implements Callable<Integer> {
   }
 
   private Undo prepare(
-      Moments moments, RunningMember cluster, KvClient kv, UndoRequest asked, Path scratch)
+      Moments moments, RunningMember cluster, ReplicatedKv kv, UndoRequest asked, Path scratch)
       throws IOException {
     State before = moments.before(asked.before(), until != null);
     Comparison comparison =
@@ -221,7 +222,8 @@ public final class UndoCommand implements Callable<Integer> {
     return words;
   }
 
-  private int run(Undo undo, RunningMember cluster, KvClient kv, KeyRange range, AuditEvent event)
+  private int run(
+      Undo undo, RunningMember cluster, CommandStore store, KeyRange range, CommandEvent event)
       throws IOException {
     Terminal terminal = Terminal.of(spec);
     Preview preview = new Preview(terminal, forms, list ? Long.MAX_VALUE : SHOWN_KEYS);
@@ -249,7 +251,7 @@ public final class UndoCommand implements Callable<Integer> {
     PlanWriter writer;
     try (AuditedRun audit = new AuditedRun(cluster, event, cluster.timestamp(range));
         Progress progress = new Progress("writing", "keys", preview.changes())) {
-      writer = new PlanWriter(kv, overwrite, cluster::millis, progress);
+      writer = new PlanWriter(store, overwrite, cluster::millis, progress);
       write(undo, writer, terminal);
       audit.done(writer.written(), writer.lastCommitTs());
     }
@@ -310,7 +312,7 @@ public final class UndoCommand implements Callable<Integer> {
     for (TableUndo each : undo.tables()) {
       Description table = each.table();
       each.remarks(until != null).forEach(remark -> remarks.add(table + " " + remark));
-      if (Sharding.groupsOf(cluster.records(), table.keys()).size() > 1) {
+      if (StoredRoutes.groupsOf(cluster.records(), table.keys()).size() > 1) {
         remarks.add(
             table
                 + " lies in several groups: a transaction that was committing at that very moment may come back in part");

@@ -11,6 +11,7 @@ import io.kvorum.cli.text.Progress;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.client.KvClient;
+import io.kvorum.raft.internal.tools.CommandStore;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +42,8 @@ final class PlanWriterTest {
 
       for (boolean overwrites : List.of(false, true)) {
         kv.delete(key);
-        PlanWriter writer = new PlanWriter(kv, overwrites, System::currentTimeMillis, progress);
+        PlanWriter writer =
+            new PlanWriter(new CommandStore(kv), overwrites, System::currentTimeMillis, progress);
         assertThatThrownBy(
                 () ->
                     writer.write(

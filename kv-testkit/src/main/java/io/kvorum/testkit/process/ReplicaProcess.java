@@ -56,7 +56,7 @@ public final class ReplicaProcess implements AutoCloseable {
   private volatile boolean ended;
 
   // guarded by this
-  private @Nullable KillAtExit guard;
+  private @Nullable KillAtExit killAtExit;
 
   private ReplicaProcess(String id, Process process) {
     this.id = id;
@@ -155,9 +155,9 @@ public final class ReplicaProcess implements AutoCloseable {
   public synchronized void kill() {
     process.destroyForcibly();
     boolean unused = awaitExit(STOP);
-    if (guard != null) {
-      guard.dismiss();
-      guard = null;
+    if (killAtExit != null) {
+      killAtExit.dismiss();
+      killAtExit = null;
     }
   }
 
@@ -175,8 +175,8 @@ public final class ReplicaProcess implements AutoCloseable {
 
   /** Freezes the process (SIGSTOP) until {@link #resume} or {@link #kill}. */
   public synchronized void pause() {
-    if (guard == null) {
-      guard = KillAtExit.of(process.pid());
+    if (killAtExit == null) {
+      killAtExit = KillAtExit.of(process.pid());
       Signals.send("STOP", process.pid());
     }
   }
@@ -184,9 +184,9 @@ public final class ReplicaProcess implements AutoCloseable {
   /** Resumes the process (SIGCONT). */
   public synchronized void resume() {
     Signals.send("CONT", process.pid());
-    if (guard != null) {
-      guard.dismiss();
-      guard = null;
+    if (killAtExit != null) {
+      killAtExit.dismiss();
+      killAtExit = null;
     }
   }
 

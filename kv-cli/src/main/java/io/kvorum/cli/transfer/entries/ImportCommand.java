@@ -18,8 +18,7 @@ import io.kvorum.cli.text.Terminal;
 import io.kvorum.cli.transfer.format.Notices;
 import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.cli.transfer.format.SourceOptions;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.raft.internal.tools.CommandEvent;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,11 +78,11 @@ public final class ImportCommand implements Callable<Integer> {
     int maxValueBytes = keySpace.maxValueBytes();
     try (Source source = input.open(file);
         KeySpace to = keySpace.toWrite()) {
-      RecordsCheck guard = new RecordsCheck(to, words(), keepExisting, repairIndexes);
-      byte[] prefix = check(source, guard, maxValueBytes, terminal);
-      guard.finish(
+      RecordsCheck records = new RecordsCheck(to, words(), keepExisting, repairIndexes);
+      byte[] prefix = check(source, records, maxValueBytes, terminal);
+      records.finish(
           visitor -> source.read("checking tables", maxValueBytes, new Notices(), visitor));
-      write(source, to, guard, guard.widened(prefix), maxValueBytes);
+      write(source, to, records, records.widened(prefix), maxValueBytes);
     }
     return 0;
   }
@@ -100,7 +99,7 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   /* Returns the prefix of all keys. */
-  private byte[] check(Source source, RecordsCheck guard, int maxValueBytes, Terminal terminal) {
+  private byte[] check(Source source, RecordsCheck records, int maxValueBytes, Terminal terminal) {
     Notices notices = new Notices();
     SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST, keepExisting);
     long[] entries = {0};
@@ -115,7 +114,7 @@ public final class ImportCommand implements Callable<Integer> {
                   ? entry.key()
                   : AuditedWrites.commonPrefix(List.of(prefix[0], entry.key()));
           seen.add(entry.key(), place);
-          guard.add(entry, place);
+          records.add(entry, place);
         });
     notices.sentences(source.name()).forEach(terminal::say);
     if (entries[0] == 0 && source.isFile()) {
@@ -125,9 +124,9 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   private void write(
-      Source source, KeySpace to, RecordsCheck guard, byte[] prefix, int maxValueBytes) {
+      Source source, KeySpace to, RecordsCheck records, byte[] prefix, int maxValueBytes) {
     Terminal terminal = Terminal.of(spec);
-    Loading loading = new Loading(to, keepExisting, guard::markOf);
+    Loading loading = new Loading(to, keepExisting, records::markOf);
     long before = to.timestamp(KeyRange.prefix(prefix));
     boolean mayOverwrite =
         !keepExisting && before != 0 && !to.kv().scan(KeyRange.prefix(prefix), 1).isEmpty();
@@ -135,10 +134,10 @@ public final class ImportCommand implements Callable<Integer> {
     if (mayOverwrite) {
       wayBack.announce();
     }
-    AuditEvent event =
-        AuditEvent.of("import", Origin.here()).with("file", source.name()).with("prefix", prefix);
+    CommandEvent event =
+        CommandEvent.of("import").with("file", source.name()).with("prefix", prefix);
     try (AuditedRun audit = new AuditedRun(to, event, before)) {
-      guard.write(
+      records.write(
           visitor -> source.read("importing", maxValueBytes, new Notices(), visitor), loading);
       audit.done(loading.written(), loading.lastCommitTs());
     } catch (InvalidInputException | InvalidArgumentException | KvException e) {

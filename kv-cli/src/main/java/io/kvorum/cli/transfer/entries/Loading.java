@@ -5,8 +5,8 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Transaction;
 import io.kvorum.cli.data.AuditedWrites;
-import io.kvorum.cli.data.Expiries;
 import io.kvorum.cli.data.ConditionalWrite;
+import io.kvorum.cli.data.Expiries;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.transfer.format.EntryVisitor;
 import io.kvorum.cli.transfer.format.Place;
@@ -106,11 +106,11 @@ final class Loading implements EntryVisitor {
   void commit(List<Mutation> puts, boolean overwrites) {
     List<ConditionalWrite> writes =
         puts.stream().map(put -> new ConditionalWrite(put, Objects::isNull)).toList();
-    Consumer<Transaction> guard = tx -> reservationsOf(puts).forEach(each -> each.checkOwner(tx));
+    Consumer<Transaction> check = tx -> reservationsOf(puts).forEach(each -> each.checkOwner(tx));
     ConditionalWrite.Result result =
         overwrites
-            ? ConditionalWrite.force(keys.kv(), writes, guard)
-            : ConditionalWrite.commit(keys.kv(), writes, guard);
+            ? ConditionalWrite.force(keys.kv(), writes, check)
+            : ConditionalWrite.commit(keys.kv(), writes, check);
     written += result.written();
     kept += puts.size() - result.written();
     committed(result.commitTs());

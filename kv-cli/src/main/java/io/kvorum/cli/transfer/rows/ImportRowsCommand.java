@@ -17,7 +17,7 @@ import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Notices;
 import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.cli.transfer.format.SourceOptions;
-import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -138,7 +138,7 @@ public final class ImportRowsCommand implements Callable<Integer> {
     long after;
     WayBack wayBack = new WayBack(common.terminal(), requireNonNull(keys.start()), before);
     wayBack.announce();
-    AuditEvent event = TableOptions.event("import-rows", table).with("file", source);
+    CommandEvent event = TableOptions.event("import-rows", table).with("file", source);
     try (AuditedRun audit = new AuditedRun(to, event, before);
         Progress progress = new Progress("importing", "rows", plan.added() + plan.changed())) {
       RowLoading loading = new RowLoading(to.kv(), table, source, progress);

@@ -123,19 +123,20 @@ final class RecordsCheckTest extends OneNodeFixture {
 
   private void load(Runnable afterCheck, Runnable beforeEntries) {
     try (Source source = Source.open(export, null, null);
-        RunningMember to = RunningMember.reach(List.of(address), new TlsFiles().dialling(), null)) {
+        RunningMember to =
+            RunningMember.reach(List.of(address), new TlsFiles().connector(), null)) {
       Consumer<EntryVisitor> file =
           visitor -> source.read("reading", 1 << 20, new Notices(), visitor);
-      RecordsCheck guard = new RecordsCheck(to, List.of("import", export.toString()), false, false);
-      file.accept(guard::add);
-      guard.finish(file);
+      RecordsCheck check = new RecordsCheck(to, List.of("import", export.toString()), false, false);
+      file.accept(check::add);
+      check.finish(file);
       afterCheck.run();
-      guard.write(
+      check.write(
           visitor -> {
             beforeEntries.run();
             file.accept(visitor);
           },
-          new Loading(to, false, guard::markOf));
+          new Loading(to, false, check::markOf));
     }
   }
 }

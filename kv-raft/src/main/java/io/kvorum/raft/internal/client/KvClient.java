@@ -711,7 +711,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   }
 
   @Override
-  public ReplicatedKv withTimeout(Duration newTimeout) {
+  public KvClient withTimeout(Duration newTimeout) {
     Deadline.checkTimeout(newTimeout, "timeout");
     WrappedStore.reached(this);
     KvClient derived = new KvClient(router, threads, times, newTimeout, null);

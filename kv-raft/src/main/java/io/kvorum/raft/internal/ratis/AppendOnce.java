@@ -16,11 +16,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * before it counts the entry. After an error between the two, the next entry would get the same
  * index: the followers would hold that entry, and the leader's file the first one.
  *
- * <p>Commands pass a gate. Ratis's own entries for a membership change pass none, so the guard
+ * <p>Commands pass a gate. Ratis's own entries for a membership change pass none, so this class
  * keeps the two kinds apart: Ratis may append the change only if the last command was counted, and
  * the gate then stays closed until the change has ended without an error. Writes wait meanwhile.
  *
- * <p>If the JVM allows it, the guard checks each entry in the writer's queue instead, and writes
+ * <p>If the JVM allows it, this class checks each entry in the writer's queue instead, and writes
  * need not wait. Thread-safe.
  */
 final class AppendOnce {

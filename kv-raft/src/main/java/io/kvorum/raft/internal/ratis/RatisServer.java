@@ -50,7 +50,7 @@ final class RatisServer implements Environment.Raft {
   private final RaftConnections connections;
   private final ExecutorService threads;
   private final Environment.Inbox inbox;
-  private final PortFilter guard;
+  private final PortFilter filter;
   private final Heartbeats heartbeats;
   private final NetworkErrors errors;
 
@@ -77,12 +77,12 @@ final class RatisServer implements Environment.Raft {
             new HeapSensor(),
             new PortProbe(node.settings().bound(), PortProbe.TIMEOUT, threads),
             appends::pollForLostEnd);
-    this.guard = new PortFilter(RpcServer.SERVICE, inbox.gates());
+    this.filter = new PortFilter(RpcServer.SERVICE, inbox.gates());
     this.heartbeats =
         new Heartbeats(
             followers,
             groups::get,
-            guard::mayPass,
+            filter::mayPass,
             node.settings().electionMin().toMillis(),
             node.scheduler());
   }
@@ -151,7 +151,7 @@ final class RatisServer implements Environment.Raft {
                     endpoint.addTo(
                         appends
                             .customize(builder, types)
-                            .intercept(guard)
+                            .intercept(filter)
                             .intercept(new CallTap(inbox.calls()))
                             .addTransportFilter(errors)
                             .intercept(errors)

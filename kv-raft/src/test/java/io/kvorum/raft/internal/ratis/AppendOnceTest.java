@@ -45,18 +45,18 @@ final class AppendOnceTest {
     RaftProperties settings = PlainRatis.settings(dir);
     PlainRatis.firstElectionAfter(settings, TimeDuration.valueOf(10, TimeUnit.MILLISECONDS));
     try (PlainRatis ratis = PlainRatis.start(settings, new Parameters(), new Gated(), "n1")) {
-      AppendOnce guard = new AppendOnce(ratis.division());
-      guard.watchWriter();
+      AppendOnce once = new AppendOnce(ratis.division());
+      once.watchWriter();
       await().until(ratis.division().getInfo()::isLeaderReady);
-      append(Entry.COMMAND, ratis, guard);
+      append(Entry.COMMAND, ratis, once);
       long index = ratis.log().getNextIndex();
 
       RatisFaults.interruptNextAppend("");
-      assertThatThrownBy(() -> append(interrupted, ratis, guard))
+      assertThatThrownBy(() -> append(interrupted, ratis, once))
           .hasStackTraceContaining("OutOfMemoryError: in an append");
       await().until(() -> ratis.log().getFlushIndex() == index);
 
-      assertThatThrownBy(() -> append(next, ratis, guard))
+      assertThatThrownBy(() -> append(next, ratis, once))
           .hasMessageContaining("this leader's last log append was interrupted by an error");
       assertThat(ratis.log().getNextIndex()).isEqualTo(index);
     }
@@ -68,33 +68,33 @@ final class AppendOnceTest {
     RaftProperties settings = PlainRatis.settings(dir);
     PlainRatis.firstElectionAfter(settings, TimeDuration.valueOf(10, TimeUnit.MILLISECONDS));
     try (PlainRatis ratis = PlainRatis.start(settings, new Parameters(), new Gated(), "n1")) {
-      AppendOnce guard = new AppendOnce(ratis.division());
+      AppendOnce once = new AppendOnce(ratis.division());
       await().until(ratis.division().getInfo()::isLeaderReady);
       long index = ratis.log().getNextIndex();
 
       RatisFaults.interruptNextAppend("");
-      assertThatThrownBy(() -> admitAndAppend(interrupted, ratis, guard))
+      assertThatThrownBy(() -> admitAndAppend(interrupted, ratis, once))
           .hasStackTraceContaining("OutOfMemoryError: in an append");
 
-      assertThatThrownBy(() -> admitAndAppend(next, ratis, guard))
+      assertThatThrownBy(() -> admitAndAppend(next, ratis, once))
           .hasStackTraceContaining("AppendOnce.");
       assertThat(ratis.log().getNextIndex()).isEqualTo(index);
     }
   }
 
-  private static void admitAndAppend(Entry entry, PlainRatis ratis, AppendOnce guard)
+  private static void admitAndAppend(Entry entry, PlainRatis ratis, AppendOnce once)
       throws IOException {
     if (entry == Entry.COMMAND) {
-      append(entry, ratis, guard);
+      append(entry, ratis, once);
       return;
     }
-    guard
+    once
         .duringChange(
             () ->
                 DaemonCall.of(
                     () -> {
-                      guard.admitChange();
-                      append(entry, ratis, guard);
+                      once.admitChange();
+                      append(entry, ratis, once);
                       return new CompletableFuture<>();
                     },
                     error -> {}))
@@ -112,7 +112,7 @@ final class AppendOnceTest {
     }
   }
 
-  private static void append(Entry entry, PlainRatis ratis, AppendOnce guard) throws IOException {
+  private static void append(Entry entry, PlainRatis ratis, AppendOnce once) throws IOException {
     long call = CallId.getAndIncrement();
     if (entry == Entry.MEMBERS) {
       RaftPeer changed = RaftPeer.newBuilder(PlainRatis.peer("n1")).setPriority(1).build();
@@ -130,7 +130,7 @@ final class AppendOnceTest {
                   .setServerId(PlainRatis.SELF)
                   .setGroupId(PlainRatis.GROUP)
                   .setCallId(call)
-                  .setMessage(guard.around(new Command()))
+                  .setMessage(once.around(new Command()))
                   .setType(RaftClientRequest.writeRequestType())
                   .build())
           .thenAccept(reply -> assertThat(reply.getException()).isNull())

@@ -27,10 +27,10 @@ import java.util.function.Supplier;
  * @param given addresses that are asked first
  * @param others finds further addresses, if these are needed
  */
-record AnyNode(List<String> given, Supplier<Collection<String>> others) {
+public record AnyNode(List<String> given, Supplier<Collection<String>> others) {
 
   /** See {@link io.kvorum.raft.KvCluster#diagnose}. */
-  RankedDiagnosis diagnose(Peers links, Deadline deadline) {
+  public RankedDiagnosis diagnose(Peers links, Deadline deadline) {
     return RankedDiagnosis.of(
         ask(links, CallProto.newBuilder().setDiagnosis(true).build(), deadline));
   }
@@ -40,7 +40,7 @@ record AnyNode(List<String> given, Supplier<Collection<String>> others) {
    *
    * @throws UnavailableException if there is none, with the reasons
    */
-  ResultProto ask(Peers links, CallProto call, Deadline deadline) {
+  public ResultProto ask(Peers links, CallProto call, Deadline deadline) {
     Map<String, String> reasons = new LinkedHashMap<>();
     return askEach(given, links, call, deadline, reasons)
         .or(() -> askEach(others.get(), links, call, deadline, reasons))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.admin;
 
+import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
@@ -324,7 +325,7 @@ public final class RemoteCluster implements AutoCloseable {
    *
    * @param group null: the first group
    */
-  public ReplicatedKv kv(@Nullable String group) {
+  public KvClient kv(@Nullable String group) {
     RemoteGroup remote = group == null ? first() : additional(group);
     if (contact != null) {
       remote.awaitLevel(scheduler.deadline(settings.timeout()));
@@ -351,7 +352,7 @@ public final class RemoteCluster implements AutoCloseable {
    *
    * @throws UnavailableException if no routes are defined
    */
-  public ReplicatedKv sharded() {
+  public KvClient sharded() {
     Router router = routes().ofAllGroups(scheduler.deadline(settings.timeout()));
     return router == routes().router() ? kv(null) : router.client(settings.timeout());
   }

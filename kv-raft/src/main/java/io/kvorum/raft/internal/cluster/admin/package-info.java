@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Access to the data, members and routes of a cluster from a process that runs no node. {@code
+ * Access to the data and the diagnosis of a cluster from a process that runs no node. {@code
  * KvorumClient} and the {@code kv} command use it.
  */
 @NullMarked

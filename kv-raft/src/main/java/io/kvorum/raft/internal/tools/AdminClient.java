@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.cluster.admin;
+package io.kvorum.raft.internal.tools;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
@@ -12,6 +12,7 @@ import io.kvorum.raft.internal.client.remote.LeaderCache;
 import io.kvorum.raft.internal.client.remote.LeaderCache.MembersReply;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
 import io.kvorum.raft.internal.client.remote.TlsHint;
+import io.kvorum.raft.internal.cluster.admin.AnyNode;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.raft.MembersChange;
 import io.kvorum.raft.internal.group.raft.NodeStatuses;
@@ -346,12 +347,12 @@ public final class AdminClient implements AutoCloseable {
 
   /** See {@link io.kvorum.raft.KvCluster#diagnose}; of the whole cluster, whatever the group. */
   public Diagnosis diagnose() {
-    return rankedDiagnosis().diagnosis();
+    return problems().diagnosis();
   }
 
   /** As {@link #diagnose}, with the topics of the problems. */
-  public RankedDiagnosis rankedDiagnosis() {
-    return anyNode().diagnose(first.links, scheduler.deadline(DIAGNOSIS));
+  public Problems problems() {
+    return new Problems(anyNode().diagnose(first.links, scheduler.deadline(DIAGNOSIS)));
   }
 
   /**

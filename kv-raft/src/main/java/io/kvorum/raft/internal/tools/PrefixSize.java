@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.cluster.admin;
+package io.kvorum.raft.internal.tools;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.raft.internal.net.protocol.NodeProto.SizeProto;

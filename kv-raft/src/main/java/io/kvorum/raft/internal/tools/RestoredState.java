@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.cluster.restore;
+package io.kvorum.raft.internal.tools;
 
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
@@ -13,6 +13,7 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.backup.format.NewestKept;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.client.group.LargeReads;
+import io.kvorum.raft.internal.cluster.restore.Restore;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.blob.BlobSource;
 import io.kvorum.raft.internal.group.blob.BlobStore;
@@ -68,13 +69,12 @@ public final class RestoredState implements AutoCloseable {
    * @param source as in {@link Restore#fill}, or a folder of all groups
    * @param scratch an empty directory, which the caller deletes after {@link #close}
    */
-  public RestoredState(
-      Path source, Path scratch, Function<Path, CheckpointableStore> opener, Scheduler host) {
+  public RestoredState(Path source, Path scratch, Function<Path, CheckpointableStore> opener) {
     this.source = source;
     this.scratch = scratch;
     this.opener = opener;
     this.blobStore = BlobStore.open(scratch.resolve("parts"));
-    this.scheduler = host.open(NAME);
+    this.scheduler = Scheduler.SYSTEM.open(NAME);
     this.blobs =
         NodeBlobs.open(
             NAME,
