@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.codec.OrderedCodec;
 import java.math.BigDecimal;
 import java.time.Duration;

@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
+import io.kvorum.api.internal.call.Preconditions;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

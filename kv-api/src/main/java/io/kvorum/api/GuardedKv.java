@@ -4,6 +4,7 @@ package io.kvorum.api;
 import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.lock.LeaseLog;
 import java.io.InputStream;
 import java.time.Duration;

@@ -4,6 +4,7 @@ package io.kvorum.api;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.codec.ComponentLayout;
 import io.kvorum.api.internal.codec.OrderedCodec;
 import io.kvorum.api.internal.range.KeyMerge;

@@ -8,6 +8,7 @@ import io.kvorum.api.internal.ListingOwner;
 import io.kvorum.api.internal.PageLimit;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.codec.ComponentLayout;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -254,9 +255,7 @@ public final class KvListing<T> {
    * @throws UnavailableException if a filter or a skip needs longer than the timeout
    */
   public KvPage<T> page(@Nullable String token, int limit) {
-    if (limit < 1) {
-      throw new InvalidArgumentException("limit is " + limit + "; it must be positive");
-    }
+    Preconditions.positive(limit, "limit");
     PageTokens tokens = tokens();
     byte[] after = tokens.positionOf(token);
     int wanted = Math.max(limit, limit + 1); // one more shows whether a page follows

@@ -6,6 +6,7 @@ import io.kvorum.api.internal.RetryLoop;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.api.internal.call.Preconditions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

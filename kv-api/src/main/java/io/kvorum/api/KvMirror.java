@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.api.internal.time.HostTime;
@@ -133,9 +134,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   KvMirror(KvMap<K, V> map, int limit) {
     StackReserve.check();
-    if (limit < 1) {
-      throw new InvalidArgumentException("limit is " + limit + "; it must be positive");
-    }
+    Preconditions.positive(limit, "limit");
     this.map = map;
     this.source = map.kv();
     this.entries = new MirroredEntries<>(limit, this::tell);

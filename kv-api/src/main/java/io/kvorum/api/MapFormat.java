@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
+import io.kvorum.api.internal.call.Preconditions;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayDeque;

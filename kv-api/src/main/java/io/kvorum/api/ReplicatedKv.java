@@ -4,6 +4,7 @@ package io.kvorum.api;
 import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
 import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.range.CallCursor;
 import java.io.InputStream;
 import java.time.Duration;

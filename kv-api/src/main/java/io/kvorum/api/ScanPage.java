@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.call.Preconditions;
 import java.util.List;
 import java.util.Optional;
 

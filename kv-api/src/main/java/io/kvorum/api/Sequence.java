@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -33,9 +34,7 @@ public final class Sequence {
   private int left;
 
   Sequence(Counter counter, int blockSize) {
-    if (blockSize < 1) {
-      throw new InvalidArgumentException("blockSize is " + blockSize + "; it must be positive");
-    }
+    Preconditions.positive(blockSize, "blockSize");
     this.counter = counter;
     this.blockSize = blockSize;
   }

@@ -2,6 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.KvorumJars;
+import io.kvorum.api.internal.call.Preconditions;
 import org.jspecify.annotations.Nullable;
 
 /**

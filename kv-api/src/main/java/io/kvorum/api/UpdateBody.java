@@ -4,6 +4,7 @@ package io.kvorum.api;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.AsyncCall;
+import io.kvorum.api.internal.call.Preconditions;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

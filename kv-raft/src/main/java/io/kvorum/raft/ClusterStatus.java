@@ -2,9 +2,9 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.raft.internal.cluster.ClusterView;
 import io.kvorum.raft.internal.cluster.placement.Layout;
-import io.kvorum.store.ArgumentChecks;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -61,7 +61,7 @@ public final class ClusterStatus {
    * @throws InvalidArgumentException if the cluster has no such node
    */
   public boolean canStop(String node) {
-    ArgumentChecks.notNull(node, "node");
+    Preconditions.notNull(node, "node");
     return nodes.stream()
         .filter(each -> each.id.equals(node))
         .findFirst()

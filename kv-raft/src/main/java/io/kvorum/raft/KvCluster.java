@@ -4,13 +4,13 @@ package io.kvorum.raft;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.observe.Diagnosis;
-import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -122,14 +122,14 @@ public final class KvCluster {
    */
   public void drain(String node, Duration timeout) {
     StackReserve.check();
-    ArgumentChecks.notNull(node, "node");
+    Preconditions.notNull(node, "node");
     control.drain(List.of(node), false, timeout, Origin.here());
   }
 
   /** Lets a drained node have replicas again. Does nothing if the node is not drained. */
   public void undrain(String node) {
     StackReserve.check();
-    ArgumentChecks.notNull(node, "node");
+    Preconditions.notNull(node, "node");
     control.undrain(node);
   }
 
@@ -155,7 +155,7 @@ public final class KvCluster {
    */
   public void setRepairDelay(Duration delay) {
     StackReserve.check();
-    ArgumentChecks.notNull(delay, "delay");
+    Preconditions.notNull(delay, "delay");
     control.setRepairDelay(delay);
   }
 
@@ -167,7 +167,7 @@ public final class KvCluster {
    */
   public void setZone(String zone) {
     StackReserve.check();
-    ArgumentChecks.notNull(zone, "zone");
+    Preconditions.notNull(zone, "zone");
     control.setZone(services.replicas().first().context().id(), zone);
   }
 

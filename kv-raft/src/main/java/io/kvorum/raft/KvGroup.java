@@ -6,6 +6,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.backup.Backup;
@@ -23,7 +24,6 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
-import io.kvorum.store.ArgumentChecks;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,14 +82,14 @@ public final class KvGroup {
    * node itself is not affected. {@link KvGroups#join} adds a replica.
    */
   public void removeMember(String id, Duration timeout) {
-    ArgumentChecks.notNull(id, "id");
-    ArgumentChecks.notNull(timeout, "timeout");
+    Preconditions.notNull(id, "id");
+    Preconditions.notNull(timeout, "timeout");
     servingReplica().membership().change().remove(id, timeout);
   }
 
   /** Moves leadership to a replica, as {@link KvNode#transferLeadership} does. */
   public void transferLeadership(String peerId, Duration timeout) {
-    ArgumentChecks.notNull(peerId, "peerId");
+    Preconditions.notNull(peerId, "peerId");
     servingReplica().leadership().transfer(peerId, timeout);
   }
 
@@ -98,7 +98,7 @@ public final class KvGroup {
    * the first group.
    */
   public Backup backup(Path folder) {
-    ArgumentChecks.notNull(folder, "folder");
+    Preconditions.notNull(folder, "folder");
     return backups().take(folder);
   }
 
@@ -158,13 +158,13 @@ public final class KvGroup {
 
   /** Registers an observer for the durations of the group's calls. */
   public void addTimeObserver(TimeObserver observer) {
-    ArgumentChecks.notNull(observer, "observer");
+    Preconditions.notNull(observer, "observer");
     replica().state().observation().times().add(observer);
   }
 
   /** Removes an observer. Does nothing if it is not registered. */
   public void removeTimeObserver(TimeObserver observer) {
-    ArgumentChecks.notNull(observer, "observer");
+    Preconditions.notNull(observer, "observer");
     replica().state().observation().times().remove(observer);
   }
 
@@ -187,19 +187,19 @@ public final class KvGroup {
 
   /** As {@link KvNode#addMember}, for this group. */
   public void addMember(String id, String address, Duration timeout) {
-    ArgumentChecks.notNull(id, "id");
-    ArgumentChecks.notNull(address, "address");
-    ArgumentChecks.notNull(timeout, "timeout");
+    Preconditions.notNull(id, "id");
+    Preconditions.notNull(address, "address");
+    Preconditions.notNull(timeout, "timeout");
     Replica group = servingReplica();
     group.membership().change().add(id, Member.of(id, address).address(), timeout);
   }
 
   /** As {@link KvNode#replaceMember}, for this group. */
   public void replaceMember(String old, String id, String address, Duration timeout) {
-    ArgumentChecks.notNull(old, "old");
-    ArgumentChecks.notNull(id, "id");
-    ArgumentChecks.notNull(address, "address");
-    ArgumentChecks.notNull(timeout, "timeout");
+    Preconditions.notNull(old, "old");
+    Preconditions.notNull(id, "id");
+    Preconditions.notNull(address, "address");
+    Preconditions.notNull(timeout, "timeout");
     Replica group = servingReplica();
     group.membership().change().replace(old, id, Member.of(id, address).address(), timeout);
   }
@@ -239,7 +239,7 @@ public final class KvGroup {
 
   /** As {@link KvNode#backup(OutputStream)}, for this group. */
   public void backup(OutputStream out) {
-    ArgumentChecks.notNull(out, "out");
+    Preconditions.notNull(out, "out");
     backups().write(out);
   }
 

@@ -10,6 +10,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
@@ -24,7 +25,6 @@ import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
-import io.kvorum.store.ArgumentChecks;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -819,7 +819,7 @@ public final class KvNode implements AutoCloseable {
      * commit.
      */
     default Commit restore(Path source, Instant time) {
-      ArgumentChecks.notNull(time, "time");
+      Preconditions.notNull(time, "time");
       return restore(source, LogTime.ofMillis(time.toEpochMilli() + 1) - 1);
     }
 

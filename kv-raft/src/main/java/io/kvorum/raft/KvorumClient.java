@@ -4,6 +4,7 @@ package io.kvorum.raft;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.internal.cluster.admin.ClientSettings;
 import io.kvorum.raft.internal.cluster.admin.RemoteCluster;
@@ -20,7 +21,6 @@ import io.kvorum.raft.observe.Diagnosis;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
-import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
@@ -150,14 +150,14 @@ public final class KvorumClient implements AutoCloseable {
   /** Registers an observer for the durations of calls on all of this client's stores. */
   public void addTimeObserver(TimeObserver observer) {
     StackReserve.check();
-    ArgumentChecks.notNull(observer, "observer");
+    Preconditions.notNull(observer, "observer");
     remote.observation().times().add(observer);
   }
 
   /** Removes an observer. Does nothing if it is not registered. */
   public void removeTimeObserver(TimeObserver observer) {
     StackReserve.check();
-    ArgumentChecks.notNull(observer, "observer");
+    Preconditions.notNull(observer, "observer");
     remote.observation().times().remove(observer);
   }
 
@@ -194,7 +194,7 @@ public final class KvorumClient implements AutoCloseable {
      * turn. The client must also reach the members at the addresses that they have in their group.
      */
     public Builder seeds(String addresses) {
-      ArgumentChecks.notNull(addresses, "addresses");
+      Preconditions.notNull(addresses, "addresses");
       List<String> given =
           Stream.of(addresses.split(",", -1))
               .map(seed -> Member.of("seed", seed.strip()).address())
@@ -207,7 +207,7 @@ public final class KvorumClient implements AutoCloseable {
 
     /** Sets the name of the cluster, "kvorum" by default. Nodes of another cluster are not used. */
     public Builder cluster(String name) {
-      ArgumentChecks.notNull(name, "name");
+      Preconditions.notNull(name, "name");
       if (name.isBlank()) {
         throw new InvalidArgumentException("the cluster name is blank");
       }
@@ -221,7 +221,7 @@ public final class KvorumClient implements AutoCloseable {
      * its reads and writes end at once with UnavailableException.
      */
     public Builder tls(TlsOptions options) {
-      ArgumentChecks.notNull(options, "options");
+      Preconditions.notNull(options, "options");
       network = new GrpcNetwork(options.transport().dialling());
       return this;
     }

@@ -6,6 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
@@ -34,7 +35,6 @@ import io.kvorum.raft.internal.ratis.RatisLogLevels;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.NodeListener;
-import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.MemoryBudget;
 import io.kvorum.store.NativePath;
 import java.net.InetAddress;
@@ -118,15 +118,15 @@ final class NodeBuilder
 
   @Override
   public KvNode.Builder dataDir(Path dir) {
-    ArgumentChecks.notNull(dir, "dir");
+    Preconditions.notNull(dir, "dir");
     dataDir = dir;
     return this;
   }
 
   @Override
   public KvNode.Builder peer(String id, String address) {
-    ArgumentChecks.notNull(id, "id");
-    ArgumentChecks.notNull(address, "address");
+    Preconditions.notNull(id, "id");
+    Preconditions.notNull(address, "address");
     peer = Member.of(id, address);
     idInGroup = null;
     return this;
@@ -134,7 +134,7 @@ final class NodeBuilder
 
   @Override
   public KvNode.Builder peer(String id) {
-    ArgumentChecks.notNull(id, "id");
+    Preconditions.notNull(id, "id");
     peer = null;
     idInGroup = id;
     return this;
@@ -142,14 +142,14 @@ final class NodeBuilder
 
   @Override
   public KvNode.Builder address(String address) {
-    ArgumentChecks.notNull(address, "address");
+    Preconditions.notNull(address, "address");
     announced = Member.of("self", address);
     return this;
   }
 
   @Override
   public KvNode.Builder bind(String address) {
-    ArgumentChecks.notNull(address, "address");
+    Preconditions.notNull(address, "address");
     bind = Member.of("self", address);
     return this;
   }
@@ -163,7 +163,7 @@ final class NodeBuilder
 
   @Override
   public KvNode.Builder group(String peers) {
-    ArgumentChecks.notNull(peers, "peers");
+    Preconditions.notNull(peers, "peers");
     group = Member.group(peers);
     return this;
   }
@@ -199,7 +199,7 @@ final class NodeBuilder
 
   @Override
   public KvNode.Builder checkBackupsBeforeFounding(Path folder) {
-    ArgumentChecks.notNull(folder, "folder");
+    Preconditions.notNull(folder, "folder");
     backups = folder;
     return this;
   }
@@ -218,7 +218,7 @@ final class NodeBuilder
   }
 
   private static List<String> addressList(String addresses) {
-    ArgumentChecks.notNull(addresses, "addresses");
+    Preconditions.notNull(addresses, "addresses");
     List<String> given = new ArrayList<>();
     for (String address : addresses.split(",", -1)) {
       given.add(Member.of("joined", address.trim()).address());
@@ -228,14 +228,14 @@ final class NodeBuilder
 
   @Override
   public KvNode.Builder addresses(Function<String, Optional<String>> lookup) {
-    ArgumentChecks.notNull(lookup, "lookup");
+    Preconditions.notNull(lookup, "lookup");
     addresses = lookup;
     return this;
   }
 
   @Override
   public KvNode.Builder cluster(String name) {
-    ArgumentChecks.notNull(name, "name");
+    Preconditions.notNull(name, "name");
     if (name.isBlank()) {
       throw new InvalidArgumentException("the cluster name is blank");
     }
@@ -245,7 +245,7 @@ final class NodeBuilder
 
   @Override
   public KvNode.Builder storeOptions(StoreOptions options) {
-    ArgumentChecks.notNull(options, "options");
+    Preconditions.notNull(options, "options");
     if (options.maxValueBytes() > NodeSettings.MAX_VALUE_BYTES) {
       throw new InvalidArgumentException(
           "maxValueBytes is "
@@ -272,8 +272,8 @@ final class NodeBuilder
 
   @Override
   public KvNode.Builder electionTimeout(Duration min, Duration max) {
-    ArgumentChecks.notNull(min, "min");
-    ArgumentChecks.notNull(max, "max");
+    Preconditions.notNull(min, "min");
+    Preconditions.notNull(max, "max");
     if (min.compareTo(MIN_ELECTION) < 0
         || max.compareTo(MAX_ELECTION) > 0
         || min.compareTo(max) >= 0) {
@@ -363,7 +363,7 @@ final class NodeBuilder
   }
 
   private static void between(Duration given, Duration lowest, Duration highest, String what) {
-    ArgumentChecks.notNull(given, what);
+    Preconditions.notNull(given, what);
     if (given.compareTo(lowest) < 0 || given.compareTo(highest) > 0) {
       throw new InvalidArgumentException(
           what + " is " + given + ", allowed are " + lowest + " to " + highest);
@@ -418,14 +418,14 @@ final class NodeBuilder
 
   @Override
   public KvNode.Builder listener(NodeListener userListener) {
-    ArgumentChecks.notNull(userListener, "listener");
+    Preconditions.notNull(userListener, "listener");
     listener = userListener;
     return this;
   }
 
   @Override
   public KvNode.Builder tls(TlsOptions options) {
-    ArgumentChecks.notNull(options, "options");
+    Preconditions.notNull(options, "options");
     transport = options.transport();
     return this;
   }
@@ -433,7 +433,7 @@ final class NodeBuilder
   @Override
   public Commit restore(Path source, long commitTs) {
     StackReserve.check();
-    ArgumentChecks.notNull(source, "source");
+    Preconditions.notNull(source, "source");
     environment.checkLibraries();
     return RestoredDirectory.fill(settings(), source, commitTs);
   }

@@ -6,6 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Blob;
@@ -28,7 +29,6 @@ import io.kvorum.raft.internal.node.resources.StoppedReplica;
 import io.kvorum.raft.internal.node.startup.HistoryFork;
 import io.kvorum.raft.internal.ratis.RatisEnvironment;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -256,7 +256,7 @@ public final class Recovery implements AutoCloseable {
    * @throws InvalidArgumentException if a source is not a directory
    */
   public List<byte[]> completeValues(List<Path> sources) {
-    ArgumentChecks.notNull(sources, "sources");
+    Preconditions.notNull(sources, "sources");
     try {
       List<Path> directories = new ArrayList<>();
       for (Path source : sources) {

@@ -2,12 +2,12 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.raft.internal.net.tls.AccessRule;
 import io.kvorum.raft.internal.net.tls.Right;
 import io.kvorum.raft.internal.net.tls.Tls;
 import io.kvorum.raft.internal.net.tls.Transport;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.store.ArgumentChecks;
 import java.nio.file.Path;
 import java.time.Duration;
 import javax.net.ssl.KeyManager;
@@ -59,9 +59,9 @@ public final class TlsOptions {
    *     certificate, or a file cannot be read; the message names the cause
    */
   public static TlsOptions pem(Path certificate, Path key, Path authorities) {
-    ArgumentChecks.notNull(certificate, "certificate");
-    ArgumentChecks.notNull(key, "key");
-    ArgumentChecks.notNull(authorities, "authorities");
+    Preconditions.notNull(certificate, "certificate");
+    Preconditions.notNull(key, "key");
+    Preconditions.notNull(authorities, "authorities");
     return new TlsOptions(Tls.ofFiles(certificate, key, authorities), false, AccessRule.UNSET);
   }
 
@@ -73,8 +73,8 @@ public final class TlsOptions {
    * @throws InvalidArgumentException if an array has none for X.509
    */
   public static TlsOptions managers(KeyManager[] keys, TrustManager[] authorities) {
-    ArgumentChecks.notNull(keys, "keys");
-    ArgumentChecks.notNull(authorities, "authorities");
+    Preconditions.notNull(keys, "keys");
+    Preconditions.notNull(authorities, "authorities");
     return new TlsOptions(
         Tls.of(
             first(keys, X509ExtendedKeyManager.class), first(authorities, X509TrustManager.class)),

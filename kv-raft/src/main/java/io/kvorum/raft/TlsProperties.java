@@ -2,8 +2,8 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.raft.internal.net.tls.Right;
-import io.kvorum.store.ArgumentChecks;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,8 +50,8 @@ public final class TlsProperties {
    */
   public static Optional<TlsOptions> read(
       String prefix, Function<String, @Nullable String> values) {
-    ArgumentChecks.notNull(prefix, "prefix");
-    ArgumentChecks.notNull(values, "values");
+    Preconditions.notNull(prefix, "prefix");
+    Preconditions.notNull(values, "values");
     List<String> missing = NAMES.stream().filter(n -> value(prefix, n, values).isEmpty()).toList();
     List<Right> ruled =
         Stream.of(Right.values()).filter(r -> !value(prefix, name(r), values).isEmpty()).toList();

@@ -8,7 +8,7 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.call.ApplicationCode;
-import io.kvorum.records.internal.Arguments;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.ObservedHandler;
 import io.kvorum.records.internal.queue.Attempt;
 import io.kvorum.records.internal.queue.PayloadReader;
@@ -172,7 +172,7 @@ public final class Job<J> {
   }
 
   private void settle(Predicate<Transaction> endClaim, Consumer<Transaction> body) {
-    Arguments.notNull(body, "body");
+    Preconditions.notNull(body, "body");
     if (isSettled || hasReturned) {
       throw new IllegalStateException(
           "job "

@@ -3,7 +3,7 @@ package io.kvorum.records;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.records.internal.Arguments;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.queue.CronTimes;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,7 +34,7 @@ public final class Schedule {
    */
   public static Schedule every(Duration interval) {
     long millis =
-        Arguments.between(interval, Duration.ofMillis(100), WorkQueue.MAX_DELAY, "interval")
+        Preconditions.between(interval, Duration.ofMillis(100), WorkQueue.MAX_DELAY, "interval")
             .toMillis();
     return new Schedule(
         "every " + Duration.ofMillis(millis),
@@ -59,14 +59,14 @@ public final class Schedule {
    */
   public static Schedule cron(String expression, ZoneId zone) {
     String fields =
-        Arguments.notNull(expression, "expression").replaceAll("[\\s\\h]+", " ").strip();
-    CronTimes times = new CronTimes(fields, Arguments.notNull(zone, "zone"));
+        Preconditions.notNull(expression, "expression").replaceAll("[\\s\\h]+", " ").strip();
+    CronTimes times = new CronTimes(fields, Preconditions.notNull(zone, "zone"));
     return new Schedule(fields + " " + zone.getId(), times::next);
   }
 
   /** Returns the first occurrence that is later than the given time. */
   public Instant next(Instant after) {
-    return next.apply(Arguments.notNull(after, "after"));
+    return next.apply(Preconditions.notNull(after, "after"));
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UpgradeIncompleteException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JarVersions;
 import io.kvorum.records.internal.schema.Binder;
@@ -208,7 +209,7 @@ public final class Table<K, R extends Record> {
   public @Nullable R getBy(String index, Object... values) {
     DeclaredIndex declared = declared(index);
     if (!declared.isUnique()
-        || Arguments.notNull(values, "values").length != declared.fields().size()
+        || Preconditions.notNull(values, "values").length != declared.fields().size()
         || Arrays.stream(values)
             .anyMatch(value -> value == null || value.equals(Optional.empty()))) {
       throw new InvalidArgumentException(
@@ -279,7 +280,7 @@ public final class Table<K, R extends Record> {
    */
   public @Nullable R update(K key, UnaryOperator<R> change) {
     byte[] primaryKey = opened().keys.encode(key);
-    Arguments.notNull(change, "change");
+    Preconditions.notNull(change, "change");
     UnaryOperator<R> checked =
         old -> {
           R changed = change.apply(old);
@@ -297,7 +298,7 @@ public final class Table<K, R extends Record> {
    * version covers unknown fields, too.
    */
   public boolean replaceIfVersion(K key, String version, R row) {
-    Arguments.notNull(row, "row");
+    Preconditions.notNull(row, "row");
     return transact(tx -> hasVersion(tx, key, version) && in(tx).update(key, old -> row) != null);
   }
 
@@ -364,7 +365,7 @@ public final class Table<K, R extends Record> {
   private void writeAll(Collection<? extends R> all, RowStore.Expiry expiry, boolean mayReplace) {
     List<RowStore.Encoded> encoded = new ArrayList<>();
     KeptRows kept = new KeptRows();
-    for (R row : Arguments.notNull(all, "rows")) { // refuses a bad row before any is written
+    for (R row : Preconditions.notNull(all, "rows")) { // refuses a bad row before any is written
       encoded.add(
           new RowStore.Encoded(
               opened().keys.ofRow(opened().codec, row), kept.add(opened().codec, row)));
@@ -392,7 +393,7 @@ public final class Table<K, R extends Record> {
   }
 
   private TransactionMap<K, R> reading(Transaction tx, Collection<? extends K> wanted) {
-    if (Arguments.notNull(wanted, "keys").size() <= PREFETCHED_ROWS) {
+    if (Preconditions.notNull(wanted, "keys").size() <= PREFETCHED_ROWS) {
       opened().store.prefetchRows(tx, () -> wanted.stream().map(opened().keys::encode));
     }
     return opened().rows.in(tx);
@@ -404,7 +405,7 @@ public final class Table<K, R extends Record> {
   }
 
   private boolean hasVersion(Transaction tx, K key, String version) {
-    Arguments.notNull(version, "version");
+    Preconditions.notNull(version, "version");
     KvEntry<K, R> entry = in(tx).getEntry(key);
     return entry != null && entry.version().equals(version);
   }
@@ -456,8 +457,8 @@ public final class Table<K, R extends Record> {
     private Builder(String name, Class<R> type, String keyField, Class<K> keyType) {
       this.name = Arguments.name(name);
       this.type = type;
-      this.keyField = Arguments.notNull(keyField, "keyField");
-      this.keyType = Arguments.notNull(keyType, "keyType");
+      this.keyField = Preconditions.notNull(keyField, "keyField");
+      this.keyType = Preconditions.notNull(keyType, "keyType");
       binder = new Binder(name, type);
     }
 
@@ -553,7 +554,7 @@ public final class Table<K, R extends Record> {
      * @throws UpgradeIncompleteException if a node's release is too old for a new index
      */
     public Table<K, R> open(ReplicatedKv kv, Duration wait) {
-      ReplicatedKv patient = Arguments.notNull(kv, "kv").withTimeout(wait);
+      ReplicatedKv patient = Preconditions.notNull(kv, "kv").withTimeout(wait);
       indexes.entrySet().stream()
           .filter(index -> !index.getValue().isPlain())
           .findFirst()
@@ -581,7 +582,7 @@ public final class Table<K, R extends Record> {
      * @since 0.6
      */
     public Table<K, R> openInBackground(ReplicatedKv kv) {
-      Arguments.notNull(kv, "kv");
+      Preconditions.notNull(kv, "kv");
       // The checks that need no stored schema.
       Binding.OfRecord row = binder.bind(new Shape());
       PrimaryKey.of(row.field(keyField), keyType);
@@ -615,8 +616,8 @@ public final class Table<K, R extends Record> {
 
     private Builder<K, R> addIndex(String index, boolean isUnique, String... fields) {
       List<String> paths =
-          Arrays.stream(Arguments.notNull(fields, "fields"))
-              .map(field -> Arguments.notNull(field, "field"))
+          Arrays.stream(Preconditions.notNull(fields, "fields"))
+              .map(field -> Preconditions.notNull(field, "field"))
               .toList();
       if (indexes.containsKey(Arguments.name(index)) || paths.isEmpty()) {
         throw new InvalidArgumentException(

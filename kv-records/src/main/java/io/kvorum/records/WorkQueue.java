@@ -11,6 +11,7 @@ import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JarVersions;
@@ -185,11 +186,11 @@ public final class WorkQueue<J extends Record> {
    * @since 0.6
    */
   public WorkQueue<J> withHeaders(Supplier<Map<String, String>> more) {
-    Arguments.notNull(more, "headers");
+    Preconditions.notNull(more, "headers");
     Supplier<Map<String, String>> both =
         () -> {
           Map<String, String> all = new LinkedHashMap<>(headers.get());
-          all.putAll(Arguments.notNull(more.get(), "headers"));
+          all.putAll(Preconditions.notNull(more.get(), "headers"));
           return all;
         };
     return new WorkQueue<>(this, both, transaction);
@@ -303,7 +304,7 @@ public final class WorkQueue<J extends Record> {
    */
   public Instant putRecurring(String name, Schedule schedule, J payload) {
     Arguments.name(name);
-    Arguments.notNull(schedule, "schedule");
+    Preconditions.notNull(schedule, "schedule");
     QueueStore.Content content = content(payload, Map.of());
     return transact(tx -> new RecurringJobs(store).put(tx, name, schedule, content));
   }
@@ -346,8 +347,8 @@ public final class WorkQueue<J extends Record> {
    */
   public Workers work(int threads, Handler<J> handler) {
     StackReserve.check();
-    Arguments.between(threads, 1, MAX_THREADS, "threads");
-    Arguments.notNull(handler, "handler");
+    Preconditions.between(threads, 1, MAX_THREADS, "threads");
+    Preconditions.notNull(handler, "handler");
     PayloadReader<J> payloads = new PayloadReader<>(store, opened().codec(), opened().schema());
     return Workers.start(store, threads, attempt -> Job.run(store, attempt, payloads, handler));
   }
@@ -400,14 +401,14 @@ public final class WorkQueue<J extends Record> {
   }
 
   private QueueStore.Content content(J payload, Map<String, String> jobHeaders) {
-    byte[] json = opened().codec().encode(Arguments.notNull(payload, "payload"));
+    byte[] json = opened().codec().encode(Preconditions.notNull(payload, "payload"));
     return new QueueStore.Content(json, orderingKey.apply(payload), jobHeaders);
   }
 
   static long millisOf(Duration delay) {
-    return Arguments.notNull(delay, "delay").isNegative()
+    return Preconditions.notNull(delay, "delay").isNegative()
         ? 0
-        : Arguments.between(delay, Duration.ZERO, MAX_DELAY, "delay").toMillis();
+        : Preconditions.between(delay, Duration.ZERO, MAX_DELAY, "delay").toMillis();
   }
 
   private <T> T transact(Function<Transaction, T> body) {
@@ -596,7 +597,7 @@ public final class WorkQueue<J extends Record> {
      * @param key called when a job is enqueued; returns up to 1,024 bytes, or null for no order
      */
     public Builder<J> orderedBy(Function<? super J, @Nullable String> key) {
-      orderingKey = Arguments.notNull(key, "key");
+      orderingKey = Preconditions.notNull(key, "key");
       isOrdered = true;
       return this;
     }
@@ -619,7 +620,8 @@ public final class WorkQueue<J extends Record> {
     public Builder<J> recurring(String name, Schedule schedule, J payload) {
       var job =
           new Recurring<J>(
-              Arguments.notNull(schedule, "schedule"), Arguments.notNull(payload, "payload"));
+              Preconditions.notNull(schedule, "schedule"),
+              Preconditions.notNull(payload, "payload"));
       if (recurring.putIfAbsent(Arguments.name(name), job) != null) {
         throw new InvalidArgumentException("the recurring job " + name + " is declared twice");
       }
@@ -638,7 +640,7 @@ public final class WorkQueue<J extends Record> {
      * lost or interrupted runs count only in {@link Job#attempt}, and never take it to this limit.
      */
     public Builder<J> maxAttempts(int attempts) {
-      maxAttempts = Arguments.between(attempts, 1, Integer.MAX_VALUE, "attempts");
+      maxAttempts = Preconditions.between(attempts, 1, Integer.MAX_VALUE, "attempts");
       return this;
     }
 
@@ -647,8 +649,8 @@ public final class WorkQueue<J extends Record> {
      * and 10 minutes by default. Up to a quarter is added at random.
      */
     public Builder<J> backoff(Duration first, Duration max) {
-      Arguments.between(first, MILLISECOND, MAX_DELAY, "first");
-      maxBackoff = Arguments.between(max, first, MAX_DELAY, "max");
+      Preconditions.between(first, MILLISECOND, MAX_DELAY, "first");
+      maxBackoff = Preconditions.between(max, first, MAX_DELAY, "max");
       firstBackoff = first;
       return this;
     }
@@ -659,7 +661,8 @@ public final class WorkQueue<J extends Record> {
      * process that finds that its jobs were taken over interrupts their handlers.
      */
     public Builder<J> lease(Duration lease) {
-      this.lease = Arguments.between(lease, Duration.ofSeconds(1), Duration.ofHours(1), "lease");
+      this.lease =
+          Preconditions.between(lease, Duration.ofSeconds(1), Duration.ofHours(1), "lease");
       return this;
     }
 
@@ -668,7 +671,7 @@ public final class WorkQueue<J extends Record> {
      * and counts as failed.
      */
     public Builder<J> timeout(Duration timeout) {
-      this.timeout = Arguments.between(timeout, MILLISECOND, MAX_DELAY, "timeout");
+      this.timeout = Preconditions.between(timeout, MILLISECOND, MAX_DELAY, "timeout");
       return this;
     }
 
@@ -678,7 +681,7 @@ public final class WorkQueue<J extends Record> {
      * and ordering keys do not depend on it.
      */
     public Builder<J> clock(InstantSource clock) {
-      this.clock = Arguments.notNull(clock, "clock");
+      this.clock = Preconditions.notNull(clock, "clock");
       return this;
     }
 
@@ -734,7 +737,7 @@ public final class WorkQueue<J extends Record> {
 
     private QueueStore storeOf(ReplicatedKv kv) {
       return new QueueStore(
-          Arguments.notNull(kv, "kv"),
+          Preconditions.notNull(kv, "kv"),
           name,
           new QueueSettings(maxAttempts, firstBackoff, maxBackoff, lease, timeout, clock));
     }

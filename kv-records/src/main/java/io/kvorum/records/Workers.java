@@ -5,9 +5,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.time.HostTime;
-import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.queue.Attempt;
 import io.kvorum.records.internal.queue.Backlog;
 import io.kvorum.records.internal.queue.DetailsSweep;
@@ -149,7 +149,7 @@ public final class Workers implements AutoCloseable {
    */
   public void stop(Duration grace) {
     StackReserve.check();
-    Arguments.between(grace, Duration.ZERO, Duration.ofDays(1), "grace");
+    Preconditions.between(grace, Duration.ZERO, Duration.ofDays(1), "grace");
     locked(() -> beginStop(grace));
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store;
 
+import static io.kvorum.api.internal.call.Preconditions.notNull;
+
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.DiskError;
@@ -188,13 +190,6 @@ public final class ArgumentChecks {
     if (bytes.length > MvccStore.MAX_KEY_BYTES) {
       throw new InvalidArgumentException(
           name + " has " + bytes.length + " bytes, the limit is " + MvccStore.MAX_KEY_BYTES);
-    }
-  }
-
-  /** Any argument that must be given. */
-  public static void notNull(@Nullable Object value, String name) {
-    if (value == null) {
-      throw new InvalidArgumentException(name + " is null; it must not be");
     }
   }
 

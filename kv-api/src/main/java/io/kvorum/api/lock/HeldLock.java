@@ -7,6 +7,7 @@ import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.lock.LockKeys.Seat;
 import io.kvorum.api.internal.lock.LockKeys.SeatKey;
@@ -135,9 +136,7 @@ public final class HeldLock implements Guard, AutoCloseable {
    */
   public void onLost(Runnable listener) {
     StackReserve.check();
-    if (listener == null) {
-      throw new InvalidArgumentException("listener is null; it must not be");
-    }
+    Preconditions.notNull(listener, "listener");
     synchronized (this) {
       if (state == State.RELEASED) {
         return;

@@ -8,6 +8,7 @@ import io.kvorum.api.LockBusyException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.RetryLoop;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.internal.lock.LockKeys.Seat;
@@ -96,8 +97,8 @@ public final class Lease implements AutoCloseable {
    */
   public static Lease open(ReplicatedKv kv, Duration timeToLive) {
     StackReserve.check();
-    given(kv, "kv");
-    given(timeToLive, "timeToLive");
+    Preconditions.notNull(kv, "kv");
+    Preconditions.notNull(timeToLive, "timeToLive");
     if (timeToLive.compareTo(SHORTEST) < 0 || timeToLive.compareTo(LONGEST) > 0) {
       throw new InvalidArgumentException(
           "timeToLive is " + timeToLive + "; it must be between " + SHORTEST + " and " + LONGEST);
@@ -154,7 +155,7 @@ public final class Lease implements AutoCloseable {
    * @param candidate a text that {@link #leader} returns to every caller, such as an address
    */
   public HeldLock lead(String election, String candidate, Duration wait) {
-    given(candidate, "candidate");
+    Preconditions.notNull(candidate, "candidate");
     return take(new LockRequest(election, 1, candidate, wait, Purpose.ELECTION));
   }
 
@@ -174,9 +175,9 @@ public final class Lease implements AutoCloseable {
   public BackgroundTask runAsLeader(
       String election, String candidate, Duration pause, LeaderTask task) {
     StackReserve.check();
-    given(election, "election");
-    given(candidate, "candidate");
-    given(task, "task");
+    Preconditions.notNull(election, "election");
+    Preconditions.notNull(candidate, "candidate");
+    Preconditions.notNull(task, "task");
     LeaderLoop loop =
         new LeaderLoop(
             renewer, () -> lead(election, candidate, MAX_WAIT), checked(pause, "pause"), task);
@@ -189,7 +190,7 @@ public final class Lease implements AutoCloseable {
 
   /** Returns the current leader's candidate name; empty if there is none. */
   public Optional<String> leader(String election) {
-    given(election, "election");
+    Preconditions.notNull(election, "election");
     Seat seat = Seat.decode(kv.get(new SeatKey(election, 0).encode()));
     return seat == null || seat.isFree() ? Optional.empty() : Optional.of(seat.holder());
   }
@@ -215,8 +216,8 @@ public final class Lease implements AutoCloseable {
    * @throws InvalidArgumentException if the map belongs to another store than the lease
    */
   public <K, V> Announcement<V> register(KvMap<K, V> map, K key, V value) {
-    given(map, "map");
-    given(key, "key");
+    Preconditions.notNull(map, "map");
+    Preconditions.notNull(key, "key");
     Object unusedOfThisStore = kv.transact(map::in);
     return new Announcement<>(next -> announce(MapEntryBytes.of(map, key, next)), value);
   }
@@ -247,7 +248,7 @@ public final class Lease implements AutoCloseable {
 
   private CompletableFuture<HeldLock> claim(LockRequest request, Executor answers) {
     StackReserve.check();
-    given(request.lock(), "name");
+    Preconditions.notNull(request.lock(), "name");
     if (request.permits() < 1 || request.permits() > MOST_PERMITS) {
       throw new InvalidArgumentException(
           "permits is " + request.permits() + "; it must be between 1 and " + MOST_PERMITS);
@@ -291,18 +292,12 @@ public final class Lease implements AutoCloseable {
   }
 
   private static Duration checked(Duration wait, String name) {
-    given(wait, name);
+    Preconditions.notNull(wait, name);
     if (wait.isNegative() || wait.compareTo(MAX_WAIT) > 0) {
       throw new InvalidArgumentException(
           name + " is " + wait + "; it must be between 0 and " + MAX_WAIT.toDays() + " days");
     }
     return wait;
-  }
-
-  private static void given(@Nullable Object value, String name) {
-    if (value == null) {
-      throw new InvalidArgumentException(name + " is null; it must not be");
-    }
   }
 
   /** The work of {@link #runAsLeader}. */

@@ -1,26 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal;
 
+import static io.kvorum.api.internal.call.Preconditions.notNull;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.InvalidArgumentException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
-/** Checks the arguments of the types in this package. */
+/** Checks the names of tables, indexes and queues. */
 public final class Arguments {
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_.-]{1,100}");
 
   private Arguments() {}
-
-  public static <T> T notNull(@Nullable T value, String name) {
-    if (value == null) {
-      throw new InvalidArgumentException(name + " is null; it must not be");
-    }
-    return value;
-  }
 
   public static String name(String name) {
     if (!NAME.matcher(notNull(name, "name")).matches()) {
@@ -34,13 +27,5 @@ public final class Arguments {
   public static int nameLength(byte[] key) {
     Matcher name = NAME.matcher(new String(key, UTF_8));
     return name.lookingAt() ? name.end() : 0;
-  }
-
-  public static <T extends Comparable<T>> T between(T value, T min, T max, String name) {
-    if (notNull(value, name).compareTo(min) < 0 || value.compareTo(max) > 0) {
-      throw new InvalidArgumentException(
-          name + " is " + value + "; it must be between " + min + " and " + max);
-    }
-    return value;
   }
 }

@@ -2,7 +2,7 @@
 package io.kvorum.store.check;
 
 import io.kvorum.api.Cancellation;
-import io.kvorum.store.ArgumentChecks;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
 import io.kvorum.store.rocks.StoredRecords;
@@ -52,7 +52,7 @@ public final class StoreCheck {
    *     differs
    */
   public static Report check(Path directory) {
-    ArgumentChecks.notNull(directory, "directory");
+    Preconditions.notNull(directory, "directory");
     try (StoredRecords records = StoredRecords.open(directory)) {
       return check(records, count -> {});
     }
@@ -76,7 +76,7 @@ public final class StoreCheck {
    * @since 0.6
    */
   public static Report checkDatabase(Path directory, LongConsumer progress) {
-    ArgumentChecks.notNull(progress, "progress");
+    Preconditions.notNull(progress, "progress");
     try (StoredRecords records = StoredRecords.openDatabase(directory)) {
       return check(records, progress);
     }

@@ -20,6 +20,7 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.StoredEntry;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.ConflictCounters;
 import io.kvorum.store.PlainWrites;
@@ -71,7 +72,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   /** Returns an empty store. */
   public static InMemoryMvccStore create(StoreOptions options) {
-    ArgumentChecks.notNull(options, "options");
+    Preconditions.notNull(options, "options");
     return new InMemoryMvccStore(options);
   }
 
@@ -394,7 +395,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   /** Never calls the listener, because an in-memory store does not fail. */
   @Override
   public void onFailure(Consumer<StoreFailedException> listener) {
-    ArgumentChecks.notNull(listener, "listener");
+    Preconditions.notNull(listener, "listener");
   }
 
   @Override

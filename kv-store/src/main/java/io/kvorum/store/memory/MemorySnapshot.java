@@ -3,7 +3,7 @@ package io.kvorum.store.memory;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccSnapshot;
-import io.kvorum.store.ArgumentChecks;
+import io.kvorum.api.internal.call.Preconditions;
 import java.io.IOException;
 import java.io.OutputStream;
 
@@ -22,7 +22,7 @@ final class MemorySnapshot implements MvccSnapshot, Handles.Handle {
 
   @Override
   public void writeTo(OutputStream out) {
-    ArgumentChecks.notNull(out, "out");
+    Preconditions.notNull(out, "out");
     checkOpen();
     ContentStream.write(content, new CheckedOutput(out));
   }

@@ -20,6 +20,7 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.store.ArgumentChecks;
@@ -97,8 +98,8 @@ public final class RocksMvccStore implements CheckpointableStore {
    * @throws io.kvorum.api.StoreFailedException if the directory cannot be used
    */
   public static RocksMvccStore open(Path directory, StoreOptions options) {
-    ArgumentChecks.notNull(directory, "directory");
-    ArgumentChecks.notNull(options, "options");
+    Preconditions.notNull(directory, "directory");
+    Preconditions.notNull(options, "options");
     return open(directory, options, Durability.of(SyncModes.resolve(options)));
   }
 
@@ -198,7 +199,7 @@ public final class RocksMvccStore implements CheckpointableStore {
    *     numeric
    */
   public long property(String name) {
-    ArgumentChecks.notNull(name, "name");
+    Preconditions.notNull(name, "name");
     return live.looking(() -> live.get().database().property(name));
   }
 
@@ -659,7 +660,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   @Override
   public LogPosition checkpoint(Path dir) {
     StackReserve.check();
-    ArgumentChecks.notNull(dir, "dir");
+    Preconditions.notNull(dir, "dir");
     String unused = NativePath.of(dir);
     ArgumentChecks.newDirectory(dir);
     generations.checkNotOwn(dir);
@@ -673,7 +674,7 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   @Override
   public void onFailure(Consumer<StoreFailedException> listener) {
-    ArgumentChecks.notNull(listener, "listener");
+    Preconditions.notNull(listener, "listener");
     live.onFailure(listener);
   }
 

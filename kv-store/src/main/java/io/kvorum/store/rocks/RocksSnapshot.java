@@ -3,8 +3,8 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccSnapshot;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
-import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.VersionBytes;
 import io.kvorum.store.rocks.db.RecordIterator;
@@ -52,7 +52,7 @@ final class RocksSnapshot implements MvccSnapshot, DatabaseUsers.Pinned {
   @Override
   public void writeTo(OutputStream out) {
     StackReserve.check();
-    ArgumentChecks.notNull(out, "out");
+    Preconditions.notNull(out, "out");
     users.enter();
     iterating.lock();
     try {

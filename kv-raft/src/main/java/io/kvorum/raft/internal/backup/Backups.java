@@ -7,13 +7,13 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.internal.backup.folder.FolderOwner;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.store.ArgumentChecks;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -115,7 +115,7 @@ public final class Backups implements Archivable, AutoCloseable {
    * @param ofAll whether the caller backs up all groups
    */
   public void takeOver(Path folder, Duration every, boolean ofAll) {
-    ArgumentChecks.notNull(folder, "folder");
+    Preconditions.notNull(folder, "folder");
     checkInterval(every);
     for (BackupKeeper keeper : yielding) {
       if (keeper
@@ -154,7 +154,7 @@ public final class Backups implements Archivable, AutoCloseable {
   /* whenKept is called with each time to which the folder can restore. */
   private LogArchiver keep(
       Path folder, Duration every, Runnable check, Consumer<Instant> whenKept) {
-    ArgumentChecks.notNull(folder, "folder");
+    Preconditions.notNull(folder, "folder");
     checkInterval(every);
     FolderOwner.checkKindOnDisk(folder, false);
     expect();
@@ -236,7 +236,7 @@ public final class Backups implements Archivable, AutoCloseable {
    * @throws InvalidArgumentException if it is less than a minute
    */
   public static void checkInterval(Duration every) {
-    ArgumentChecks.notNull(every, "every");
+    Preconditions.notNull(every, "every");
     if (every.compareTo(SHORTEST) < 0) {
       throw new InvalidArgumentException(
           "the backup interval (every) is " + every + ", but must be at least a minute");

@@ -25,6 +25,7 @@ import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.WrappedStore;
 import io.kvorum.api.internal.call.AsyncCall;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.fsm.interpret.ReadKeys;
@@ -418,14 +419,14 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   @Override
   public RequestOutcome outcomeOf(RequestId id) {
-    ArgumentChecks.notNull(id, "id");
+    Preconditions.notNull(id, "id");
     Deadline deadline = deadline();
     return await(router.routes().outcomeOf(id, deadline), deadline);
   }
 
   @Override
   public CompletableFuture<RequestOutcome> outcomeOfAsync(RequestId id) {
-    ArgumentChecks.notNull(id, "id");
+    Preconditions.notNull(id, "id");
     return threads.handOver(router.routes().outcomeOf(id, deadline()));
   }
 
@@ -476,8 +477,8 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   @Override
   public List<KeyValue> getAll(Collection<byte[]> given, ReadOptions options) {
-    ArgumentChecks.notNull(given, "keys");
-    ArgumentChecks.notNull(options, "options");
+    Preconditions.notNull(given, "keys");
+    Preconditions.notNull(options, "options");
     given.forEach(ArgumentChecks::readKey);
     if (given.isEmpty()) {
       return List.of();
@@ -547,13 +548,13 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   private Deadline check(byte[] key, ReadOptions options) {
     ArgumentChecks.readKey(key);
-    ArgumentChecks.notNull(options, "options");
+    Preconditions.notNull(options, "options");
     return deadline();
   }
 
   Deadline check(KeyRange range, ReadOptions options) {
     ArgumentChecks.range(range);
-    ArgumentChecks.notNull(options, "options");
+    Preconditions.notNull(options, "options");
     return deadline();
   }
 
@@ -590,7 +591,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   @Override
   @Deprecated
   public ScanPage scanPage(ScanToken token, int limit) {
-    ArgumentChecks.notNull(token, "token");
+    Preconditions.notNull(token, "token");
     return scanPage(token.remaining(), token.reverse(), limit, ReadOptions.at(token.timestamp()));
   }
 
@@ -631,7 +632,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   @Override
   @Deprecated
   public CompletableFuture<ScanPage> scanPageAsync(ScanToken token, int limit) {
-    ArgumentChecks.notNull(token, "token");
+    Preconditions.notNull(token, "token");
     return scanPageAsync(
         token.remaining(), token.reverse(), limit, ReadOptions.at(token.timestamp()));
   }
@@ -664,7 +665,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   @Override
   public Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs, Duration progressEvery) {
     checkWatch(range, afterTs);
-    ArgumentChecks.notNull(progressEvery, "progressEvery");
+    Preconditions.notNull(progressEvery, "progressEvery");
     if (progressEvery.compareTo(SHORTEST_PROGRESS) < 0
         || progressEvery.compareTo(LONGEST_PROGRESS) > 0) {
       throw new InvalidArgumentException(

@@ -3,11 +3,11 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.store.ArgumentChecks;
 import java.util.List;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -38,7 +38,7 @@ final class PlainWrite {
 
   GroupWrites.Submitted submit(GroupWrites writes, Deadline deadline) {
     List<Mutation> own = mutations();
-    ArgumentChecks.notNull(own, "mutations");
+    Preconditions.notNull(own, "mutations");
     if (own.isEmpty()) {
       throw new InvalidArgumentException("a write needs at least one mutation");
     }

@@ -6,6 +6,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.raft.internal.client.group.LoadedValue;
 import io.kvorum.raft.internal.client.txn.CurrentTransaction;
 import io.kvorum.raft.internal.client.txn.TransactionAttempt;
@@ -15,7 +16,6 @@ import io.kvorum.raft.internal.runtime.CallerThread;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.UserCode;
-import io.kvorum.store.ArgumentChecks;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -35,7 +35,7 @@ final class Transactions {
 
   /** See {@link io.kvorum.api.ReplicatedKv#transact}. */
   <T extends @Nullable Object> T transact(Function<Transaction, T> body, Deadline deadline) {
-    ArgumentChecks.notNull(body, "body");
+    Preconditions.notNull(body, "body");
     TransactionCall.Run<?, ?, T> last =
         router.call(
             deadline,
@@ -50,7 +50,7 @@ final class Transactions {
   /** An exception of the body or its listener completes the future, too. */
   <T extends @Nullable Object> CompletableFuture<T> transactAsync(
       Function<Transaction, T> body, Deadline deadline) {
-    ArgumentChecks.notNull(body, "body");
+    Preconditions.notNull(body, "body");
     return router
         .<TransactionCall.Run<?, ?, T>>callAsync(
             deadline,

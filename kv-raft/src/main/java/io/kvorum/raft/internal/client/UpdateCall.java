@@ -7,6 +7,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
@@ -16,7 +17,6 @@ import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.group.WriteResults;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.store.ArgumentChecks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -39,9 +39,9 @@ final class UpdateCall {
   private volatile Outcome.@Nullable Updated updated;
 
   UpdateCall(List<Mutation> mutations, List<Update> updates) {
-    ArgumentChecks.notNull(mutations, "mutations");
-    ArgumentChecks.notNull(updates, "updates");
-    updates.forEach(update -> ArgumentChecks.notNull(update, "update"));
+    Preconditions.notNull(mutations, "mutations");
+    Preconditions.notNull(updates, "updates");
+    updates.forEach(update -> Preconditions.notNull(update, "update"));
     this.mutations = mutations;
     this.updates = List.copyOf(updates);
   }

@@ -1,56 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster;
 
-import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.interpret.Lineage;
-import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.cluster.placement.Layout;
 import io.kvorum.raft.internal.cluster.placement.LeaderMoves;
-import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
-import io.kvorum.raft.internal.cluster.placement.PlacementPlan;
 import io.kvorum.raft.internal.cluster.placement.Step;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
-import io.kvorum.raft.internal.group.Origin;
-import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
-import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.Peers;
-import io.kvorum.raft.internal.node.HostedReplica;
-import io.kvorum.raft.internal.node.Replicas;
-import io.kvorum.raft.internal.node.replica.Membership;
 import io.kvorum.raft.internal.node.replica.Replica;
-import io.kvorum.raft.internal.node.resources.DivergenceNote;
-import io.kvorum.raft.internal.node.resources.GroupFolder;
-import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
-import io.kvorum.raft.internal.runtime.Worker;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Asks the leaders of groups to hand over, or to remove a member. Thread-safe. */
 public final class LeaderCalls {
@@ -63,7 +36,8 @@ public final class LeaderCalls {
   private final Sharding sharding;
   private final ClusterMonitor monitor;
 
-  public LeaderCalls(NodeContext context, Replica first, Sharding sharding, ClusterMonitor monitor) {
+  public LeaderCalls(
+      NodeContext context, Replica first, Sharding sharding, ClusterMonitor monitor) {
     this.context = context;
     this.first = first;
     this.sharding = sharding;

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster;
 
-import static io.kvorum.raft.internal.cluster.LeaderCalls.await;
 import static io.kvorum.raft.internal.cluster.LeaderCalls.STEP;
-import io.kvorum.api.GroupExistsException;
+import static io.kvorum.raft.internal.cluster.LeaderCalls.await;
+
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
-import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.cluster.placement.Layout;
@@ -18,23 +17,17 @@ import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
-import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.Replicas;
 import io.kvorum.raft.internal.node.replica.Membership;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.resources.DivergenceNote;
 import io.kvorum.raft.internal.node.resources.GroupFolder;
-import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.runtime.Worker;
-import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -44,8 +37,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -56,8 +47,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides which replicas of additional groups this node starts and deletes, and has the leaders of
- * groups take steps. It works in rounds, one
- * at a time. A round begins with a new view, so any step may fail or be cut short. Thread-safe.
+ * groups take steps. It works in rounds, one at a time. A round begins with a new view, so any step
+ * may fail or be cut short. Thread-safe.
  */
 public final class Reconciler {
 
@@ -87,15 +78,21 @@ public final class Reconciler {
   private long routesFollowedAt;
   private String lastError = "";
 
-  public Reconciler(NodeContext context, Replicas replicas, Sharding sharding, ClusterMonitor monitor, ReplicaCalls replicaCalls, LeaderCalls leaders) {
+  public Reconciler(
+      NodeContext context,
+      Replicas replicas,
+      Sharding sharding,
+      ClusterMonitor monitor,
+      ReplicaCalls replicaCalls,
+      LeaderCalls leaders) {
     this.context = context;
     this.scheduler = context.scheduler();
     this.first = replicas.first();
     this.replicas = replicas;
     this.sharding = sharding;
     this.monitor = monitor;
- this.replicaCalls = replicaCalls;
- this.leaders = leaders;
+    this.replicaCalls = replicaCalls;
+    this.leaders = leaders;
     this.planner = new Planner(scheduler, first, sharding, monitor);
     this.rounds = scheduler.worker(this::round);
     this.leaderMoves = new LeaderMoves(context.settings().electionMax(), scheduler);
@@ -461,5 +458,4 @@ public final class Reconciler {
       }
     }
   }
-
 }

@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.store.ArgumentChecks;
+import io.kvorum.api.internal.call.Preconditions;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -35,7 +35,7 @@ public record Deadline(long nanoTime, long timeoutNanos, Ticker ticker) {
 
   /** Refuses a timeout outside 1 ms to 1 hour. */
   public static void checkTimeout(Duration timeout, String name) {
-    ArgumentChecks.notNull(timeout, name);
+    Preconditions.notNull(timeout, name);
     if (timeout.compareTo(SHORTEST) < 0 || timeout.compareTo(LONGEST) > 0) {
       throw new InvalidArgumentException(
           name + " is " + timeout + ", but must be between " + SHORTEST + " and " + LONGEST);

@@ -88,8 +88,7 @@ final class AppendOnceTest {
       append(entry, ratis, once);
       return;
     }
-    once
-        .duringChange(
+    once.duringChange(
             () ->
                 DaemonCall.of(
                     () -> {

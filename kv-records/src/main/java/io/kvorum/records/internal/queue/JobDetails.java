@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.queue;
 
-import io.kvorum.records.internal.Arguments;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.JobFailure;
 import io.kvorum.records.internal.Json;
 import java.util.Collections;
@@ -47,9 +47,9 @@ public record JobDetails(
     if (!headers.isEmpty()) {
       headers.forEach(
           (name, value) ->
-              Arguments.notNull(
-                  value, "header " + Arguments.notNull(name, "the name of a header")));
-      Arguments.between(
+              Preconditions.notNull(
+                  value, "header " + Preconditions.notNull(name, "the name of a header")));
+      Preconditions.between(
           Json.bytes(new LinkedHashMap<>(headers)).length,
           0,
           MAX_HEADER_BYTES,

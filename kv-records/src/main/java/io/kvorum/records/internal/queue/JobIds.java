@@ -4,7 +4,7 @@ package io.kvorum.records.internal.queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Codec;
-import io.kvorum.records.internal.Arguments;
+import io.kvorum.api.internal.call.Preconditions;
 import java.net.URLDecoder;
 import java.util.HexFormat;
 import java.util.UUID;
@@ -57,8 +57,8 @@ public final class JobIds {
 
   /** Checks and encodes the id of a new job. */
   static String choose(String id) {
-    Arguments.between(
-        Codec.utf8().encode(Arguments.notNull(id, "id")).length,
+    Preconditions.between(
+        Codec.utf8().encode(Preconditions.notNull(id, "id")).length,
         1,
         MAX_BYTES,
         "the id's size in bytes");
@@ -67,7 +67,7 @@ public final class JobIds {
 
   static String encode(String id) {
     StringBuilder stored = new StringBuilder();
-    for (byte each : Codec.utf8().encode(Arguments.notNull(id, "id"))) {
+    for (byte each : Codec.utf8().encode(Preconditions.notNull(id, "id"))) {
       if (each > ' ' && each < '~' && each != '/' && each != '%') {
         stored.append((char) each);
       } else {

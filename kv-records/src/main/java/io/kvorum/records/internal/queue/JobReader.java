@@ -20,8 +20,8 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.JobState;
-import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JobEntry;
 import io.kvorum.records.internal.ValuesByKey;
 import java.time.Instant;
@@ -100,8 +100,8 @@ public final class JobReader {
 
   /** The page also ends soon after {@code maxBytes} of payloads and headers. */
   public KvPage<JobEntry> page(JobState state, @Nullable String token, int limit, long maxBytes) {
-    Arguments.notNull(state, "state");
-    Arguments.between(limit, 1, MAX_PAGE, "limit");
+    Preconditions.notNull(state, "state");
+    Preconditions.between(limit, 1, MAX_PAGE, "limit");
     String scope = state + " " + queue.name + " ";
     KeyRange rest =
         token == null || token.isEmpty() ? KeyRange.all() : after(queue.key(pathOf(token, scope)));

@@ -16,7 +16,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.ListingOwner;
 import io.kvorum.api.internal.TransactionInternals;
-import io.kvorum.records.internal.Arguments;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.JobFailure;
 import io.kvorum.records.internal.ProcessName;
 import io.kvorum.records.internal.ValuesByKey;
@@ -105,9 +105,9 @@ public final class QueueStore {
   /** What a producer gives a job. The constructor checks the limits. */
   public record Content(byte[] payload, @Nullable String orderingKey, Map<String, String> headers) {
     public Content {
-      Arguments.between(payload.length, 0, MAX_PAYLOAD_BYTES, "the payload's size in bytes");
+      Preconditions.between(payload.length, 0, MAX_PAYLOAD_BYTES, "the payload's size in bytes");
       if (orderingKey != null) {
-        Arguments.between(
+        Preconditions.between(
             Codec.utf8().encode(orderingKey).length,
             0,
             MAX_ORDERING_KEY_BYTES,

@@ -2,8 +2,8 @@
 package io.kvorum.records.internal.schema;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.SchemaException;
-import io.kvorum.records.internal.Arguments;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Method;
@@ -45,7 +45,7 @@ public final class Binder {
   private final Set<Class<?>> enclosing = new HashSet<>();
 
   public Binder(String name, Class<?> rowType) {
-    if (!Arguments.notNull(rowType, "type").isRecord()) {
+    if (!Preconditions.notNull(rowType, "type").isRecord()) {
       throw new InvalidArgumentException(rowType.getName() + " is not a record");
     }
     this.name = name;
@@ -62,16 +62,16 @@ public final class Binder {
   }
 
   public void added(String field, @Nullable Object defaultValue) {
-    added.put(Arguments.notNull(field, "field"), defaultValue);
+    added.put(Preconditions.notNull(field, "field"), defaultValue);
   }
 
   public void removed(String field, @Nullable Object defaultValue) {
-    removed.put(Arguments.notNull(field, "field"), defaultValue);
+    removed.put(Preconditions.notNull(field, "field"), defaultValue);
   }
 
   public void renamed(String from, String to) {
-    String parent = parent(Arguments.notNull(to, "to"));
-    if (!parent(Arguments.notNull(from, "from")).equals(parent)) {
+    String parent = parent(Preconditions.notNull(to, "to"));
+    if (!parent(Preconditions.notNull(from, "from")).equals(parent)) {
       throw new InvalidArgumentException(
           "cannot rename " + from + " to " + to + ": the fields are not in the same record");
     }

@@ -6,7 +6,7 @@ import static java.util.Objects.requireNonNull;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.records.internal.Arguments;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.FieldValues;
 import io.kvorum.records.internal.Json;
 import java.io.IOException;
@@ -146,7 +146,7 @@ public sealed interface Binding {
       }
       Map<String, Object> object = new LinkedHashMap<>();
       for (Map.Entry<?, ?> entry : ((Map<?, ?>) value).entrySet()) {
-        Object key = Arguments.notNull(entry.getKey(), "the key of a map");
+        Object key = Preconditions.notNull(entry.getKey(), "the key of a map");
         object.put(keys.print(key), element.encode(entry.getValue()));
       }
       return object;

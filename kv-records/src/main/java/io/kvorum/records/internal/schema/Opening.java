@@ -10,8 +10,8 @@ import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.RetryLoop;
 import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.DuplicateKeyException;
-import io.kvorum.records.internal.Arguments;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -94,7 +94,7 @@ public final class Opening<T> {
   }
 
   public T await(Duration wait) {
-    Arguments.between(wait, Duration.ZERO, Duration.ofDays(1), "wait");
+    Preconditions.between(wait, Duration.ZERO, Duration.ofDays(1), "wait");
     try {
       boolean unused = result != null || answered.await(wait.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {

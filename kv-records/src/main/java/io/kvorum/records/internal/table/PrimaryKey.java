@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.text.KeyText;
-import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.schema.Binding;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Scalar;
@@ -52,7 +52,7 @@ public record PrimaryKey<K>(Binding.Field field, Codec<K> codec) {
 
   @SuppressWarnings("unchecked") // the field is of type K
   public byte[] ofRow(RowCodec<?> rows, Object row) {
-    K key = (K) Arguments.notNull(field.of(Arguments.notNull(row, "row")), field.name());
+    K key = (K) Preconditions.notNull(field.of(Preconditions.notNull(row, "row")), field.name());
     try {
       return encode(key);
     } catch (InvalidArgumentException withoutField) {
@@ -66,7 +66,7 @@ public record PrimaryKey<K>(Binding.Field field, Codec<K> codec) {
   }
 
   public byte[] encode(K key) {
-    return codec.encode(Arguments.notNull(key, "key"));
+    return codec.encode(Preconditions.notNull(key, "key"));
   }
 
   /** An encoded key for a message: short, and without control characters. */

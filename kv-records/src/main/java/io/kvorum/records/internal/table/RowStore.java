@@ -17,10 +17,10 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.ListingOwner;
 import io.kvorum.api.internal.TransactionInternals;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StaleSnapshotException;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
-import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.DeclaredIndex;
 import io.kvorum.records.internal.schema.Index;
@@ -75,7 +75,7 @@ public final class RowStore implements ListingOwner {
     public static final Expiry NEVER = new Expiry(false, null);
 
     public static Expiry after(Duration timeToLive) {
-      return new Expiry(false, Arguments.notNull(timeToLive, "timeToLive"));
+      return new Expiry(false, Preconditions.notNull(timeToLive, "timeToLive"));
     }
   }
 

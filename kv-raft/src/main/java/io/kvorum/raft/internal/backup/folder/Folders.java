@@ -6,6 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupReport;
@@ -18,7 +19,6 @@ import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.storage.BackupListing;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.check.StoreCheck;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,7 +43,7 @@ public final class Folders {
   private Folders() {}
 
   public static boolean holdsBackups(Path dir) {
-    ArgumentChecks.notNull(dir, "dir");
+    Preconditions.notNull(dir, "dir");
     try {
       return Files.isDirectory(dir)
           && (BackupManifest.isBackup(dir)
@@ -56,7 +56,7 @@ public final class Folders {
   }
 
   public static List<Backup> list(Path folder) {
-    ArgumentChecks.notNull(folder, "folder");
+    Preconditions.notNull(folder, "folder");
     try {
       List<Backup> backups = new ArrayList<>();
       for (Path group : groups(folder)) {
@@ -122,12 +122,12 @@ public final class Folders {
   }
 
   public static StoreCheck.Report check(Path backup) {
-    ArgumentChecks.notNull(backup, "backup");
+    Preconditions.notNull(backup, "backup");
     return BackupManifest.read(backup).check();
   }
 
   public static List<Path> prune(Path folder, int keep, Duration olderThan, Ticker ticker) {
-    ArgumentChecks.notNull(folder, "folder");
+    Preconditions.notNull(folder, "folder");
     checkLimits(keep, olderThan);
     checkFolder(folder);
     try {
@@ -145,8 +145,8 @@ public final class Folders {
   }
 
   public static void assign(Path folder, UUID history, Ticker ticker) {
-    ArgumentChecks.notNull(folder, "folder");
-    ArgumentChecks.notNull(history, "history");
+    Preconditions.notNull(folder, "folder");
+    Preconditions.notNull(history, "history");
     if (history.equals(HistoryName.NONE.id())) {
       throw new InvalidArgumentException(history + " is not a valid history id");
     }
@@ -166,7 +166,7 @@ public final class Folders {
   }
 
   public static void checkLimits(int keep, Duration olderThan) {
-    ArgumentChecks.notNull(olderThan, "olderThan");
+    Preconditions.notNull(olderThan, "olderThan");
     if (keep < 1) {
       throw new InvalidArgumentException("keep is " + keep + ", but must be 1 or more");
     } else if (olderThan.isNegative()) {

@@ -7,6 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.lock.LeaseBatch;
 import io.kvorum.api.internal.lock.LeaseReply;
 import io.kvorum.fsm.interpret.FeatureLevel;
@@ -83,15 +84,15 @@ public final class GroupWrites {
 
   /** Copies of mutations: the arrays are the caller's again when an asynchronous call returns. */
   public static List<Mutation> copies(List<Mutation> mutations) {
-    ArgumentChecks.notNull(mutations, "mutations");
+    Preconditions.notNull(mutations, "mutations");
     return mutations.stream().map(GroupWrites::copy).toList();
   }
 
   private static Mutation copy(Mutation mutation) {
-    ArgumentChecks.notNull(mutation, "mutation");
-    ArgumentChecks.notNull(mutation.key(), "key");
+    Preconditions.notNull(mutation, "mutation");
+    Preconditions.notNull(mutation.key(), "key");
     if (mutation instanceof Mutation.Put put) {
-      ArgumentChecks.notNull(put.value(), "value");
+      Preconditions.notNull(put.value(), "value");
     }
     byte[] key = mutation.key().clone();
     return mutation instanceof Mutation.Put put
@@ -128,7 +129,7 @@ public final class GroupWrites {
       Consumer<byte[]> buffered,
       Duration timeout) {
     ArgumentChecks.writeKey(put.key());
-    ArgumentChecks.notNull(value, "value");
+    Preconditions.notNull(value, "value");
     ArgumentChecks.timestamp(put.expireAt(), "expireAt");
     Expiry.check(put.expireAt(), now.getAsLong());
     return stream(new StreamedPut(put, 0, unchangedSince, buffered), value, timeout);

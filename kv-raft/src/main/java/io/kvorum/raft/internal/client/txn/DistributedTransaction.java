@@ -9,6 +9,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
@@ -157,7 +158,7 @@ public final class DistributedTransaction extends TransactionAttempt {
   @Override
   public List<KeyValue> getAll(Collection<byte[]> keys) {
     thread.check();
-    ArgumentChecks.notNull(keys, "keys");
+    Preconditions.notNull(keys, "keys");
     keys.forEach(ArgumentChecks::readKey);
 
     List<KeyValue> found = new ArrayList<>();
@@ -285,7 +286,7 @@ public final class DistributedTransaction extends TransactionAttempt {
 
   @Override
   public boolean update(Update update) {
-    ArgumentChecks.notNull(update, "update");
+    Preconditions.notNull(update, "update");
     return partOf(update.key()).update(update);
   }
 

@@ -11,6 +11,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
@@ -382,7 +383,7 @@ public final class OpenTransaction extends TransactionAttempt {
   @Override
   public List<KeyValue> getAll(Collection<byte[]> keys) {
     thread.check();
-    ArgumentChecks.notNull(keys, "keys");
+    Preconditions.notNull(keys, "keys");
     keys.forEach(ArgumentChecks::readKey);
     keys.forEach(this::resolve);
     Set<byte[]> stored = new TreeSet<>(Arrays::compareUnsigned);
@@ -412,7 +413,7 @@ public final class OpenTransaction extends TransactionAttempt {
   @Override
   public boolean update(Update update) {
     thread.check();
-    ArgumentChecks.notNull(update, "update");
+    Preconditions.notNull(update, "update");
     byte[] key = update.key();
     checks.value(update.value());
     if (update.kind().isNumeric() && !writes.containsKey(key) && !readKeys.contains(key)) {

@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.Transaction;
-import io.kvorum.store.ArgumentChecks;
+import io.kvorum.api.internal.call.Preconditions;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -40,7 +40,7 @@ public final class StoreId {
 
   /** See {@link io.kvorum.api.ReplicatedKv#owns}. */
   public boolean owns(Transaction transaction) {
-    ArgumentChecks.notNull(transaction, "transaction");
+    Preconditions.notNull(transaction, "transaction");
     StoreId other = CurrentTransaction.storeOf(transaction);
     if (other == null || other == this) {
       return true;

@@ -9,7 +9,7 @@ import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
-import io.kvorum.store.ArgumentChecks;
+import io.kvorum.api.internal.call.Preconditions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -146,7 +146,7 @@ public abstract sealed class TransactionAttempt implements Transaction, Transact
   @Override
   public final void onCommit(Consumer<Commit> listener) {
     thread.check();
-    ArgumentChecks.notNull(listener, "listener");
+    Preconditions.notNull(listener, "listener");
     listeners.add(listener);
   }
 

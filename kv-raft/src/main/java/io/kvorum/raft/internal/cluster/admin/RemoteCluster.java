@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.admin;
 
-import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
-import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
+import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.group.WriteLimits;
 import io.kvorum.raft.internal.client.remote.ClientContext;

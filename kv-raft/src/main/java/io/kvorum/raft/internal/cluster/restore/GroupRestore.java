@@ -5,6 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.cluster.PlacementControl;
@@ -19,7 +20,6 @@ import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.resources.GroupFolder;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ public final class GroupRestore {
   /** See {@link io.kvorum.raft.KvGroups#restore}. */
   public Commit run(String name, Path source, Origin origin) {
     GroupFolder.checkName(name);
-    ArgumentChecks.notNull(source, "source");
+    Preconditions.notNull(source, "source");
     first.state().lifecycle().check();
     if (!sharding.isRouted(name)) {
       throw new InvalidArgumentException(

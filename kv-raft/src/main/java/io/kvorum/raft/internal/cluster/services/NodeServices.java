@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.services;
 
-import io.kvorum.raft.internal.cluster.LeaderCalls;
-import io.kvorum.raft.internal.cluster.ReplicaCalls;
-import io.kvorum.raft.internal.cluster.ClusterMonitor;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccStore;
@@ -11,6 +8,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnknownGroupException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.GroupsBackup;
@@ -20,9 +18,12 @@ import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.remote.ClientContext;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
+import io.kvorum.raft.internal.cluster.ClusterMonitor;
 import io.kvorum.raft.internal.cluster.ClusterView;
+import io.kvorum.raft.internal.cluster.LeaderCalls;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
+import io.kvorum.raft.internal.cluster.ReplicaCalls;
 import io.kvorum.raft.internal.cluster.diagnosis.ClusterDiagnosis;
 import io.kvorum.raft.internal.cluster.diagnosis.NodeFindings;
 import io.kvorum.raft.internal.cluster.restore.GroupRestore;
@@ -103,9 +104,10 @@ public final class NodeServices implements NodeExtension {
             context.threads(),
             context.settings().requestTimeout());
     this.monitor = new ClusterMonitor(context, replicas, sharding);
-this.replicaCalls = new ReplicaCalls(context, replicas, sharding, monitor);
-this.leaderCalls = new LeaderCalls(context, first, sharding, monitor);
-this.reconciler = new Reconciler(context, replicas, sharding, monitor, replicaCalls, leaderCalls);
+    this.replicaCalls = new ReplicaCalls(context, replicas, sharding, monitor);
+    this.leaderCalls = new LeaderCalls(context, first, sharding, monitor);
+    this.reconciler =
+        new Reconciler(context, replicas, sharding, monitor, replicaCalls, leaderCalls);
     this.control = new PlacementControl(context, first, sharding, monitor);
     sharding.register();
     this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv(), sharding::isSharded);
@@ -176,7 +178,7 @@ this.reconciler = new Reconciler(context, replicas, sharding, monitor, replicaCa
   /** See {@link io.kvorum.raft.KvGroups#add}. */
   public HostedReplica add(String name, String members) {
     GroupFolder.checkName(name);
-    ArgumentChecks.notNull(members, "members");
+    Preconditions.notNull(members, "members");
     Map<String, Member> given = Member.group(members);
     Member self = context.settings().self();
     if (!self.equals(given.get(self.id()))) {
@@ -201,7 +203,7 @@ this.reconciler = new Reconciler(context, replicas, sharding, monitor, replicaCa
 
   /** See {@link io.kvorum.raft.KvGroups#route}. */
   public void route(Routes routes) {
-    ArgumentChecks.notNull(routes, "routes");
+    Preconditions.notNull(routes, "routes");
     if (routes.groups().contains(Sharding.FIRST) && routes.groups().size() > 1) {
       throw new InvalidArgumentException(
           "cannot divide keys between the first group and other groups with route(). Call"
@@ -245,14 +247,14 @@ this.reconciler = new Reconciler(context, replicas, sharding, monitor, replicaCa
 
   /** See {@link io.kvorum.raft.KvGroups#backup}. */
   public Instant backup(Path folder) {
-    ArgumentChecks.notNull(folder, "folder");
+    Preconditions.notNull(folder, "folder");
     first.state().lifecycle().check();
     return GroupsArchiver.once(context.id(), kept(), folder, context.scheduler());
   }
 
   /** See {@link io.kvorum.raft.KvGroups#keepBackups}. */
   public GroupsBackup keepBackups(Path folder, Duration every) {
-    ArgumentChecks.notNull(folder, "folder");
+    Preconditions.notNull(folder, "folder");
     Backups.checkInterval(every);
     first.state().lifecycle().check();
     firstAdmin.backups().takeOver(folder, every, true);
@@ -266,7 +268,7 @@ this.reconciler = new Reconciler(context, replicas, sharding, monitor, replicaCa
   /** See {@link io.kvorum.raft.KvNode#keepClusterBackups}. */
   public ClusterBackup keepClusterBackups(
       Path folder, Duration every, BackupKeeper.@Nullable Retention retention) {
-    ArgumentChecks.notNull(folder, "folder");
+    Preconditions.notNull(folder, "folder");
     first.state().lifecycle().check();
     BackupKeeper keeper =
         new BackupKeeper(

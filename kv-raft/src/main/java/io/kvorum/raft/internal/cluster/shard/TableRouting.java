@@ -7,6 +7,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.raft.internal.client.Routing;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.GroupWrites;
@@ -17,7 +18,6 @@ import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
 import io.kvorum.raft.internal.cluster.shard.routes.Shard;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
-import io.kvorum.store.ArgumentChecks;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -35,12 +35,12 @@ record TableRouting(Shards shards, RouteTable table) implements Routing {
   /* A write without keys goes to any group, which refuses it. */
   @Override
   public @Nullable Target soleTarget(List<Mutation> mutations) {
-    ArgumentChecks.notNull(mutations, "mutations");
+    Preconditions.notNull(mutations, "mutations");
     String sole = null;
     boolean areSeveral = false;
     for (Mutation mutation : mutations) {
-      ArgumentChecks.notNull(mutation, "mutation");
-      ArgumentChecks.notNull(mutation.key(), "key");
+      Preconditions.notNull(mutation, "mutation");
+      Preconditions.notNull(mutation.key(), "key");
       String group = table.routes().groupOf(mutation.key());
       areSeveral |= sole != null && !sole.equals(group);
       sole = group;

@@ -50,7 +50,12 @@ final class AdmissionPlan {
    * @param isAfterRemoval whether the node has deleted its earlier data of the group
    * @param timeout the longest time that an election may take
    */
-  AdmissionPlan(boolean joins, Supplier<Optional<String>> foundingObjection, BooleanSupplier isAfterRemoval, Duration timeout, LongSupplier nanos) {
+  AdmissionPlan(
+      boolean joins,
+      Supplier<Optional<String>> foundingObjection,
+      BooleanSupplier isAfterRemoval,
+      Duration timeout,
+      LongSupplier nanos) {
     this.joins = joins;
     this.foundingObjection = foundingObjection;
     this.isAfterRemoval = isAfterRemoval;
@@ -99,7 +104,9 @@ final class AdmissionPlan {
     if (majoritySince == 0) {
       majoritySince = nanos.getAsLong();
     }
-    boolean late = nanos.getAsLong() - majoritySince >= LATE_NANOS && answers.areOfAFirstGroup(isAfterRemoval.getAsBoolean());
+    boolean late =
+        nanos.getAsLong() - majoritySince >= LATE_NANOS
+            && answers.areOfAFirstGroup(isAfterRemoval.getAsBoolean());
     // The other members must be able to rely on this replica, too, once it has gone ahead.
     return (answers.areAll() || late) && haveGreeted;
   }

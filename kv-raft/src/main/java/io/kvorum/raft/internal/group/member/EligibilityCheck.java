@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Greets the other members after a start, and takes this replica through the steps of its {@link
- * VotingEligibility}, as its {@link AdmissionPlan} decides. Its thread ends when the replica is admitted and each member has answered.
- * Other peers are greeted when they first matter.
+ * VotingEligibility}, as its {@link AdmissionPlan} decides. Its thread ends when the replica is
+ * admitted and each member has answered. Other peers are greeted when they first matter.
  */
 public final class EligibilityCheck implements AutoCloseable {
 
@@ -135,7 +135,9 @@ public final class EligibilityCheck implements AutoCloseable {
     this.address = address;
     this.scheduler = scheduler;
     this.others = new OtherMembers(self, members, peers, scheduler);
-    this.plan = new AdmissionPlan(joins, foundingObjection, memory::isAfterRemoval, timeout, scheduler::nanos);
+    this.plan =
+        new AdmissionPlan(
+            joins, foundingObjection, memory::isAfterRemoval, timeout, scheduler::nanos);
     this.memory = memory;
     this.hasForgotten = memory.isOlderCopy();
     this.incarnations = incarnations;

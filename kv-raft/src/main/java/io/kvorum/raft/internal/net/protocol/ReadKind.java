@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.protocol;
 
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.store.ArgumentChecks;
@@ -19,7 +20,7 @@ public enum ReadKind {
   STALE;
 
   public static ReadKind of(ReadOptions options) {
-    ArgumentChecks.notNull(options, "options");
+    Preconditions.notNull(options, "options");
     if (options instanceof ReadOptions.Linearizable) {
       return DefaultRead.is(options) ? DEFAULT : LINEARIZABLE;
     } else if (options instanceof ReadOptions.Lease) {

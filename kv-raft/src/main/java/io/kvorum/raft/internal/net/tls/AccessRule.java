@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.net.tls;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.store.ArgumentChecks;
+import io.kvorum.api.internal.call.Preconditions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -33,10 +33,10 @@ public final class AccessRule {
    * @throws InvalidArgumentException if a host is no name, address or wildcard
    */
   public AccessRule allowing(Right right, String... more) {
-    ArgumentChecks.notNull(more, "hosts");
+    Preconditions.notNull(more, "hosts");
     List<String> all = new ArrayList<>(hosts.getOrDefault(right, List.of()));
     for (String host : more) {
-      ArgumentChecks.notNull(host, "host");
+      Preconditions.notNull(host, "host");
       if (!host.equals(ALL) && !NAME.matcher(host).matches() && !NetUtil.isValidIpV6Address(host)) {
         throw new InvalidArgumentException(
             "\""

@@ -3,9 +3,9 @@ package io.kvorum.raft.internal.node.resources;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.raft.internal.group.log.StoredMembers;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -44,7 +44,7 @@ public record GroupFolder(String name, Path path) {
 
   /** Refuses a name that no additional group can have. */
   public static void checkName(String name) {
-    ArgumentChecks.notNull(name, "name");
+    Preconditions.notNull(name, "name");
     if (!NAME.matcher(name).matches()) {
       throw new InvalidArgumentException(
           "group name \""

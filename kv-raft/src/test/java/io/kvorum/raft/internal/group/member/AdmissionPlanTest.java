@@ -24,7 +24,8 @@ final class AdmissionPlanTest {
   private final AdmissionPlan plan = plan(false);
 
   private AdmissionPlan plan(boolean joins) {
-    return new AdmissionPlan(joins, () -> objection, () -> isAfterRemoval, Duration.ofNanos(TIMEOUT), () -> now);
+    return new AdmissionPlan(
+        joins, () -> objection, () -> isAfterRemoval, Duration.ofNanos(TIMEOUT), () -> now);
   }
 
   private static Answers ofThree(HandshakeState... others) {

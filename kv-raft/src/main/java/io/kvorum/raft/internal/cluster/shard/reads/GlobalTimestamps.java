@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.cluster.shard.reads;
 
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
@@ -13,7 +14,6 @@ import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +72,7 @@ public final class GlobalTimestamps implements TimestampSource {
   /** Finds a common moment for each kind of read, except a read at a given timestamp. */
   @Override
   public CompletableFuture<Long> find(ReadKeys keys, ReadOptions options, Deadline deadline) {
-    ArgumentChecks.notNull(options, "options");
+    Preconditions.notNull(options, "options");
     if (options instanceof ReadOptions.At at) {
       return CompletableFuture.completedFuture(at.timestamp());
     }
