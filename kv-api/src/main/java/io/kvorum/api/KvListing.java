@@ -141,7 +141,7 @@ public final class KvListing<T> {
    * of a page continues behind its last item, and skips nothing again.
    *
    * <p>Select and order the items first: after this call, {@code under}, {@code underAny}, {@code
-   * from}, {@code to}, {@code reverse}, {@code filter} and {@code counts} throw {@link
+   * from}, {@code to}, {@code reverse}, {@code filter} and {@link #counts} throw {@link
    * InvalidArgumentException}.
    *
    * @param count 0 or more

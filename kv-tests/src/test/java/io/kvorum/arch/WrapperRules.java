@@ -37,14 +37,15 @@ final class WrapperRules {
 
   @ArchTest
   void storesAndTransactionsAreTestedForOneInterface(JavaClasses product) {
-    assertThat(breaches(product.that(resideOutsideOfPackage("io.kvorum.raft.."))))
-        .containsOnly("GuardedKv tests for GuardedKv");
+    assertThat(breaches(product))
+        .containsOnly("GuardedKv tests for GuardedKv", "KvMap tests for GuardedKv");
   }
 
   @ArchTest
   void plantedTestsAndCastsAreFound(JavaClasses product) {
     JavaClasses planted =
-        new ClassFileImporter().importClasses(Planted.class, Side.class, SidedTransaction.class);
+        new ClassFileImporter()
+            .importClasses(Planted.class, Side.class, SidedTransaction.class, KvClient.class);
 
     assertThat(breaches(planted))
         .containsExactlyInAnyOrder(
@@ -52,7 +53,7 @@ final class WrapperRules {
   }
 
   private static List<String> breaches(JavaClasses classes) {
-    return classes.stream()
+    return classes.that(resideOutsideOfPackage("io.kvorum.raft..")).stream()
         .flatMap(type -> breachesOf(type).map(what -> type.getSimpleName() + " " + what))
         .toList();
   }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.protocol;
 
-import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.call.DefaultRead;
-import io.kvorum.store.ArgumentChecks;
+import io.kvorum.api.internal.call.Preconditions;
 
 /**
  * The guarantee that a read asks for. {@link ReadOptions} cannot serve as that value, because the
