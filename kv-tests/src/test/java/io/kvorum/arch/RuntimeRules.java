@@ -10,6 +10,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.junit.ArchTest;
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Arrays;
@@ -87,6 +88,7 @@ final class RuntimeRules {
           Map.entry("api.ListingTime", CLOCK),
           Map.entry("api.MirrorThreads", BOTH),
           Map.entry("api.ReplicatedKv", CLOCK),
+          Map.entry("api.internal.time.HostTime", CLOCK),
           Map.entry("api.internal.RetryLoop", EnumSet.of(Use.THREAD, Use.SLEEP)),
           Map.entry("api.lock.LeaderLoop", EnumSet.of(Use.SLEEP)),
           Map.entry("api.lock.AnnouncedKey", CLOCK),
@@ -133,7 +135,7 @@ final class RuntimeRules {
 
   @ArchTest
   void plantedUsesAreFound(JavaClasses product) {
-    assertThat(breaches(new ClassFileImporter().importClasses(Planted.class))).hasSize(10);
+    assertThat(breaches(new ClassFileImporter().importClasses(Planted.class))).hasSize(11);
   }
 
   private static final class Planted {
@@ -147,6 +149,7 @@ final class RuntimeRules {
           + Scheduler.SYSTEM.nanos()
           + UUID.randomUUID()
           + new Random().nextInt(seeded.nextInt())
+          + HostTime.now()
           + Math.random()
           + List.of(clock).parallelStream().count()
           + CompletableFuture.supplyAsync(() -> "in the common pool")
@@ -187,7 +190,9 @@ final class RuntimeRules {
 
   private static boolean is(Use use, JavaAccess<?> access) {
     JavaClass owner = access.getTargetOwner();
-    if (owner.getPackageName().startsWith("io.kvorum.") && use != Use.SYSTEM) {
+    if (owner.getPackageName().startsWith("io.kvorum.")
+        && use != Use.SYSTEM
+        && !owner.isEquivalentTo(HostTime.class)) {
       return false;
     }
     return use.members.matcher(owner.getSimpleName() + "." + access.getName()).matches()
