@@ -3,27 +3,19 @@ package io.kvorum.bench.backup;
 
 import io.kvorum.api.SyncMode;
 import io.kvorum.bench.driver.InTurns;
-import io.kvorum.bench.driver.KeySpace;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadDriver;
-import io.kvorum.bench.driver.LoadFailedException;
-import io.kvorum.bench.jmh.BenchCommand;
-import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
+import io.kvorum.bench.load.FeatureCommand;
 import io.kvorum.bench.load.KvorumTarget;
-import io.kvorum.bench.load.LoadOptions;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code kv bench backup}: the same load while a replica is backed up, and while none is. */
 @Command(
@@ -34,37 +26,20 @@ import picocli.CommandLine.Mixin;
           + " while one of them is backed up, one whole backup after the other, and without that,"
           + " in turns. The backups are on the disk of the replicas."
     })
-public final class BackupCommand extends BenchCommand implements Callable<Integer> {
-
-  @Mixin private LoadOptions options = new LoadOptions();
+public final class BackupCommand extends FeatureCommand {
 
   private int backups; // taken by one thread at a time
 
   @Override
-  public Integer call() {
-    options.check();
-    Path folder = options.newFolder("backup");
-    try {
-      try (KvorumTarget target = KvorumTarget.start(folder.resolve("group"), 3, SyncMode.SYNC)) {
-        run(target, folder.resolve("backups"));
-        return 0;
-      } finally {
-        Folders.delete(folder);
-      }
-    } catch (IOException | LoadFailedException | CompletionException e) {
-      throw new BenchmarkFailedException("the run failed: " + e.getMessage(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new BenchmarkFailedException("interrupted", e);
+  protected void measure(Path folder) throws InterruptedException {
+    try (KvorumTarget target = KvorumTarget.start(folder.resolve("group"), 3, SyncMode.SYNC)) {
+      run(target, folder.resolve("backups"));
     }
   }
 
   private void run(KvorumTarget target, Path folder) throws InterruptedException {
-    LoadDriver driver =
-        new LoadDriver(target, new KeySpace(options.keys()), options.threads(), options.seed());
-    driver.load();
+    LoadDriver driver = driver(target);
     KvNode node = target.nodes().get(0);
-    PrintWriter out = spec().commandLine().getOut();
     for (LoadCase load : options.cases()) {
       if (options.warmup() > 0) {
         var unused = driver.round(load, options.warmup());
@@ -77,8 +52,7 @@ public final class BackupCommand extends BenchCommand implements Callable<Intege
                   with
                       ? whileBackedUp(node, folder, driver, load)
                       : driver.round(load, options.seconds()).perSecond());
-      out.println(load + ": " + measured.told("backups") + "; " + backups + " backups");
-      out.flush();
+      print(load + ": " + measured.told("backups") + "; " + backups + " backups");
     }
   }
 

@@ -70,7 +70,13 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
 
   @Mixin private EarlierRelease earlier = new EarlierRelease();
 
-  @Mixin private StealRetries retries = new StealRetries();
+  @Option(
+      names = "--steal-retries",
+      paramLabel = "N",
+      description =
+          "Repeat a round that CPU steal has disturbed, up to N times. The attempt with the least"
+              + " steal counts. Default: 0.")
+  private int stealRetries;
 
   @Option(
       names = "--systems",
@@ -193,7 +199,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
         !(isGiven("--warmup") && isGiven("--warmup-limit")),
         "--warmup is a fixed time, so it cannot be combined with --warmup-limit");
     earlier.check(spec());
-    check("--steal-retries", retries.count(), 0, StealRetries.MAX);
+    check("--steal-retries", stealRetries, 0, Plan.MAX_STEAL_RETRIES);
     Delays delays = delays();
     try (DelayProgram program = new DelayProgram()) {
       Optional<String> unavailable = program.unavailable(delays);
@@ -273,7 +279,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     double limit = isGiven("--warmup") ? 0 : warmupLimit;
     BlockDevice device = BlockDevice.of(folder);
     List<String> notes = new ArrayList<>();
-    try (CompareRun run = new CompareRun(cases, plan, device, retries, notes, err())) {
+    try (CompareRun run = new CompareRun(cases, plan, device, stealRetries, notes, err())) {
       for (PeerSystem system : systems()) {
         try {
           run.add(system, start(system, program, folder, results), limit);

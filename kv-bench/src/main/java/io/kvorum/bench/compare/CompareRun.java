@@ -26,7 +26,7 @@ final class CompareRun implements AutoCloseable {
   private final List<String> notes;
   private final PrintWriter progress;
   private final BlockDevice device;
-  private final StealRetries retries;
+  private final int stealRetries;
   private final List<Entrant> entrants = new ArrayList<>();
 
   /** A system, and what has been measured of it. */
@@ -80,13 +80,13 @@ final class CompareRun implements AutoCloseable {
       Cases cases,
       Plan plan,
       BlockDevice device,
-      StealRetries retries,
+      int stealRetries,
       List<String> notes,
       PrintWriter progress) {
     this.cases = cases;
     this.plan = plan;
     this.device = device;
-    this.retries = retries;
+    this.stealRetries = stealRetries;
     this.notes = notes;
     this.progress = progress;
   }
@@ -162,8 +162,8 @@ final class CompareRun implements AutoCloseable {
   }
 
   void measure(int count, double seconds, Saver saver) throws IOException, InterruptedException {
-    if (retries.count() > 0) {
-      note("rounds with CPU steal were repeated (--steal-retries " + retries.count() + ")");
+    if (stealRetries > 0) {
+      note("rounds with CPU steal were repeated (--steal-retries " + stealRetries + ")");
     }
     Schedule.Turn<Entrant> turn =
         (round, load, due) -> {
@@ -238,18 +238,14 @@ final class CompareRun implements AutoCloseable {
   /** Repeats a round by its disturbance alone, so that a system's own slow rounds still count. */
   private RunningSystem.Measured counted(Entrant entrant, LoadCase load, double seconds, int round)
       throws IOException, InterruptedException {
-    StealRetries.Attempt<RunningSystem.Measured> attempt =
-        () -> {
-          RunningSystem.Measured one = filledRound(entrant, load, seconds, true);
-          entrant.samples.add(new Sample(round, one.result(), one.costs(), one.disturbance()));
-          return one;
-        };
-    RunningSystem.Measured measured;
-    int left = plan.attempts();
+    RunningSystem.Measured best = null;
+    int attempts = 0;
     do {
-      measured = retries.leastStolen(attempt, RunningSystem.Measured::disturbance);
-    } while (--left > 0 && measured.disturbance().disturbed());
-    return measured;
+      RunningSystem.Measured one = filledRound(entrant, load, seconds, true);
+      entrant.samples.add(new Sample(round, one.result(), one.costs(), one.disturbance()));
+      best = best == null || one.disturbance().isMilderThan(best.disturbance()) ? one : best;
+    } while (plan.repeats(best.disturbance(), ++attempts, stealRetries));
+    return best;
   }
 
   /** Checks the tables, and returns the results in the order in which the systems were given. */

@@ -36,6 +36,10 @@ record Disturbance(LoadCase load, double seconds, double compileSeconds, double 
     return stolenShare() >= STOLEN_SHARE;
   }
 
+  boolean isMilderThan(Disturbance other) {
+    return disturbed() == other.disturbed() ? stolenShare() < other.stolenShare() : !disturbed();
+  }
+
   double stolenShare() {
     return stealSeconds / seconds;
   }

@@ -48,7 +48,8 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
 
   @Mixin private EarlierRelease earlier = new EarlierRelease();
 
-  @Mixin private StealRetries retries = new StealRetries();
+  @Option(names = "--steal-retries", paramLabel = "N", description = "As in compare. Default: 0.")
+  private int stealRetries;
 
   @Option(
       names = "--parts",
@@ -132,7 +133,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     checkIfGiven("--warmup-limit", warmupLimit, MAX_SECONDS);
     checkIfGiven("--minutes", minutes, MAX_MINUTES);
     earlier.check(spec());
-    check("--steal-retries", retries.count(), 0, StealRetries.MAX);
+    check("--steal-retries", stealRetries, 0, Plan.MAX_STEAL_RETRIES);
     String tree = System.getProperty(PeerClassPath.ROOT_PROPERTY);
     if (tree == null) {
       throw new BenchmarkFailedException(
@@ -271,7 +272,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
             "--seconds=" + Objects.requireNonNullElse(seconds, isPublished ? 3 : 30),
             "--warmup-limit="
                 + Objects.requireNonNullElse(warmupLimit, part == PagePart.STANDARD ? 150 : 300),
-            "--steal-retries=" + retries.count());
+            "--steal-retries=" + stealRetries);
     List<String> options = new ArrayList<>(part.options(trial, lengths));
     options.addAll(List.of("--out=" + folder, "--dir=" + (dir == null ? folder : dir)));
     if (part.takesEarlier()) {

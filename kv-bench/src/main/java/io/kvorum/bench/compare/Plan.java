@@ -14,6 +14,8 @@ import java.util.List;
  */
 record Plan(List<String> jvmOptions, double firstSeconds, boolean insists, double limitSeconds) {
 
+  static final int MAX_STEAL_RETRIES = 100;
+
   /** That of {@code kv bench compare}. */
   static final Plan USUAL = new Plan(List.of(), WarmUp.MINUTE, false, Double.POSITIVE_INFINITY);
 
@@ -27,9 +29,9 @@ record Plan(List<String> jvmOptions, double firstSeconds, boolean insists, doubl
         List.of("-XX:FreqInlineSize=50", "-XX:InlineSmallCode=1000"), 1, true, limitSeconds);
   }
 
-  /** How often a system may attempt one round. */
-  int attempts() {
-    return insists ? 3 : 1;
+  /** Whether a round gets another attempt, given the best of its attempts so far. */
+  boolean repeats(Disturbance best, int attempts, int stealRetries) {
+    return best.disturbed() && attempts < (insists ? 3 : 1) + (best.stolen() ? stealRetries : 0);
   }
 
   /** The number of the last round that may be added to these planned ones. */

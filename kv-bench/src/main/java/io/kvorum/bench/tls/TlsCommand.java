@@ -4,25 +4,18 @@ package io.kvorum.bench.tls;
 import io.kvorum.api.SyncMode;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.InTurns;
-import io.kvorum.bench.driver.KeySpace;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadDriver;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.driver.RoundResult;
-import io.kvorum.bench.jmh.BenchCommand;
-import io.kvorum.bench.jmh.BenchmarkFailedException;
-import io.kvorum.bench.jmh.Folders;
+import io.kvorum.bench.load.FeatureCommand;
 import io.kvorum.bench.load.KvorumTarget;
-import io.kvorum.bench.load.LoadOptions;
 import io.kvorum.raft.TlsOptions;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code kv bench tls}: the same load on a cluster in plain text and on one with TLS, in turns. */
 @Command(
@@ -32,32 +25,12 @@ import picocli.CommandLine.Mixin;
       "Puts the same load on two clusters of three replicas in this JVM, in plain text and with"
           + " mutual TLS, in turns. Prints the medians and what TLS costs."
     })
-public final class TlsCommand extends BenchCommand implements Callable<Integer> {
+public final class TlsCommand extends FeatureCommand {
 
   private static final int REPLICAS = 3;
 
-  @Mixin private LoadOptions options = new LoadOptions();
-
   @Override
-  public Integer call() {
-    options.check();
-    Path folder = options.newFolder("tls");
-    try {
-      try {
-        measure(folder);
-        return 0;
-      } finally {
-        Folders.delete(folder);
-      }
-    } catch (IOException | LoadFailedException e) {
-      throw new BenchmarkFailedException("the run failed: " + e.getMessage(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new BenchmarkFailedException("interrupted", e);
-    }
-  }
-
-  private void measure(Path folder) throws IOException, InterruptedException {
+  protected void measure(Path folder) throws IOException, InterruptedException {
     Machine machine = Machine.here(FsyncProbe.medianMicros(folder));
     SelfSigned.write(folder, List.of("127.0.0.1"));
     TlsOptions tls = SelfSigned.read(folder);
@@ -67,21 +40,12 @@ public final class TlsCommand extends BenchCommand implements Callable<Integer> 
             KvorumTarget.start(folder.resolve("tls"), REPLICAS, SyncMode.SYNC, b -> b.tls(tls))) {
       LoadDriver first = driver(plain);
       LoadDriver second = driver(encrypted);
-      PrintWriter out = spec().commandLine().getOut();
-      out.println(machine);
-      out.println();
+      print(machine);
+      print("");
       for (LoadCase load : options.cases()) {
-        out.println(row(load, first, second));
-        out.flush();
+        print(row(load, first, second));
       }
     }
-  }
-
-  private LoadDriver driver(KvorumTarget target) throws InterruptedException {
-    LoadDriver driver =
-        new LoadDriver(target, new KeySpace(options.keys()), options.threads(), options.seed());
-    driver.load();
-    return driver;
   }
 
   private String row(LoadCase load, LoadDriver plain, LoadDriver encrypted)

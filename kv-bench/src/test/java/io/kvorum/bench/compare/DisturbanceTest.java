@@ -6,11 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Workload;
 import java.util.List;
-import java.util.ListIterator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import picocli.CommandLine;
 
 final class DisturbanceTest {
 
@@ -27,22 +25,25 @@ final class DisturbanceTest {
         .hasToString(text);
   }
 
-  /** The compilers disturb each of these attempts, which is no reason to repeat it. */
-  @ParameterizedTest
-  @CsvSource({"0, 4, 1", "2, 2, 3", "9, 0.9, 4"})
-  void aStolenRoundIsRepeatedUpToALimit(int limit, double keptSteal, int attempts)
-      throws Exception {
-    ListIterator<Double> steal = List.of(4.0, 2.0, 3.0, 0.9, 0.0).listIterator();
-    StealRetries retries =
-        CommandLine.populateCommand(new StealRetries(), "--steal-retries=" + limit);
+  @Test
+  void onlyAStolenRoundGetsTheAttemptsThatWereAskedFor() {
+    assertThat(Plan.USUAL.repeats(round(0, 4), 2, 2)).isTrue();
+    assertThat(Plan.USUAL.repeats(round(0, 4), 3, 2)).isFalse();
+    assertThat(Plan.USUAL.repeats(round(5, 0.9), 1, 2)).isFalse();
+    assertThat(Plan.undisturbed(60).repeats(round(5, 0), 2, 0)).isTrue();
+    assertThat(Plan.undisturbed(60).repeats(round(5, 0), 3, 9)).isFalse();
+    assertThat(Plan.undisturbed(60).repeats(round(0, 0), 1, 9)).isFalse();
+  }
 
-    Disturbance kept =
-        retries.leastStolen(
-            () -> new Disturbance(LoadCase.closed(Workload.PUT, 1), 20, 5, steal.next()),
-            round -> round);
+  @Test
+  void anUndisturbedAttemptCountsOrElseTheOneWithLeastSteal() {
+    assertThat(round(0, 0.9).isMilderThan(round(5, 0))).isTrue();
+    assertThat(round(5, 2).isMilderThan(round(0, 3))).isTrue();
+    assertThat(round(0, 3).isMilderThan(round(5, 2))).isFalse();
+  }
 
-    assertThat(kept.stealSeconds()).isEqualTo(keptSteal);
-    assertThat(steal.nextIndex()).isEqualTo(attempts);
+  private static Disturbance round(double compile, double steal) {
+    return new Disturbance(LoadCase.closed(Workload.PUT, 1), 20, compile, steal);
   }
 
   @Test
