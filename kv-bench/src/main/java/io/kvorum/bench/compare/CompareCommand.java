@@ -84,8 +84,8 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       paramLabel = "NAME",
       description =
           "Which ones, of: ${COMPLETION-CANDIDATES}. Ratios are those of the first one. Default:"
-              + " those before kvorum-tls. --earlier adds kvorum-earlier. With only tpcc and tatp"
-              + " workloads, the default is kvorum and postgres, for tatp also local-sync, and"
+              + " those before kvorum-tls. --earlier adds kvorum-earlier. With only tpcc, tatp and lists"
+              + " workloads, the default is kvorum and postgres, for the last two also local-sync, and"
               + " --earlier adds earlier-sync.")
   private List<PeerSystem> wanted =
       Stream.of(PeerSystem.values()).filter(PeerSystem::isDefault).toList();
@@ -253,7 +253,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     Set<PeerSystem> systems = new LinkedHashSet<>(wanted);
     if (onlyTables && !isGiven("--systems")) {
       systems = new LinkedHashSet<>(List.of(PeerSystem.KVORUM, PeerSystem.POSTGRES));
-      if (workloads.stream().anyMatch(Workload::isTatp)) {
+      if (workloads.stream().anyMatch(workload -> !workload.isTpcc())) {
         systems.add(PeerSystem.LOCAL_SYNC);
       }
     }

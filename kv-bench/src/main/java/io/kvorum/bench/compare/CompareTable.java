@@ -18,6 +18,8 @@ final class CompareTable {
 
   static final String ONE_CORE = "a second, by a core of the busiest";
 
+  private static final int NAME_WIDTH = 38;
+
   private CompareTable() {}
 
   static String of(CompareReport report) {
@@ -35,6 +37,9 @@ final class CompareTable {
         rates.add(system.of(load).map(CompareTable::rate).orElse("-"));
         ratios.add(ratio(report, system, load));
       }
+      if (rates.get(0).length() > NAME_WIDTH && load.list() != null) {
+        table.append(rates.set(0, "")).append('\n');
+      }
       line(table, rates);
       if (report.systems().size() > 1) {
         line(table, ratios);
@@ -42,6 +47,7 @@ final class CompareTable {
       if (load.hasRate()) {
         latencies(table, report, load);
       }
+      unsent(table, report, load);
       if (load.workload().hasTerminals()) {
         line(table, "  failed calls", report, s -> s.of(load).map(r -> (double) r.errors()));
         line(table, "  us, median", report, s -> s.of(load).map(r -> r.latency().p50()));
@@ -109,6 +115,9 @@ final class CompareTable {
         "  us since due, 99.9 %",
         report,
         system -> system.of(load).map(r -> r.latency().p999()));
+  }
+
+  private static void unsent(StringBuilder table, CompareReport report, LoadCase load) {
     line(
         table,
         "  due and never sent",
@@ -160,7 +169,7 @@ final class CompareTable {
   }
 
   private static void line(StringBuilder table, List<String> cells) {
-    table.append(String.format(Locale.ROOT, "%-38s", cells.get(0)));
+    table.append(String.format(Locale.ROOT, "%-" + NAME_WIDTH + "s", cells.get(0)));
     for (String cell : cells.subList(1, cells.size())) {
       table.append(String.format(Locale.ROOT, " %14s", cell));
     }

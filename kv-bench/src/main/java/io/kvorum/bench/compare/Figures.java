@@ -26,6 +26,13 @@ record Figures(CompareReport report, boolean isDraft) {
     return spread(rounds(system, load).values().stream().mapToDouble(Figures::rate));
   }
 
+  /** The milliseconds of a round's median call. */
+  Optional<Spread> millis(PeerSystem system, LoadCase load) {
+    return spread(
+        rounds(system, load).values().stream()
+            .mapToDouble(round -> round.result().latency().p50() / 1e3));
+  }
+
   /** The rate of one system, divided by that of another. */
   Optional<Spread> ratio(PeerSystem system, PeerSystem other, LoadCase load) {
     return ratio(system, other, load, Figures::rate);

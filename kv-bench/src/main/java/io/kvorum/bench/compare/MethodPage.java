@@ -21,11 +21,29 @@ record MethodPage(List<PageResults> parts) {
   private static final double NOTABLE_STEAL = 0.02;
 
   Map<String, String> blocks() {
-    return Map.of(
-        "run", parts.stream().map(MethodPage::run).collect(joining("\n\n")), "earlier", earlier());
+    return Map.of("run", run(), "earlier", earlier());
   }
 
-  private static String run(PageResults part) {
+  /** The facts that all parts share, and then each part's own. */
+  String run() {
+    List<String> shared = new ArrayList<>(facts(parts.get(0)));
+    parts.forEach(part -> shared.retainAll(facts(part)));
+    List<String> paragraphs = new ArrayList<>(List.of(bullets(shared.stream())));
+    for (PageResults part : parts) {
+      if (parts.size() > 1) {
+        paragraphs.add("### The part `" + part.part() + "`");
+        paragraphs.add(bullets(facts(part).stream().filter(fact -> !shared.contains(fact))));
+      }
+      paragraphs.add(warmth(part.report()).toString());
+    }
+    return String.join("\n\n", paragraphs);
+  }
+
+  private static String bullets(Stream<String> facts) {
+    return facts.map(fact -> "- " + fact).collect(joining("\n"));
+  }
+
+  private static List<String> facts(PageResults part) {
     CompareReport report = part.report();
     String versions =
         report.systems().stream()
@@ -35,49 +53,49 @@ record MethodPage(List<PageResults> parts) {
     List<String> facts =
         new ArrayList<>(
             List.of(
-                "Commit " + part.origin().commit() + ". Versions: " + versions + ".",
-                "Machine: " + report.machine().withoutDate() + ".",
+                "`" + part.origin().command() + "`, on commit " + part.origin().commit() + ".",
+                "Machine: " + report.machine().platform() + ".",
                 "Options of all JVMs: `" + report.heap() + "`.",
                 String.format(
                     Locale.ROOT,
-                    "%d planned rounds of %.1f s, or of %.1f s for single reads. Warm-up limit: %.0f s.",
+                    "%d planned rounds of %.1f s, or of %.1f s for light cases.",
                     report.rounds(),
                     report.seconds(),
-                    report.seconds() / Cases.BRIEFER,
-                    report.warmupLimit())));
+                    report.seconds() / Cases.BRIEFER),
+                "Versions: " + versions + ".",
+                String.format(
+                    Locale.ROOT,
+                    "Warm-up limit: %.0f s. Median fsync of the disk: %.0f us.",
+                    report.warmupLimit(),
+                    report.machine().fsyncMicros())));
     notes(report.notes()).forEach(note -> facts.add("Note: " + note + "."));
-    report.systems().forEach(system -> facts.addAll(ownSteal(system, report.cases())));
-    return String.join(
-        "\n\n",
-        "### The part `" + part.part() + "`",
-        "    " + part.origin().command(),
-        facts.stream().map(fact -> "- " + fact).collect(joining("\n")),
-        warmth(report).toString());
+    report.systems().forEach(system -> ownSteal(system, report.cases()).ifPresent(facts::add));
+    return facts;
   }
 
-  private static List<String> ownSteal(SystemResult system, List<LoadCase> loads) {
-    List<String> facts = new ArrayList<>();
-    for (LoadCase load : loads) {
-      double share = Sample.ownSteal(system.samples(), load);
-      if (share >= NOTABLE_STEAL) {
-        Spread all =
-            Spread.of(
-                system.samples().stream()
-                    .map(Sample::disturbance)
-                    .filter(each -> each.load().equals(load))
-                    .mapToDouble(Disturbance::stolenShare)
-                    .toArray());
-        facts.add(
-            String.format(
-                Locale.ROOT,
-                "Note: %s lost at least %.0f %% of the time to steal in every attempt at \"%s\", and %.0f %% at the median.",
-                system.system(),
-                100 * all.lowest(),
-                load,
-                100 * all.median()));
-      }
-    }
-    return facts;
+  private static Optional<String> ownSteal(SystemResult system, List<LoadCase> loads) {
+    List<LoadCase> stealing =
+        loads.stream()
+            .filter(load -> Sample.ownSteal(system.samples(), load) >= NOTABLE_STEAL)
+            .toList();
+    String names =
+        stealing.stream()
+            .map(load -> "`" + load.workload() + "`")
+            .distinct()
+            .collect(joining(", "));
+    return system.samples().stream()
+        .map(Sample::disturbance)
+        .filter(each -> stealing.contains(each.load()))
+        .map(Disturbance::stolenShare)
+        .min(Double::compare)
+        .map(
+            least ->
+                String.format(
+                    Locale.ROOT,
+                    "In cases of %s, %s lost at least %.0f %% of every attempt to steal.",
+                    names,
+                    system.system(),
+                    100 * least));
   }
 
   /** Notes that differ only in their first word, the name of a system, become one. */
@@ -137,8 +155,10 @@ record MethodPage(List<PageResults> parts) {
                 release ->
                     table.row(
                         row.title(),
-                        part.figures().ratio(now, release, row.load()),
-                        part.figures().ratio(now, release, row.load(), Cost.TOTAL_PROCESSOR)));
+                        part.figures().ratio(now, release, row.load()).map(Spread::asRatio),
+                        part.figures()
+                            .ratio(now, release, row.load(), Cost.TOTAL_PROCESSOR)
+                            .map(Spread::asRatio)));
       }
     }
     return table.toString();

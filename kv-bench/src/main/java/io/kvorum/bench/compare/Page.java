@@ -3,6 +3,7 @@ package io.kvorum.bench.compare;
 
 import static java.util.stream.Collectors.joining;
 
+import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.plot.RatioChart;
 import java.io.IOException;
@@ -20,41 +21,66 @@ import org.jspecify.annotations.Nullable;
 /**
  * The measured parts of docs/benchmarks.md, of the {@link MethodPage} and of the README. Each
  * stands between the lines {@code <!-- measured: NAME -->} and {@code <!-- end -->}; all other text
- * stays as it is.
+ * stays as it is, and so do the figures of a part without results.
  *
- * @param apply null if it was not measured; its parts then stay too
+ * @param comparisons those of {@link PagePart#COMPARISONS}, or none: they share the summary and the
+ *     chart
  */
-record Page(PageResults standard, PageResults tables, @Nullable ApplyFigures apply) {
+record Page(
+    List<PageResults> comparisons, @Nullable PageResults lists, @Nullable ApplyFigures apply) {
 
   static final String FILE = "docs/benchmarks.md";
   static final String CHART = "ratios.svg";
 
   private static final String END = "<!-- end -->";
 
+  private static final List<PageRow> HEADLINES =
+      List.of(PageRow.ROW_BY_KEY, PageRow.YCSB_B, PageRow.MANY_PUTS, PageRow.TATP, PageRow.TPCC);
+
   /** From the folders that {@link PageCommand} has left. */
   static Page read(Path results, boolean isDraft) throws IOException {
-    return new Page(
-        PageResults.read(results, PagePart.STANDARD, isDraft),
-        PageResults.read(results, PagePart.TABLES, isDraft),
-        ApplyFigures.read(results).orElse(null));
+    PageResults lists =
+        PageResults.exist(results, PagePart.LISTS)
+            ? PageResults.read(results, PagePart.LISTS, isDraft)
+            : null;
+    List<PageResults> comparisons = new ArrayList<>();
+    if (lists == null || hasComparisons(results)) {
+      for (PagePart part : PagePart.COMPARISONS) {
+        comparisons.add(PageResults.read(results, part, isDraft));
+      }
+    }
+    return new Page(comparisons, lists, ApplyFigures.read(results).orElse(null));
+  }
+
+  static boolean hasComparisons(Path results) {
+    return PagePart.COMPARISONS.stream().allMatch(part -> PageResults.exist(results, part));
   }
 
   /** Takes the documents from one tree and writes them into another, or into the same. */
   void write(Path source, Path target) throws IOException {
-    Map<String, String> readme = new HashMap<>(Map.of("speed", headlines()));
+    Map<String, String> files = new LinkedHashMap<>();
+    Map<String, String> readme = new HashMap<>();
     Map<String, String> page = new HashMap<>();
-    page.put("summary", summary() + "\n\n![Kvorum's rates, divided by its peers'](" + CHART + ")");
-    parts().forEach(part -> page.put(part.part().toString(), table(part)));
+    Map<String, String> method = new HashMap<>();
+    readme.put("speed", headlines(Files.readString(source.resolve("README.md"))));
+    if (!comparisons.isEmpty()) {
+      page.put(
+          "summary", summary() + "\n\n![Kvorum's rates, divided by its peers'](" + CHART + ")");
+      comparisons.forEach(part -> page.put(part.part().toString(), table(part)));
+      method.putAll(new MethodPage(comparisons).blocks());
+      files.put("docs/" + CHART, chart().svg());
+    }
+    if (lists != null) {
+      page.put("lists", new ListFigures(lists.figures()).table());
+      method.put("lists", new MethodPage(List.of(lists)).run());
+    }
     if (apply != null) {
       readme.put("apply", apply.quote());
       page.put("apply", apply.table());
     }
-    Map<String, String> files = new LinkedHashMap<>();
     files.put("README.md", fill(source.resolve("README.md"), readme));
     files.put(FILE, fill(source.resolve(FILE), page));
-    files.put(
-        MethodPage.FILE, fill(source.resolve(MethodPage.FILE), new MethodPage(parts()).blocks()));
-    files.put("docs/" + CHART, chart().svg());
+    files.put(MethodPage.FILE, fill(source.resolve(MethodPage.FILE), method));
     Files.createDirectories(target.resolve(MethodPage.FILE).getParent());
     for (Map.Entry<String, String> file : files.entrySet()) {
       Files.writeString(target.resolve(file.getKey()), file.getValue());
@@ -63,15 +89,15 @@ record Page(PageResults standard, PageResults tables, @Nullable ApplyFigures app
 
   /** The rows that lack a figure. */
   List<PageRow> missing() {
-    return parts().stream().flatMap(part -> part.missing().stream()).toList();
+    return comparisons.stream().flatMap(part -> part.missing().stream()).toList();
   }
 
-  private List<PageResults> parts() {
-    return List.of(standard, tables);
+  List<LoadCase> missingLists() {
+    return lists == null ? List.of() : new ListFigures(lists.figures()).missing();
   }
 
   private PageResults of(PageRow row) {
-    return row.part() == PagePart.TABLES ? tables : standard;
+    return comparisons.get(PagePart.COMPARISONS.indexOf(row.part()));
   }
 
   /** Returns the text of a document with some blocks replaced. */
@@ -123,21 +149,33 @@ record Page(PageResults standard, PageResults tables, @Nullable ApplyFigures app
   private Optional<String> clause(String form, PageRow row, boolean localReads) {
     return of(row)
         .toPeer(row, localReads)
-        .map(
-            ratio ->
-                (ratio.median() < 1 ? "only **%s** of" : "**%s** times")
-                    .replace("%s", ratio.text(ratio.median())))
-        .map(ratio -> form.replace("%s", ratio + " " + of(row).peerName() + "'s rate"));
+        .map(ratio -> form.replace("%s", inWords(ratio, of(row).peerName())));
   }
 
-  /** The table of the README. */
-  private String headlines() {
+  private static String inWords(Spread ratio, String peer) {
+    if (ratio.isAboutEqual()) {
+      return "a rate **about equal** to " + peer + "'s";
+    }
+    String figure = "**" + ratio.text(ratio.median()) + "**";
+    return (ratio.median() < 1 ? "only " + figure + " of " : figure + " times ") + peer + "'s rate";
+  }
+
+  /** The table of the README. Like its example, a row has local reads, if it is measured so. */
+  private String headlines(String readme) {
     PageTable table = new PageTable("load", "Kvorum, calls a second", "peer", "ratio to the peer");
-    headline(table, PageRow.ROW_BY_KEY, true);
-    headline(table, PageRow.YCSB_B, true);
-    headline(table, PageRow.MANY_PUTS, false);
-    headline(table, PageRow.TATP, true);
-    headline(table, PageRow.TPCC, false);
+    for (PageRow row : HEADLINES) {
+      boolean localReads = row != PageRow.TPCC;
+      if (comparisons.isEmpty()) {
+        table.keep(title(row, localReads), readme);
+      } else {
+        headline(table, row, localReads);
+      }
+    }
+    if (lists == null) {
+      table.keep(ListFigures.HEADLINE_TITLE, readme);
+    } else {
+      new ListFigures(lists.figures()).headline(table);
+    }
     return table.toString();
   }
 
@@ -152,7 +190,7 @@ record Page(PageResults standard, PageResults tables, @Nullable ApplyFigures app
                         .rate(part.kvorum(localReads), row.load())
                         .map(rate -> rate.text(rate.median())),
                     part.peerName(),
-                    ratio));
+                    ratio.asRatio()));
   }
 
   private static String title(PageRow row, boolean localReads) {
@@ -171,8 +209,10 @@ record Page(PageResults standard, PageResults tables, @Nullable ApplyFigures app
             title(row, localReads),
             figures.rate(kvorum, row.load()),
             figures.rate(part.peer(), row.load()),
-            part.toPeer(row, localReads),
-            figures.ratio(part.peer(), kvorum, row.load(), Cost.BUSIEST_PROCESSOR));
+            part.toPeer(row, localReads).map(Spread::asRatio),
+            figures
+                .ratio(part.peer(), kvorum, row.load(), Cost.BUSIEST_PROCESSOR)
+                .map(Spread::asRatio));
       }
     }
     return table.toString();
@@ -189,7 +229,7 @@ record Page(PageResults standard, PageResults tables, @Nullable ApplyFigures app
                     new RatioChart.Bar(
                         "Beside " + part.peerName(),
                         title(row, localReads),
-                        ratio.text(ratio.median()),
+                        ratio.isAboutEqual() ? "about equal" : ratio.text(ratio.median()),
                         ratio.median(),
                         ratio.lowest(),
                         ratio.highest()))

@@ -13,7 +13,9 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -31,10 +33,10 @@ import picocli.CommandLine.ParameterException;
     mixinStandardHelpOptions = true,
     description = {
       "Measures the figures of docs/benchmarks.md, and writes them into that page, the page on the"
-          + " method and the README. Takes about 45 minutes; needs git, PostgreSQL, and what"
+          + " method and the README. Takes about 50 minutes; needs git, PostgreSQL, and what"
           + " compare --standard needs. Each part keeps its results in a folder, so that one can be"
-          + " repeated. The published parts are standard, tables and apply; the others only leave"
-          + " a report. --earlier adds a release to all but apply, put-4k and records."
+          + " repeated. The published parts are standard, tables, lists and apply; the others only leave"
+          + " a report. --earlier adds a release to all but lists, apply, put-4k and records."
     })
 public final class PageCommand extends BenchCommand implements Callable<Integer> {
 
@@ -170,12 +172,17 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     return parts.isEmpty() ? PagePart.DEFAULT : parts;
   }
 
-  /** Writes the documents from saved results, once both comparisons have some. */
+  /** Writes the documents from saved results, once the lists or both comparisons have some. */
   void write(Path results, Path root, Path target) throws IOException {
-    if (!saved
-        && !PagePart.COMPARISONS.stream().allMatch(part -> PageResults.exist(results, part))) {
-      say("no page was written: it needs results for each of " + PagePart.COMPARISONS);
-      return;
+    if (!saved && !Page.hasComparisons(results)) {
+      boolean hasLists = PageResults.exist(results, PagePart.LISTS);
+      say(
+          (hasLists ? "the other comparisons stay: their page" : "no page was written: it")
+              + " needs results for each of "
+              + PagePart.COMPARISONS);
+      if (!hasLists) {
+        return;
+      }
     }
     Page page = Page.read(results, isDraft());
     page.write(root, target);
@@ -189,15 +196,17 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
             + MethodPage.FILE
             + ")");
     stdout.flush();
-    List<PageRow> missing = page.missing();
+    Map<String, PagePart> missing = new LinkedHashMap<>();
+    page.missing().forEach(row -> missing.put(row.title(), row.part()));
+    page.missingLists().forEach(load -> missing.put(load.toString(), PagePart.LISTS));
     if (!missing.isEmpty()) {
       throw new BenchmarkFailedException(
           "figures are missing for "
-              + missing.stream().map(row -> "\"" + row.title() + "\"").toList()
+              + missing.keySet().stream().map(title -> "\"" + title + "\"").toList()
               + ", which lack "
               + Figures.MIN_ROUNDS
               + " warm, undisturbed rounds; "
-              + again(missing.stream().map(PageRow::part).distinct().toList()),
+              + again(missing.values().stream().distinct().toList()),
           null);
     }
   }
@@ -265,7 +274,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
 
   /** The options of the part's command. */
   List<String> options(PagePart part, Path folder) {
-    boolean isPublished = PagePart.COMPARISONS.contains(part);
+    boolean isPublished = PagePart.DEFAULT.contains(part);
     List<String> lengths =
         List.of(
             "--rounds=" + Objects.requireNonNullElse(rounds, isPublished ? Figures.MIN_ROUNDS : 3),

@@ -15,6 +15,7 @@ import static java.util.stream.Collectors.joining;
 import io.kvorum.bench.apply.ApplyCommand;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.lists.ListCase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,7 @@ enum PagePart {
       List.of(KVORUM, PeerSystem.LOCAL_SYNC, PeerSystem.POSTGRES),
       tablesCases(),
       List.of()),
+  LISTS("lists", List.of(PeerSystem.LOCAL_SYNC, PeerSystem.POSTGRES), listsCases(), List.of()),
   LOOPBACK("loopback", List.of(KVORUM_NOWAL, RHEAKV, ETCD), loopbackCases(), List.of()),
   APPLY("apply", List.of(), Cases.alike(List.of()), List.of()),
   TPCC_LOOPBACK(
@@ -57,7 +59,7 @@ enum PagePart {
   RECORDS("records", List.of(KVORUM, PeerSystem.POSTGRES), recordsCases(), List.of());
 
   /** The parts of the {@link Page}, which are measured when none is named. */
-  static final List<PagePart> DEFAULT = List.of(STANDARD, TABLES, APPLY);
+  static final List<PagePart> DEFAULT = List.of(STANDARD, TABLES, LISTS, APPLY);
 
   /**
    * The parts with {@link PageRow}s. Their systems are Kvorum, Kvorum with local reads, and the
@@ -100,6 +102,12 @@ enum PagePart {
         Map.of(PeerSystem.LOCAL_SYNC, local));
   }
 
+  private static Cases listsCases() {
+    List<LoadCase> all = ListCase.ALL.stream().map(LoadCase::of).toList();
+    return new Cases(
+        all, all.stream().filter(load -> !load.equals(ListFigures.HEADLINE)).toList(), Map.of());
+  }
+
   private static Cases loopbackCases() {
     List<LoadCase> data =
         List.of(
@@ -136,7 +144,7 @@ enum PagePart {
 
   /** Whether {@code --earlier} adds a system to this part. */
   boolean takesEarlier() {
-    return this != APPLY && this != PUT_4K && this != RECORDS;
+    return this != LISTS && this != APPLY && this != PUT_4K && this != RECORDS;
   }
 
   /** The minutes that a published part takes on two cores, with an earlier release; otherwise 0. */
@@ -144,6 +152,7 @@ enum PagePart {
     return switch (this) {
       case STANDARD -> 16;
       case TABLES -> 27;
+      case LISTS -> 7;
       case APPLY -> 2;
       default -> 0;
     };
@@ -172,7 +181,7 @@ enum PagePart {
       return new ApplyCommand();
     }
     return CompareCommand.of(
-        cases, COMPARISONS.contains(this) ? Plan.undisturbed(limitSeconds) : Plan.USUAL);
+        cases, DEFAULT.contains(this) ? Plan.undisturbed(limitSeconds) : Plan.USUAL);
   }
 
   /**

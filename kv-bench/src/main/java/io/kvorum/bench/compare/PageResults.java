@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /**
  * The saved results of one published comparison.
  *
- * @param part one of {@link PagePart#COMPARISONS}
+ * @param part for the methods on systems and rows, one of {@link PagePart#COMPARISONS}
  */
 record PageResults(PagePart part, Origin origin, Figures figures) {
 

@@ -22,6 +22,14 @@ final class PageTable {
     text.append("|\n");
   }
 
+  /** Adds the row with this first cell as it stands in a document, if it does. */
+  void keep(String title, String document) {
+    document
+        .lines()
+        .filter(line -> line.startsWith("| " + title + " |"))
+        .forEach(line -> text.append(line).append('\n'));
+  }
+
   @Override
   public String toString() {
     return text.toString().strip();

@@ -98,8 +98,8 @@ enum PeerSystem {
       case KVORUM, KVORUM_NOSYNC, KVORUM_NOWAL, KVORUM_FULL, POSTGRES -> true;
       case KVORUM_LOCAL, LOCAL_SYNC -> true;
       case KVORUM_SHARDED -> workload.isTpcc();
-      case KVORUM_CLIENT -> workload.isTatp();
-      default -> isEarlier();
+      case KVORUM_CLIENT -> !workload.isTpcc();
+      default -> isEarlier() && workload != Workload.LISTS;
     };
   }
 

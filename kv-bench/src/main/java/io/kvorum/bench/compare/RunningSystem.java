@@ -90,6 +90,9 @@ final class RunningSystem implements AutoCloseable {
       if (tables.stream().anyMatch(Workload::isTatp)) {
         TpccDriver.Loaded unused = loader(Workload.TATP).loadTables(Workload.TATP);
       }
+      if (tables.contains(Workload.LISTS)) {
+        TpccDriver.Loaded unused = loader(Workload.LISTS).loadTables(Workload.LISTS);
+      }
       Held packets = hosts.packets().since(packetsBefore);
       Held fsyncs = hosts.fsyncs().since(fsyncsBefore); // before the probes add their own
       for (int i = 0; i < processes.size(); i++) {
@@ -218,6 +221,9 @@ final class RunningSystem implements AutoCloseable {
       costs.put(
           Cost.READ_ONLY_RUNS,
           100 * counts.runsPerCommit(countsBefore, Kind.ORDER_STATUS, Kind.STOCK_LEVEL));
+    }
+    if (load.workload() == Workload.LISTS) {
+      costs.clear(); // they would include the writes and the checks
     }
     costs.values().removeIf(cost -> !Double.isFinite(cost));
     return new Measured(result, costs, packets, fsyncs, disturbance);

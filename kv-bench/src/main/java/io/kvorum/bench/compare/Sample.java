@@ -22,7 +22,10 @@ record Sample(int round, RoundResult result, Map<Cost, Double> costs, Disturbanc
   /** A case needs this many attempts to show that it causes steal itself. */
   private static final int ATTEMPTS_FOR_OWN_STEAL = 7;
 
-  /** The first attempt of each round of a case that was undisturbed and had no failed call. */
+  /**
+   * The first attempt of each round of a case that was undisturbed and had no failed or unsent
+   * call.
+   */
   static SortedMap<Integer, Sample> clean(List<Sample> all, LoadCase load) {
     SortedMap<Integer, Sample> clean = new TreeMap<>();
     double ownSteal = ownSteal(all, load);
@@ -52,6 +55,9 @@ record Sample(int round, RoundResult result, Map<Cost, Double> costs, Disturbanc
   }
 
   private boolean isClean(double ownSteal) {
-    return !disturbance.disturbed(ownSteal) && result.errors() == 0 && result.operations() > 0;
+    return !disturbance.disturbed(ownSteal)
+        && result.errors() == 0
+        && result.unsent() == 0
+        && result.operations() > 0;
   }
 }

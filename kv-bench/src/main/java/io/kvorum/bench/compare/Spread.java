@@ -26,4 +26,14 @@ record Spread(double median, double lowest, double highest) {
     String format = median < 2 ? "%.2f" : median < 10 ? "%.1f" : "%,.0f";
     return String.format(Locale.ROOT, format, figure);
   }
+
+  /** Whether the range of a ratio includes 1, as it is printed. */
+  boolean isAboutEqual() {
+    return lowest < 1.005 && highest >= 0.995;
+  }
+
+  /** As {@link #toString}, and says so if the rounds show no winner. */
+  String asRatio() {
+    return (isAboutEqual() ? "about equal: " : "") + this;
+  }
 }

@@ -34,7 +34,9 @@ public enum Access {
   /** See {@link Target#openRegister}. */
   TATP(true),
   /** The reads of {@link Target#openRegister}. */
-  TATP_READ(false);
+  TATP_READ(false),
+  /** See {@link Target#openBlog}. Only its reads are measured. */
+  LISTS(false);
 
   private final boolean writes;
 

@@ -56,7 +56,8 @@ final class Requests {
           TATP,
           TATP_CLIENT,
           TATP_GET,
-          TATP_GET_BY ->
+          TATP_GET_BY,
+          LISTS ->
           throw new IllegalStateException(
               "the workload " + workload + " cannot be run as single requests");
     };

@@ -42,7 +42,8 @@ public record SharedRound(List<RoundPart> parts) {
               load.workload(),
               share(load.inFlight(), i, count),
               share(load.perSecond(), i, count),
-              callers);
+              callers,
+              load.list());
       callers += part.inFlight();
       // At a rate the replicas take turns. Requests in bursts would favour systems that batch.
       double lag = load.hasRate() ? (double) i / load.perSecond() : 0;

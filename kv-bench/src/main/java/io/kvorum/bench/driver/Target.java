@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.driver;
 
+import io.kvorum.bench.lists.Blog;
 import io.kvorum.bench.tatp.Register;
 import io.kvorum.bench.tpcc.Database;
 import java.util.Collection;
@@ -134,6 +135,12 @@ public interface Target extends AutoCloseable {
   default Register openRegister() {
     throw new UnsupportedOperationException(
         "the benchmarked system does not support " + Access.TATP);
+  }
+
+  /** Opens the table of the workload on lists. Called at most once. */
+  default Blog openBlog() {
+    throw new UnsupportedOperationException(
+        "the benchmarked system does not support " + Access.LISTS);
   }
 
   @Override

@@ -32,7 +32,8 @@ final class Terminals {
     runAll(calls.stream().map(call -> () -> round.repeat(call, end)));
   }
 
-  private void runAll(Stream<Runnable> tasks) throws InterruptedException {
+  /** Runs each task in a thread of its own, and waits for all. */
+  void runAll(Stream<Runnable> tasks) throws InterruptedException {
     try {
       for (Future<Object> task : threads.invokeAll(tasks.map(Executors::callable).toList())) {
         task.get();

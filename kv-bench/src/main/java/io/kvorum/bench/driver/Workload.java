@@ -71,7 +71,9 @@ public enum Workload {
   /** As {@link #TATP}, but each call gets a subscriber by its key. */
   TATP_GET("tatp-get"),
   /** As {@link #TATP}, but each call gets a subscriber by the unique index. */
-  TATP_GET_BY("tatp-get-by");
+  TATP_GET_BY("tatp-get-by"),
+  /** Totals, offsets, a feed and tags: a case for each, with one terminal at the leader. */
+  LISTS("lists");
 
   /** Commits of a {@link #BATCH} write this many entries. */
   public static final int BATCH_ENTRIES = 100;
@@ -126,7 +128,7 @@ public enum Workload {
 
   /** Whether the callers are terminals: threads that make blocking calls on tables. */
   public boolean hasTerminals() {
-    return isTpcc() || isTatp();
+    return isTpcc() || isTatp() || this == LISTS;
   }
 
   /** Whether this workload is for a client, on a host of its own. */
@@ -153,6 +155,7 @@ public enum Workload {
       case TPCC, TPCC_FOLLOWERS, TPCC_SPREAD, TPCC_CLIENT -> EnumSet.of(Access.TPCC);
       case TATP, TATP_CLIENT -> EnumSet.of(Access.TATP, Access.TATP_READ);
       case TATP_GET, TATP_GET_BY -> EnumSet.of(Access.TATP_READ);
+      case LISTS -> EnumSet.of(Access.LISTS);
       case COUNTER -> EnumSet.of(Access.ADD);
       case MERGE -> EnumSet.of(Access.MERGE);
       case LOCK, MANY_LOCKS -> EnumSet.of(Access.LOCK);

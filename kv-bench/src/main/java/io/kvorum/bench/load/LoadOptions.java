@@ -4,6 +4,7 @@ package io.kvorum.bench.load;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.jmh.CheckedOptions;
+import io.kvorum.bench.lists.ListCase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +48,7 @@ public final class LoadOptions extends CheckedOptions {
       defaultValue = "1,16,64,256,1024",
       description =
           "Closed loop, with so many requests under way. Default: 1,16,64,256,1024;"
-              + " for tpcc, 8 terminals; for tatp, 18.")
+              + " for tpcc, 8 terminals; for tatp, 18. The lists always have one.")
   private List<Integer> inFlight = List.of();
 
   @Option(
@@ -63,7 +64,7 @@ public final class LoadOptions extends CheckedOptions {
       names = "--keys",
       paramLabel = "N",
       defaultValue = "100000",
-      description = "Keys that are loaded first. Default: 100000.")
+      description = "Keys that are loaded first, or articles of the lists. Default: 100000.")
   private int keys;
 
   @Option(
@@ -119,6 +120,7 @@ public final class LoadOptions extends CheckedOptions {
     check(
         workloads.stream().noneMatch(Workload::isTatp),
         "the tatp workloads run only in kv bench compare");
+    check(!workloads.contains(Workload.LISTS), "the lists workload runs only in kv bench compare");
     checkForComparison();
   }
 
@@ -132,6 +134,9 @@ public final class LoadOptions extends CheckedOptions {
     check(
         rates.isEmpty() || workloads.stream().noneMatch(Workload::isJobs),
         "the job workloads take --in-flight, the number of workers, and no --rates");
+    check(
+        rates.isEmpty() || !workloads.contains(Workload.LISTS),
+        "lists has one caller, and no --rates");
     for (LoadCase load : cases()) {
       if (load.workload().hasTerminals()) {
         check(
@@ -155,6 +160,10 @@ public final class LoadOptions extends CheckedOptions {
   public List<LoadCase> cases() {
     List<LoadCase> cases = new ArrayList<>();
     for (Workload workload : workloads.stream().distinct().toList()) {
+      if (workload == Workload.LISTS) {
+        ListCase.ALL.forEach(list -> cases.add(LoadCase.of(list)));
+        continue;
+      }
       Stream<LoadCase> loads =
           rates.isEmpty()
               ? callers(workload).stream().distinct().map(n -> LoadCase.closed(workload, n))

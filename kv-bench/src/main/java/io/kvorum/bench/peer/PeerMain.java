@@ -2,10 +2,12 @@
 package io.kvorum.bench.peer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.KeySpace;
+import io.kvorum.bench.driver.ListDriver;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadDriver;
 import io.kvorum.bench.driver.LoadFailedException;
@@ -13,6 +15,7 @@ import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.TatpDriver;
 import io.kvorum.bench.driver.TpccDriver;
 import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.lists.Articles;
 import io.kvorum.bench.tpcc.Counts;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -66,6 +69,8 @@ public final class PeerMain {
     UsageMeter meter = new UsageMeter();
     TpccDriver tpcc = new TpccDriver(target, start.scale(), start.seed(), start.place().self());
     TatpDriver tatp = new TatpDriver(target, start.scale(), start.seed(), start.place().self());
+    ListDriver lists =
+        new ListDriver(target::openBlog, new Articles(start.place().keys(), start.seed()));
     BufferedReader questions = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = questions.readLine(); line != null; line = questions.readLine()) {
       PeerQuestion question = Json.read(line, PeerQuestion.class);
@@ -81,6 +86,13 @@ public final class PeerMain {
               question.write()
                   ? PeerLine.loaded(tpcc.load())
                   : PeerLine.result(tpcc.part(load, question.seconds())));
+          continue;
+        }
+        if (load != null && load.workload() == Workload.LISTS) {
+          answer(
+              question.write()
+                  ? PeerLine.loaded(lists.load())
+                  : PeerLine.result(lists.part(requireNonNull(load.list()), question.seconds())));
           continue;
         }
         if (load != null && load.workload().isTatp()) {

@@ -46,6 +46,7 @@ final class CompareCommandTest {
         "--workloads=tpcc --rates=10 | and no --rates",
         "--workloads=tpcc --in-flight=129 | 1 to 128 terminals",
         "--workloads=tatp-get --rates=10 | and no --rates",
+        "--workloads=lists --rates=10 | and no --rates",
         "--warehouses=0 | --warehouses is 0",
         "--rows=101 | --rows is 101",
         "--round-trip=-1 | --round-trip is -1.0; it must be between 0 and 100",

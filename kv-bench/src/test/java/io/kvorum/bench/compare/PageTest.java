@@ -53,9 +53,9 @@ final class PageTest {
           "README.md",
           List.of("speed", "apply"),
           Page.FILE,
-          List.of("summary", "standard", "tables", "apply"),
+          List.of("summary", "standard", "tables", "lists", "apply"),
           MethodPage.FILE,
-          List.of("run", "earlier"));
+          List.of("run", "earlier", "lists"));
 
   private static final String TPCC_ROW =
       "| TPC-C mix | 4,000 (1,000-7,000) | 8,000 (2,000-14,000) | 0.50 (0.50-0.50) | 0.50 (0.50-0.50) |";
@@ -112,7 +112,7 @@ final class PageTest {
             |---|---|---|---|
             | a row by its key, local reads | 160,000 | PostgreSQL | 20 (20-20) |
             | YCSB B (95 % gets), 24 in flight, local reads | 16,000 | RheaKV | 5.0 (5.0-5.0) |
-            | puts, 192 in flight | 4,000 | RheaKV | 1.25 (1.25-1.25) |
+            | puts, 192 in flight, local reads | 16,000 | RheaKV | 5.0 (5.0-5.0) |
             | TATP mix (80 % reads), local reads | 160,000 | PostgreSQL | 20 (20-20) |
             | TPC-C mix | 4,000 | PostgreSQL | 0.50 (0.50-0.50) |
 
@@ -123,9 +123,9 @@ final class PageTest {
   @Test
   void theMethodPageHasTheCommandTheWarmUpAndTheEarlierRelease() throws IOException {
     assertThat(write(MethodPage.FILE))
+        .containsOnlyOnce("- `./kv bench page --minutes 45`, on commit abc1234.")
+        .containsOnlyOnce("Machine:")
         .contains(
-            "    ./kv bench page --minutes 45\n",
-            "- Commit abc1234.",
             "| postgres | 84 | 20 | 0 of 42 | 0 | 0 |",
             "- Note: kvorum, postgres had delays.",
             "| TPC-C mix at a client | 2.0 (2.0-2.0) | 0.50 (0.50-0.50) |");
@@ -264,6 +264,7 @@ final class PageTest {
 
   @Test
   void theRealDocumentsHaveAllMarksAndNoTableOfFiguresByHand() throws IOException {
+    save(PagePart.LISTS, report(PagePart.LISTS, system -> system));
     Page.read(results, false).write(Path.of(".."), tree);
 
     assertThat(tree.resolve(Page.FILE)).content().contains(TPCC_ROW);
@@ -279,6 +280,49 @@ final class PageTest {
     assertThatThrownBy(() -> write(Page.FILE)).isInstanceOf(BenchmarkFailedException.class);
     command("--parts=tables").write(results, source, results.resolve("target"));
     assertThat(results.resolve("target")).doesNotExist();
+  }
+
+  @Test
+  void theListsAndTheOtherComparisonsArePublishedWithoutEachOther() throws IOException {
+    Page others = Page.read(results, false);
+    others.write(source, source);
+    Files.delete(results.resolve("standard/compare.json"));
+    save(PagePart.LISTS, report(PagePart.LISTS, system -> system));
+
+    assertThat(write(Page.FILE))
+        .contains(TPCC_ROW, "| a first total | 0.50 (0.29-2.00) | 10 (6-40) | 20 (20-20) |");
+    String readme = write("README.md");
+    assertThat(readme).contains("beside writes, local reads | one, in 0.50 ms | PostgreSQL | 20 (");
+    others.write(tree, tree);
+    assertThat(tree.resolve("README.md")).hasContent(readme);
+  }
+
+  @Test
+  void listsWithTooFewRoundsAreReported() throws IOException {
+    save(
+        PagePart.LISTS,
+        report(
+            PagePart.LISTS,
+            system ->
+                result(system.system(), true, system.samples().stream().skip(1).toList(), null)));
+
+    assertThatThrownBy(() -> write(Page.FILE))
+        .hasMessageContainingAll("[\"a first total\"]", "--parts lists");
+  }
+
+  @Test
+  void aRatioWhoseRangeIncludesOneIsCalledAboutEqual() throws IOException {
+    changeKvorum(
+        true,
+        samples ->
+            samples.add(0, sample(1, 2.2, 0, new Disturbance(PageRow.TPCC.load(), 1, 0, 0))));
+
+    assertThat(write(Page.FILE))
+        .contains("transactions at a rate **about equal** to PostgreSQL's.");
+    assertThat(write("README.md"))
+        .contains("| about equal: 0.50 (0.50-1.10) |")
+        .containsOnlyOnce("about equal");
+    assertThat(write("docs/" + Page.CHART)).containsOnlyOnce("about equal");
   }
 
   @Test
@@ -314,10 +358,10 @@ final class PageTest {
 
   @Test
   void aPartGetsTheTimeThatEarlierOnesHaveLeft() {
-    PageCommand command = command("--minutes=45");
+    PageCommand command = command("--minutes=52");
 
     assertThat(command.limitSeconds(PagePart.DEFAULT, 0)).isEqualTo(15 * 60);
-    assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(34 * 60);
+    assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(41 * 60);
     assertThat(command().limitSeconds(PagePart.DEFAULT, 0)).isInfinite();
   }
 
@@ -423,7 +467,7 @@ final class PageTest {
   }
 
   private static Sample sample(int round, double speed, int errors, Disturbance disturbance) {
-    Latency latency = new Latency(1, 1, 1, 1, 1);
+    Latency latency = new Latency(80_000 / speed, 1, 1, 1, 1);
     return new Sample(
         round,
         new RoundResult(100, 1_000 * speed, errors, null, 0, latency, latency),

@@ -5,6 +5,7 @@ import io.kvorum.bench.driver.Access;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.lists.Blog;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.peer.TargetFactory;
 import io.kvorum.bench.tatp.Register;
@@ -57,6 +58,7 @@ public final class Postgres implements TargetFactory {
     private final boolean isPrimary;
     private @Nullable PostgresDatabase database;
     private @Nullable PostgresRegister register;
+    private @Nullable PostgresBlog blog;
 
     Host(Endpoint primary, @Nullable Server server, boolean isPrimary) {
       this.primary = primary;
@@ -66,7 +68,7 @@ public final class Postgres implements TargetFactory {
 
     @Override
     public Set<Access> offers() {
-      return Set.of(Access.WORK, Access.TPCC, Access.TATP, Access.TATP_READ);
+      return Set.of(Access.WORK, Access.TPCC, Access.TATP, Access.TATP_READ, Access.LISTS);
     }
 
     @Override
@@ -77,6 +79,7 @@ public final class Postgres implements TargetFactory {
       settings.put("other settings", String.join(", ", Server.SETTINGS));
       settings.put("terminals", "SERIALIZABLE, " + String.join(", ", Session.SETTINGS));
       settings.put("jobs", "VACUUM ANALYZE before each round; " + TAKE);
+      settings.put("lists", String.join(", ", PostgresBlog.SETTINGS));
       return settings;
     }
 
@@ -106,6 +109,12 @@ public final class Postgres implements TargetFactory {
     public Register openRegister() {
       register = new PostgresRegister(primary);
       return register;
+    }
+
+    @Override
+    public Blog openBlog() {
+      blog = new PostgresBlog(primary);
+      return blog;
     }
 
     @Override
@@ -182,6 +191,9 @@ public final class Postgres implements TargetFactory {
       }
       if (register != null) {
         register.close();
+      }
+      if (blog != null) {
+        blog.close();
       }
       if (server != null) {
         server.close();

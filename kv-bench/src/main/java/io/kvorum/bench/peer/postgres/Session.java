@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A connection for serializable transactions. The driver caches its prepared statements. Not
- * thread-safe.
+ * A connection whose transactions are serializable, unless its settings say otherwise. The driver
+ * caches its prepared statements. Not thread-safe.
  */
 final class Session implements AutoCloseable {
 
@@ -49,10 +49,10 @@ final class Session implements AutoCloseable {
 
   private final Connection connection;
 
-  Session(Connection connection) throws SQLException {
+  Session(Connection connection, List<String> settings) throws SQLException {
     this.connection = connection;
-    execute(SETTINGS.stream().map(setting -> "SET " + setting).collect(joining("; ")));
     connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+    execute(settings.stream().map(setting -> "SET " + setting).collect(joining("; ")));
   }
 
   /** Runs and commits the body, and retries it after conflicts. */

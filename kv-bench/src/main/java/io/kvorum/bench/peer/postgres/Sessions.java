@@ -11,16 +11,22 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 final class Sessions implements AutoCloseable {
 
   private final Endpoint primary;
+  private final List<String> settings;
   private final Deque<Session> idle = new ConcurrentLinkedDeque<>();
 
   Sessions(Endpoint primary) {
+    this(primary, Session.SETTINGS);
+  }
+
+  Sessions(Endpoint primary, List<String> settings) {
+    this.settings = settings;
     this.primary = primary;
   }
 
   <T> T with(Session.Body<T> body) {
     try {
       Session polled = idle.poll();
-      Session session = polled != null ? polled : new Session(primary.connect());
+      Session session = polled != null ? polled : new Session(primary.connect(), settings);
       try {
         return body.run(session);
       } finally {
