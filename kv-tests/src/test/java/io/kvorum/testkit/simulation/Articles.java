@@ -37,12 +37,16 @@ final class Articles implements Workload {
   private static final int ROWS = 9;
   private static final int WRITES_BEFORE_INDEX = 2;
 
+  /** Bounds the cost: at a client, an action takes dozens of requests. */
+  private static final int ACTIONS_A_SECOND = 4;
+
   private final Load load;
   private final Slots slots = new Slots(4);
 
   /** If so, an index entry may expire before or after its row. */
   private final boolean maySplit;
 
+  private int actions;
   private int writes;
   private int revision;
 
@@ -63,9 +67,11 @@ final class Articles implements Workload {
 
   @Override
   public void act(Session session) {
-    if (load.isDataKept()) { // else the schema may be lost
+    boolean isDue = actions < ACTIONS_A_SECOND * load.kernel.nanos() / Load.SECOND;
+    if (isDue && load.isDataKept()) { // a recovery may lose the schema
       slots.offer(
           () -> {
+            actions++;
             switch (load.random.nextInt(6)) {
               case 0 -> revise(session);
               case 1, 2 -> list(session);
