@@ -36,6 +36,7 @@
     <dependency><groupId>com.google.guava</groupId><artifactId>guava-testlib</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.data</groupId><artifactId>spring-data-commons</artifactId><scope>test</scope></dependency>
     <!-- Runs single tests inside the simulation. -->
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-s3</artifactId><scope>test</scope></dependency>

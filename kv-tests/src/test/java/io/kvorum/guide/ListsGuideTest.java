@@ -2,6 +2,7 @@
 package io.kvorum.guide;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.KvEntry;
@@ -19,6 +20,11 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.springframework.data.domain.Page;
+import org.springframework.data.domain.PageImpl;
+import org.springframework.data.domain.PageRequest;
+import org.springframework.data.domain.Pageable;
+import org.springframework.data.domain.Sort;
 
 /** The code of the guide to lists and relations. */
 @KvorumTest
@@ -34,6 +40,23 @@ class ListsGuideTest {
         .index("by-tag", "tags[]", "created") // an entry for each tag
         .index("by-title", "lower(title)") // ignores letter case
         .open(kv);
+  }
+
+  // guide ends
+
+  // guide: pageable
+  Page<Article> list(Pageable request) {
+    Sort.Order order = request.getSort().stream().findFirst().orElse(Sort.Order.desc("created"));
+    String index =
+        switch (order.getProperty()) {
+          case "created" -> "by-time";
+          case "title" -> "by-title";
+          default -> throw new IllegalArgumentException("cannot sort by " + order.getProperty());
+        };
+    KvListing<Article> all = articles.entriesBy(index).map(KvEntry::getValue);
+    KvListing<Article> sorted = order.isAscending() ? all : all.reverse();
+    KvPage<Article> page = sorted.skip(request.getOffset()).page(null, request.getPageSize());
+    return new PageImpl<>(page.items(), request, all.count());
   }
 
   // guide ends
@@ -85,6 +108,19 @@ class ListsGuideTest {
 
   private static Article article(long id, String author, String title, String... tags) {
     return new Article(id, author, title, Set.of(tags), Instant.ofEpochSecond(id));
+  }
+
+  @Test
+  void totalsAndOffsets() {
+    Page<Article> second = list(PageRequest.of(1, 2));
+    assertThat(second).map(Article::id).containsExactly(3L, 2L);
+    assertThat(second.getTotalElements()).isEqualTo(5);
+    assertThat(list(PageRequest.of(0, 2, Sort.by("title"))))
+        .map(Article::id)
+        .containsExactly(5L, 1L);
+    assertThat(list(PageRequest.of(3, 2))).isEmpty();
+    assertThatThrownBy(() -> list(PageRequest.of(0, 2, Sort.by("tags"))))
+        .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
