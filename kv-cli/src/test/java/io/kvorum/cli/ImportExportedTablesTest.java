@@ -98,9 +98,15 @@ final class ImportExportedTablesTest extends OneNodeFixture {
   @Test
   void anIndexEntryWithoutItsRowIsNotKept() throws IOException {
     kv.deletePrefix(bytes("x"));
-    load(0, lines.stream().filter(line -> !line.matches(".*xt/row/0*2.*")).toList(), "");
+    List<String> edited = lines.stream().filter(line -> !line.matches(".*xt/row/0*2.*")).toList();
+    load(0, edited, "");
+    load(0, edited, "");
+    load(0, edited, "--keep-existing ");
     assertThat(kv.scan(KeyRange.prefix(bytes("xt/index/")), 10)).hasSize(3);
     run(0, "tables check xt");
+
+    kv.deletePrefix(bytes("xt/index/"));
+    assertThat(load(2, edited, "").err()).contains("would change");
   }
 
   @Test

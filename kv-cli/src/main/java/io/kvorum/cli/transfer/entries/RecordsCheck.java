@@ -29,7 +29,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +67,9 @@ final class RecordsCheck {
 
   /** Those of them that are not written, by name. */
   private final Map<String, Description> untouched = new HashMap<>();
+
+  /** Of those, the tables whose schema is in the file, as when an import is repeated. */
+  private final Map<String, Rows> repeated = new HashMap<>();
 
   /** The tables and queues that are written, by name. */
   private final Map<String, Destination> destinations = new LinkedHashMap<>();
@@ -151,14 +156,10 @@ final class RecordsCheck {
     lookUp();
     found.forEach(this::classify);
     if (!untouched.isEmpty()) {
-      StoredTwins twins = new StoredTwins(to, !keepsExisting, this::refuseChange);
-      file.accept(
-          (entry, place) -> {
-            if (of(untouched, entry.key()) != null) {
-              twins.add(entry, place);
-            }
-          });
-      twins.flush();
+      compare(file, entry -> !isOfRepeatedIndex(entry), this::refuseChange);
+    }
+    if (!repeated.isEmpty()) {
+      compare(file, this::isOfRepeatedIndex, this::refuseUnlessStale);
     }
     if (!destinations.isEmpty()) {
       try (HashFile values = new HashFile()) {
@@ -186,7 +187,10 @@ final class RecordsCheck {
       Mutation.Put schema = new Mutation.Put(key, requireNonNull(to.kv().get(key)), 0);
       destinations.put(owner.name(), new Destination(owner, schema, place, true));
     } else if (!isUnfinished) {
-      destinations.remove(owner.name());
+      Destination inFile = destinations.remove(owner.name());
+      if (inFile != null && inFile.rows != null) {
+        repeated.put(owner.name(), inFile.rows);
+      }
       untouched.put(owner.name(), owner);
     } else if (!destinations.containsKey(owner.name())
         || (!repairs && owner.closingCommand().contains(REPAIR))) {
@@ -198,8 +202,37 @@ final class RecordsCheck {
     }
   }
 
-  private void refuseChange(byte[] key, Place place) {
-    Description owner = requireNonNull(of(untouched, key));
+  private void compare(
+      Consumer<EntryVisitor> file,
+      Predicate<Mutation.Put> selects,
+      BiConsumer<Mutation.Put, Place> onDifference) {
+    StoredTwins twins = new StoredTwins(to, !keepsExisting, onDifference);
+    file.accept(
+        (entry, place) -> {
+          if (of(untouched, entry.key()) != null && selects.test(entry)) {
+            twins.add(entry, place);
+          }
+        });
+    twins.flush();
+  }
+
+  private boolean isOfRepeatedIndex(Mutation.Put entry) {
+    Rows table = of(repeated, entry.key());
+    return table != null && table.isIndexEntry(new KeyValue(entry.key(), entry.value()));
+  }
+
+  /* The first import has deleted the index entries that no row needs. A row that is kept may differ from the file's, so it cannot tell. */
+  private void refuseUnlessStale(Mutation.Put entry, Place place) {
+    Rows.Row row = requireNonNull(of(repeated, entry.key())).getAll(List.of(entry.value())).get(0);
+    if (row != null
+        && (keepsExisting
+            || row.indexEntries().contains(new KeyValue(entry.key(), entry.value())))) {
+      refuseChange(entry, place);
+    }
+  }
+
+  private void refuseChange(Mutation.Put entry, Place place) {
+    Description owner = requireNonNull(of(untouched, entry.key()));
     throw place.refused(
         "the entry would change "
             + owner

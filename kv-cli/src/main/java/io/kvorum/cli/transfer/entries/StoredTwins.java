@@ -21,14 +21,15 @@ final class StoredTwins {
 
   private final KeySpace store;
   private final boolean comparesValues;
-  private final BiConsumer<byte[], Place> onDifference;
+  private final BiConsumer<Mutation.Put, Place> onDifference;
   private final List<Map.Entry<Mutation.Put, Place>> unread = new ArrayList<>();
   private long unreadBytes;
 
   /**
-   * @param onDifference takes each key that the store lacks, or that has another value
+   * @param onDifference takes each entry that the store lacks, or has with another value
    */
-  StoredTwins(KeySpace store, boolean comparesValues, BiConsumer<byte[], Place> onDifference) {
+  StoredTwins(
+      KeySpace store, boolean comparesValues, BiConsumer<Mutation.Put, Place> onDifference) {
     this.store = store;
     this.comparesValues = comparesValues;
     this.onDifference = onDifference;
@@ -50,7 +51,7 @@ final class StoredTwins {
     long now = store.millis();
     for (Map.Entry<Mutation.Put, Place> line : different) {
       if (!Expiries.isOver(line.getKey().expireAt(), now)) {
-        onDifference.accept(line.getKey().key(), line.getValue());
+        onDifference.accept(line.getKey(), line.getValue());
       }
     }
     unread.clear();

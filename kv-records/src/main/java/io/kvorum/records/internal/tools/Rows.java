@@ -84,6 +84,12 @@ public final class Rows {
     return KeyRange.prefix(store.rowPrefix);
   }
 
+  /** Whether an entry of the store has the form of an index entry, whose value is a row's key. */
+  public boolean isIndexEntry(KeyValue entry) {
+    return Index.allEntries(schema.name).contains(entry.key())
+        && store.rowPrefix.length + entry.valueLength() <= MvccStore.MAX_KEY_BYTES;
+  }
+
   /** Encodes a value of the key field. */
   public byte[] key(@Nullable Object value) {
     Object node = RowConversion.toStored(schema.row.field(keyField), value, null, keyName);
