@@ -13,6 +13,8 @@ import io.kvorum.records.Table;
 import io.kvorum.records.internal.tools.Schemas;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
+import java.time.Year;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
@@ -73,6 +75,25 @@ class ComputedFieldsTest {
         .isInstanceOf(DuplicateKeyException.class);
     assertThat(v1.get("a")).isEqualTo(new Plain("a", "Ann@", " Ann "));
     assertThat(v1.expiryOf("a")).isEqualTo(expiry);
+  }
+
+  @Test
+  @SuppressWarnings("UnusedMethod") // the table calls the constructor
+  void aConstructorThatStampsTheTimeFillsOnlyGaps() {
+    record Visit(String id, Year seen) {}
+    record Stamped(String id, Year seen) {
+      Stamped {
+        seen = Year.now(ZoneOffset.UTC);
+      }
+    }
+    Table<String, Visit> v1 = table(Visit.class).open(kv);
+    v1.putAll(List.of(new Visit("a", Year.of(1999)), new Visit("b", null)));
+
+    Table<String, Stamped> v2 = table(Stamped.class).index("i", "seen").open(kv);
+
+    assertThat(v1.get("a").seen()).isEqualTo(Year.of(1999));
+    assertThat(v2.entriesBy("i").from(Year.of(2000)).stream().map(row -> row.getKey()))
+        .containsExactly("b");
   }
 
   @Test
