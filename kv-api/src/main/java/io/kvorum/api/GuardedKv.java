@@ -128,6 +128,11 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInt
   }
 
   @Override
+  public StoreInternals target() {
+    return StoreInternals.of(kv).target();
+  }
+
+  @Override
   public boolean isClosedForGood() {
     return StoreInternals.of(kv).isClosedForGood();
   }

@@ -359,7 +359,7 @@ public final class KvListing<T> {
         reader instanceof RangeReader.OfStore of
             ? new RangeReader.OfStore(store.withOneDeadline(), of.options())
             : reader;
-    return new ListingWalk(keys, reverse, timed, ListingTime.of(store.callTimeout()));
+    return new ListingWalk(keys, reverse, timed, ListingTime.of(store.target().callTimeout()));
   }
 
   private PageTokens tokens() {

@@ -49,7 +49,8 @@ record ListingRemoval(ListingOwner owner, Predicate<Hits.Hit> filter) {
     if (last == null) {
       return 0;
     }
-    Duration share = StoreInternals.of(owner.store()).callTimeout().dividedBy(SHARES_OF_TIMEOUT);
+    Duration share =
+        StoreInternals.of(owner.store()).target().callTimeout().dividedBy(SHARES_OF_TIMEOUT);
     long removed = 0;
     for (byte[] position = after; ; whole.time().check()) {
       ListingWalk rest = whole.behind(position);

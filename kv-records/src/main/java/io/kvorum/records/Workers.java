@@ -316,7 +316,8 @@ public final class Workers implements AutoCloseable {
   }
 
   private @Nullable Round planRound() {
-    if (!plan.isStopping() && StoreInternals.of(queue.kv).isClosedForGood()) {
+    // Also behind a wrapper, because these threads keep the JVM alive.
+    if (!plan.isStopping() && StoreInternals.of(queue.kv).target().isClosedForGood()) {
       beginStop(DEFAULT_GRACE);
     }
     hasChanged = false;

@@ -21,10 +21,18 @@ public interface StoreInternals extends ReadCounts {
   /** Whether this is that very store. A proxy of all its interfaces is not. */
   boolean belongTo(ReplicatedKv kv);
 
+  /**
+   * The store to which a wrapper forwards now; else this one. Only for questions about the node. It
+   * calls the wrapper, which may wait, and may choose another node later.
+   */
+  default StoreInternals target() {
+    return this;
+  }
+
   /** Whether its node, group or client is closed, and no later call can succeed. */
   boolean isClosedForGood();
 
-  /** The timeout of this store's calls. */
+  /** The timeout of this store's calls; for a wrapper, the default of a node. */
   Duration callTimeout();
 
   /** An object that all stores and views of one node or client share, and no others. */

@@ -66,8 +66,13 @@ public final class WrappedStore implements StoreInternals {
   }
 
   @Override
+  public StoreInternals target() {
+    return wrapped().orElse(this);
+  }
+
+  @Override
   public boolean isClosedForGood() {
-    return wrapped().map(StoreInternals::isClosedForGood).orElse(false);
+    return kv instanceof StoreInternals forwarded && forwarded.isClosedForGood();
   }
 
   @Override
@@ -77,7 +82,7 @@ public final class WrappedStore implements StoreInternals {
 
   @Override
   public Duration callTimeout() {
-    return wrapped().map(StoreInternals::callTimeout).orElse(USUAL_TIMEOUT);
+    return kv instanceof StoreInternals forwarded ? forwarded.callTimeout() : USUAL_TIMEOUT;
   }
 
   @Override

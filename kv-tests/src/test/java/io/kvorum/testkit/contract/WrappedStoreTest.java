@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.KvListing;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
@@ -17,7 +18,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -29,7 +33,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A wrapper gives the results of its store, sees all reads and writes, and ends with its node. */
+/** A wrapper gives the results of its store, and sees all reads and writes. */
 @Tag("slow")
 @Tag("gate")
 class WrappedStoreTest {
@@ -112,6 +116,42 @@ class WrappedStoreTest {
       group.node().close();
       Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !hasWorkers());
     }
+  }
+
+  @Test
+  void aBackgroundTaskGoesOnWithItsNextNode() {
+    ReplicatedKv closed = group.kv();
+    group.node().close();
+    try (ThrowawayGroup next = ThrowawayGroup.start(1, StableLeader::patient)) {
+      AtomicInteger calls = new AtomicInteger();
+      ReplicatedKv switching = forwardingTo(() -> calls.incrementAndGet() < 3 ? closed : next.kv());
+      Table<Integer, Item> table =
+          Table.builder("t", Item.class, "id", Integer.class).openInBackground(switching);
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreException(UnavailableException.class)
+          .until(() -> table.get(1) == null);
+    }
+  }
+
+  @Test
+  void anOpenInTheBackgroundDoesNotWaitForIt() {
+    CompletableFuture<ReplicatedKv> started =
+        new CompletableFuture<ReplicatedKv>().orTimeout(1, TimeUnit.MINUTES);
+    Table<Integer, Item> table =
+        Table.builder("t", Item.class, "id", Integer.class)
+            .openInBackground(forwardingTo(started::join));
+
+    assertThat(started.complete(group.kv())).isTrue();
+    table.awaitOpen(Duration.ofMinutes(1));
+  }
+
+  private static ReplicatedKv forwardingTo(Supplier<ReplicatedKv> target) {
+    Class<?>[] types = {ReplicatedKv.class};
+    InvocationHandler forward =
+        (proxy, method, arguments) ->
+            Proxy.getInvocationHandler(Decorated.of(target.get())).invoke(proxy, method, arguments);
+    return (ReplicatedKv) Proxy.newProxyInstance(types[0].getClassLoader(), types, forward);
   }
 
   private static boolean hasWorkers() {
