@@ -54,10 +54,7 @@ record ListingRemoval(ListingOwner owner, Predicate<Hits.Hit> filter) {
     long removed = 0;
     for (byte[] position = after; ; whole.time().check()) {
       ListingWalk rest = whole.behind(position);
-      Step step =
-          owner
-              .store()
-              .transact(tx -> step(tx, in(tx, rest), last.position(), ListingTime.of(share)));
+      Step step = owner.store().transact(tx -> step(tx, in(tx, rest), last.position(), share));
       removed += step.removed;
       position = step.position;
       if (position == null) {
@@ -70,12 +67,13 @@ record ListingRemoval(ListingOwner owner, Predicate<Hits.Hit> filter) {
     return walk.through(new RangeReader.OfTransaction(tx, false));
   }
 
-  private Step step(Transaction tx, ListingWalk walk, byte[] last, ListingTime share) {
+  private Step step(Transaction tx, ListingWalk walk, byte[] last, Duration share) {
     Hits hits = walk.all();
+    Hits.Hit hit = hits.next(); // before the time counts, because each step begins a merge anew
+    ListingTime time = ListingTime.of(share);
     long removed = 0;
     long bytes = 0;
-    for (int seen = 1; ; seen++) {
-      Hits.Hit hit = hits.next();
+    for (int seen = 1; ; seen++, hit = hits.next()) {
       if (hit == null || walk.keys().follows(hit.position(), last, walk.reverse())) {
         return new Step(removed, null);
       }
@@ -85,7 +83,7 @@ record ListingRemoval(ListingOwner owner, Predicate<Hits.Hit> filter) {
       for (byte[] key : deleted) {
         bytes += key.length + KEY_OVERHEAD;
       }
-      if (seen == STEP_ENTRIES || bytes >= STEP_BYTES || share.isOver()) {
+      if (seen == STEP_ENTRIES || bytes >= STEP_BYTES || time.isOver()) {
         return new Step(removed, hit.position());
       }
     }
