@@ -7,10 +7,10 @@ import java.util.Locale;
 import java.util.stream.DoubleStream;
 
 /** The median of some rounds, and their range. */
-record Spread(double median, double lowest, double highest) {
+public record Spread(double median, double lowest, double highest) {
 
   /** Summarises one or more rounds. */
-  static Spread of(double... rounds) {
+  public static Spread of(double... rounds) {
     DoubleSummaryStatistics all = DoubleStream.of(rounds).summaryStatistics();
     return new Spread(Median.of(rounds), all.getMin(), all.getMax());
   }

@@ -2,6 +2,7 @@
 package io.kvorum.bench.driver;
 
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramIterationValue;
@@ -14,6 +15,13 @@ import org.HdrHistogram.HistogramIterationValue;
  * @param sinceSent the histogram behind {@link RoundResult#sinceSent}
  */
 public record RoundPart(RoundResult result, long[] sinceDue, long[] sinceSent) {
+
+  /** How many requests have succeeded, also after the end of the round. */
+  public long succeeded() {
+    return IntStream.range(0, sinceSent.length / 2)
+        .mapToLong(pair -> sinceSent[2 * pair + 1])
+        .sum();
+  }
 
   /* HdrHistogram's own encoding allocates a megabyte a round, which would count as the system's. */
   static long[] encode(Histogram histogram) {

@@ -49,6 +49,11 @@ public interface Target extends AutoCloseable {
     return true;
   }
 
+  /** Chooses one of the target's own ways to place the keys of later requests. */
+  default void choose(String variant) {
+    throw new IllegalStateException("the benchmarked system has no variant " + variant);
+  }
+
   /** Writes one value. */
   CompletableFuture<?> put(byte[] key, byte[] value);
 

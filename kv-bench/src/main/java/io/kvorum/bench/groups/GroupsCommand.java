@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.groups;
 
+import java.io.PrintWriter;
+
 import io.kvorum.api.KvException;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
@@ -36,6 +38,10 @@ import picocli.CommandLine.ParameterException;
 public final class GroupsCommand extends BenchCommand implements Callable<Integer> {
 
   private static final List<String> PARTS = List.of("transactions", "reads", "puts", "idle");
+
+  /** Runs only when it is asked for, because it starts 21 processes. */
+  private static final String GAIN = "gain";
+
   private static final int FEW_GROUPS = 4;
   private static final int MAX_GROUPS = 100;
   private static final int MAX_CALLERS = 1_000;
@@ -52,14 +58,19 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
       names = "--only",
       paramLabel = "PART",
       split = ",",
-      description = "Some of transactions, reads, puts and idle. Default: all.")
+      description =
+          "Some of transactions, reads, puts and idle. Default: all four."
+              + " Or gain, which compares one group with two and four on nodes of their own,"
+              + " in 21 processes.")
   private List<String> parts = new ArrayList<>(PARTS);
 
   @Option(
       names = "--callers",
       paramLabel = "N",
       defaultValue = "64",
-      description = "Threads that use disjoint keys. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Threads that use disjoint keys; for gain, calls under way at each node."
+              + " Default: ${DEFAULT-VALUE}.")
   private int callers;
 
   @Option(
@@ -113,8 +124,12 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
               + " Default: ${DEFAULT-VALUE}, so that pools have ended their spare threads.")
   private int idleSeconds;
 
-  @Override
-  public Integer call() {
+  @Option(names = "--gain-groups", paramLabel = "N", split = ",", description = "Groups of each sharded cluster of gain, with three processes each. Default: 2,4.")
+private List<Integer> gainGroups = new ArrayList<>(List.of(2, 4));
+
+@Override
+public Integer call() {
+gainGroups.forEach(count -> check("--gain-groups", count, 2, MAX_GROUPS));
     check("--callers", callers, 1, MAX_CALLERS);
     check("--groups", groups, FEW_GROUPS, MAX_GROUPS);
     check("--puts", puts, 1, MAX_PUTS);
@@ -124,13 +139,15 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
     check("--idle-groups", idleGroups, 2, MAX_GROUPS);
     check("--idle-seconds", idleSeconds, 1, MAX_SECONDS);
     earlier.check(spec());
-    if (!PARTS.containsAll(parts)) {
+    if (!parts.stream().allMatch(part -> PARTS.contains(part) || part.equals(GAIN))) {
       throw new ParameterException(
           spec().commandLine(),
           "--only is "
               + String.join(",", parts)
               + "; it must be one of "
-              + String.join(", ", PARTS));
+              + String.join(", ", PARTS)
+              + ", "
+              + GAIN);
     }
     RunFolders.Places places = folders.prepare();
     try {
@@ -169,6 +186,12 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
     }
     if (parts.contains("puts")) {
       tell(report, "puts", PutCost.measure(folder, results, puts, schedule));
+    }
+    if (parts.contains(GAIN)) {
+      Path stores = Files.createDirectory(folder.resolve(GAIN));
+      Path logs = Files.createDirectories(results.resolve(GAIN));
+      PrintWriter out = new PrintWriter(spec().commandLine().getOut(), true);
+report.put(GAIN, ShardingGain.measure(gainGroups, callers, schedule, stores, logs, out::println));
     }
     if (parts.contains("idle")) {
       List<String> classPaths = new ArrayList<>(List.of(System.getProperty("java.class.path")));

@@ -24,6 +24,7 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /** The process of one replica: see the package. Its one argument is a {@link PeerStart}. */
 public final class PeerMain {
@@ -76,6 +77,7 @@ public final class PeerMain {
       PeerQuestion question = Json.read(line, PeerQuestion.class);
       LoadCase load = question.load();
       try {
+        Optional.ofNullable(question.variant()).ifPresent(target::choose);
         Counts check = question.check();
         if (check != null) {
           answer(PeerLine.violations(tpcc.violations(check)));

@@ -14,6 +14,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -105,6 +106,12 @@ public final class PeerProcess implements AutoCloseable {
     return state(false, STATE_SECONDS).usage();
   }
 
+  /** The processor time of the process without its compilers. The reading costs it nothing. */
+  public long processorMicros() throws IOException {
+    return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1_000
+        - UsageMeter.compilerMicros(Path.of("/proc", Long.toString(process.pid()), "task"));
+  }
+
   /** The usage of each of these processes. */
   public static List<Usage> usage(List<PeerProcess> processes) throws InterruptedException {
     List<Usage> all = new ArrayList<>();
@@ -121,13 +128,13 @@ public final class PeerProcess implements AutoCloseable {
 
   /** Fills the table or queue of a load through its replica. */
   public void fill(LoadCase load) throws InterruptedException {
-    ask(new PeerQuestion(true, load, 0, 0, null, null));
+    ask(new PeerQuestion(true, load, 0, 0, null, null, null));
     PeerLine.State unused = found(answer(LOAD_SECONDS).state());
   }
 
   /** Inserts the initial rows of a workload that has terminals. */
   public TpccDriver.Loaded loadTables(Workload workload) throws InterruptedException {
-    ask(new PeerQuestion(true, LoadCase.closed(workload, 1), 0, 0, null, null));
+    ask(new PeerQuestion(true, LoadCase.closed(workload, 1), 0, 0, null, null, null));
     return found(answer(LOAD_SECONDS).loaded());
   }
 
@@ -143,12 +150,12 @@ public final class PeerProcess implements AutoCloseable {
 
   /** See {@link TpccDriver#violations}. */
   public List<String> violations(Counts counts) throws InterruptedException {
-    ask(new PeerQuestion(false, null, 0, 0, null, counts));
+    ask(new PeerQuestion(false, null, 0, 0, null, counts, null));
     return found(answer(LOAD_SECONDS).violations());
   }
 
   private PeerLine.State state(boolean write, int seconds) throws InterruptedException {
-    ask(new PeerQuestion(write, null, 0, 0, null, null));
+    ask(new PeerQuestion(write, null, 0, 0, null, null, null));
     latest = found(answer(seconds).state());
     return latest;
   }
@@ -161,13 +168,21 @@ public final class PeerProcess implements AutoCloseable {
    */
   public RoundPart part(LoadCase load, double seconds, double lagSeconds)
       throws InterruptedException {
-    ask(new PeerQuestion(false, load, seconds, lagSeconds, null, null));
+    return part(load, seconds, lagSeconds, null);
+  }
+
+  /**
+   * The same, after the target has {@link io.kvorum.bench.driver.Target#choose chosen} a variant.
+   */
+  public RoundPart part(LoadCase load, double seconds, double lagSeconds, @Nullable String variant)
+      throws InterruptedException {
+    ask(new PeerQuestion(false, load, seconds, lagSeconds, null, null, variant));
     return found(answer(ROUND_SECONDS + 2 * (int) seconds).result()); // deliveries may lag
   }
 
   /** Times the disk, and the network to the replica that follows this one in its {@link Place}. */
   public Probed probe(PeerProcess next) throws InterruptedException {
-    ask(new PeerQuestion(false, null, 0, 0, found(next.ready).echoPort(), null));
+    ask(new PeerQuestion(false, null, 0, 0, found(next.ready).echoPort(), null, null));
     return found(answer(STATE_SECONDS).probed());
   }
 
@@ -223,10 +238,15 @@ public final class PeerProcess implements AutoCloseable {
     }
   }
 
+  /** Begins what {@link #close} waits for. */
+  public void askToEnd() {
+    questions.close();
+  }
+
   /** Ends the process: asks first, and does not wait for long. */
   @Override
   public void close() {
-    questions.close();
+    askToEnd();
     try {
       if (process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
         return;

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param echoPort of the next replica, which asks for a {@link Probed}; without this port and
  *     without a load, the answer is a {@link PeerLine.State}
  * @param check the counts of all processes, which asks for the violated consistency conditions
+ * @param variant for {@link io.kvorum.bench.driver.Target#choose}, before the round
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 record PeerQuestion(
@@ -25,4 +26,5 @@ record PeerQuestion(
     double seconds,
     double lagSeconds,
     @Nullable Integer echoPort,
-    @Nullable Counts check) {}
+    @Nullable Counts check,
+    @Nullable String variant) {}

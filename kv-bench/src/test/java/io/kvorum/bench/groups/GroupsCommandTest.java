@@ -69,6 +69,15 @@ final class GroupsCommandTest {
         .isGreaterThan(report.at("/idle/one/javaThreads").asDouble());
   }
 
+  @Test
+  @Tag("nightly")
+  void aShortRunComparesOneGroupWithTwoAndFour(@TempDir Path folder) throws IOException {
+    JsonNode rows = report(folder, "--only=gain", "--round-millis=200").at("/gain/rows");
+
+    assertThat(rows.findValuesAsText("groups")).hasSize(12).containsOnly("1", "2", "4");
+    assertThat(rows.findValues("busiestMicros")).allMatch(micros -> micros.asDouble() > 0);
+  }
+
   private JsonNode report(Path folder, String... options) throws IOException {
     List<String> all = new ArrayList<>(List.of(options));
     all.addAll(List.of("--out=" + folder, "--callers=3", "--rounds=1", "--warmup-millis=0"));
