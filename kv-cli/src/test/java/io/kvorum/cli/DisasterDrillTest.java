@@ -150,10 +150,11 @@ final class DisasterDrillTest {
   private void form() throws Exception {
     start(SEEDS);
     awaitReady();
-    Map<String, String> at = Map.of("HOST:PORT", address("kv-0"));
+    Map<String, String> at =
+        Map.of("HOST:PORT", address("kv-0"), "g1", "orders", "acme.", "orders/");
     done("guide/groups", "kv groups spread --at HOST:PORT", at);
-    done("guide/groups", "kv groups create orders --at HOST:PORT", at);
-    done("guide/groups", "kv groups move orders --prefix orders/ --at HOST:PORT", at);
+    done("guide/groups", "kv groups create g1 --at HOST:PORT", at);
+    done("guide/groups", "kv groups move g1 --prefix acme. --at HOST:PORT", at);
     // The learner stays one, however long a slow machine takes to bring a lost voter back.
     assertThat(Run.of("placement", "repair-delay", "3600", "--at", address("kv-0")).code())
         .isZero();

@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.Routes;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,7 +61,7 @@ class PlacementGuideTest {
   void aGroupIsCreatedByItsName() {
     try (KvNode node = startFirstOfThree()) {
       byte[] key = "a".getBytes(UTF_8);
-      PlacementGuide.spread(node, Duration.ofMinutes(1));
+      PlacementGuide.assign(node, "acme", "g1", Duration.ofMinutes(1));
       var unused = node.kv().put(key, key);
       assertThat(node.kv().get(key)).isEqualTo(key);
       assertThat(node.cluster().status().groups())
@@ -70,16 +73,31 @@ class PlacementGuideTest {
 
   @Test
   @Tag("slow")
-  void theStoreIsSpreadAndItsCallsStay() {
+  void allKeysOfATenantMoveToItsGroup() {
     try (KvNode node = startFirstOfThree()) {
-      byte[] key = "orders/7".getBytes(UTF_8);
-      var unused = node.kv().put(key, key);
+      Map<String, String> groups = Map.of("acme", "g1", "acme2", "g2");
+      groups.forEach(
+          (name, group) -> {
+            PlacementGuide.Tenant tenant = PlacementGuide.Tenant.open(node.kv(), name);
+            tenant.place(new PlacementGuide.Order("before", 1));
+            PlacementGuide.assign(node, name, group, Duration.ofMinutes(1));
+            PlacementGuide.assign(node, name, group, Duration.ofMinutes(1));
+            tenant.place(new PlacementGuide.Order("after", 2));
+            assertThat(tenant.orders().entries().stream()).hasSize(2);
+          });
 
-      PlacementGuide.spread(node, Duration.ofMinutes(1));
-      PlacementGuide.spread(node, Duration.ofMinutes(1));
-
-      assertThat(node.kv().get(key)).isEqualTo(key);
-      assertThat(node.groups().ranges().toString()).contains("orders");
+      Routes routes = node.groups().routes().orElseThrow();
+      assertThat(node.kv().scan(KeyRange.all(), 1_000))
+          .map(
+              entry ->
+                  new String(entry.key(), UTF_8).split("/", -1)[0]
+                      + " in "
+                      + routes.groupOf(entry.key()))
+          .containsOnly(
+              "acme.orders in g1",
+              "acme.invoices in g1",
+              "acme2.orders in g2",
+              "acme2.invoices in g2");
     }
   }
 

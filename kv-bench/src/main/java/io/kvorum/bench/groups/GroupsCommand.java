@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.groups;
 
-import java.io.PrintWriter;
-
 import io.kvorum.api.KvException;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
@@ -14,6 +12,7 @@ import io.kvorum.bench.jmh.EarlierRelease;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -124,12 +123,17 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
               + " Default: ${DEFAULT-VALUE}, so that pools have ended their spare threads.")
   private int idleSeconds;
 
-  @Option(names = "--gain-groups", paramLabel = "N", split = ",", description = "Groups of each sharded cluster of gain, with three processes each. Default: 2,4.")
-private List<Integer> gainGroups = new ArrayList<>(List.of(2, 4));
+  @Option(
+      names = "--gain-groups",
+      paramLabel = "N",
+      split = ",",
+      description =
+          "Groups of each sharded cluster of gain, with three processes each. Default: 2,4.")
+  private List<Integer> gainGroups = new ArrayList<>(List.of(2, 4));
 
-@Override
-public Integer call() {
-gainGroups.forEach(count -> check("--gain-groups", count, 2, MAX_GROUPS));
+  @Override
+  public Integer call() {
+    gainGroups.forEach(count -> check("--gain-groups", count, 2, MAX_GROUPS));
     check("--callers", callers, 1, MAX_CALLERS);
     check("--groups", groups, FEW_GROUPS, MAX_GROUPS);
     check("--puts", puts, 1, MAX_PUTS);
@@ -191,7 +195,8 @@ gainGroups.forEach(count -> check("--gain-groups", count, 2, MAX_GROUPS));
       Path stores = Files.createDirectory(folder.resolve(GAIN));
       Path logs = Files.createDirectories(results.resolve(GAIN));
       PrintWriter out = new PrintWriter(spec().commandLine().getOut(), true);
-report.put(GAIN, ShardingGain.measure(gainGroups, callers, schedule, stores, logs, out::println));
+      report.put(
+          GAIN, ShardingGain.measure(gainGroups, callers, schedule, stores, logs, out::println));
     }
     if (parts.contains("idle")) {
       List<String> classPaths = new ArrayList<>(List.of(System.getProperty("java.class.path")));

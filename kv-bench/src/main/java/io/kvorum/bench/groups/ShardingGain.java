@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.groups;
 
-import java.util.function.Consumer;
-
 import io.kvorum.bench.compare.Spread;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
@@ -17,15 +15,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What several groups on nodes of their own gain over one group. All nodes share this machine,
- * so a rate would show only its cores. The figure is the processor time of the busiest node for
- * each call of the whole cluster, which limits the rate once each node has a host.
+ * What several groups on nodes of their own gain over one group. All nodes share this machine, so a
+ * rate would show only its cores. The figure is the processor time of the busiest node for each
+ * call of the whole cluster, which limits the rate once each node has a host.
  *
  * @param inFlight calls under way at each node
  */
@@ -53,52 +51,72 @@ record ShardingGain(int inFlight, List<Row> rows, List<Idle> idle) {
    */
   record Row(
       String load, int groups, double busiestMicros, double allMicros, Spread gain, long errors) {
-@Override
-public String toString() {
-return String.format(Locale.ROOT, "%s, on %d nodes: %,.1f us at the busiest, %,.1f us at all; gain %s; failed calls: %d", load, groups * KvorumTenants.REPLICAS, busiestMicros, allMicros, gain, errors);
-}
-}
+    @Override
+    public String toString() {
+      return String.format(
+          Locale.ROOT,
+          "%s, on %d nodes: %,.1f us at the busiest, %,.1f us at all; gain %s; failed calls: %d",
+          load,
+          groups * KvorumTenants.REPLICAS,
+          busiestMicros,
+          allMicros,
+          gain,
+          errors);
+    }
+  }
 
   /** The share of a core that the nodes of a cluster take without calls. */
   record Idle(int nodes, double busiestPercent, double meanPercent) {
-@Override
-public String toString() {
-return String.format(Locale.ROOT, "%d idle nodes: %.1f %% of a core at the busiest, %.1f %% on average", nodes, busiestPercent, meanPercent);
-}
-}
+    @Override
+    public String toString() {
+      return String.format(
+          Locale.ROOT,
+          "%d idle nodes: %.1f %% of a core at the busiest, %.1f %% on average",
+          nodes,
+          busiestPercent,
+          meanPercent);
+    }
+  }
 
   private record Round(double busiestMicros, double allMicros, long errors) {}
 
-/**
- * @param groups of each sharded cluster
- * @param logs receives the output of the processes
- * @param progress is told each result at once, because a run takes minutes
- */
-static ShardingGain measure(List<Integer> groups, int inFlight, Schedule schedule, Path folder, Path logs, Consumer<Object> progress) throws IOException, InterruptedException {
-List<NodeProcesses> clusters = new ArrayList<>();
-try {
-for (int count : Stream.concat(Stream.of(1), groups.stream()).distinct().toList()) {
-NodeProcesses cluster = new NodeProcesses();
-clusters.add(cluster);
-cluster.start(KvorumTenants.class, count * KvorumTenants.REPLICAS, KEYS, folder, logs, JVM);
-}
-for (NodeProcesses cluster : clusters) {
-cluster.awaitReady();
-Round unused = run(cluster, LOADS.get(0), 1, 0.001); // moves the tenants
-}
-List<Row> rows = new ArrayList<>();
-for (Load load : LOADS) {
-List<Row> compared = compare(clusters, load, inFlight, schedule);
-compared.forEach(progress);
-rows.addAll(compared);
-}
-List<Idle> idle = idle(clusters, schedule);
-idle.forEach(progress);
-return new ShardingGain(inFlight, rows, idle);
-} finally {
-clusters.forEach(NodeProcesses::close);
-}
-}
+  /**
+   * @param groups of each sharded cluster
+   * @param logs receives the output of the processes
+   * @param progress is told each result at once, because a run takes minutes
+   */
+  static ShardingGain measure(
+      List<Integer> groups,
+      int inFlight,
+      Schedule schedule,
+      Path folder,
+      Path logs,
+      Consumer<Object> progress)
+      throws IOException, InterruptedException {
+    List<NodeProcesses> clusters = new ArrayList<>();
+    try {
+      for (int count : Stream.concat(Stream.of(1), groups.stream()).distinct().toList()) {
+        NodeProcesses cluster = new NodeProcesses();
+        clusters.add(cluster);
+        cluster.start(KvorumTenants.class, count * KvorumTenants.REPLICAS, KEYS, folder, logs, JVM);
+      }
+      for (NodeProcesses cluster : clusters) {
+        cluster.awaitReady();
+        Round unused = run(cluster, LOADS.get(0), 1, 0.001); // moves the tenants
+      }
+      List<Row> rows = new ArrayList<>();
+      for (Load load : LOADS) {
+        List<Row> compared = compare(clusters, load, inFlight, schedule);
+        compared.forEach(progress);
+        rows.addAll(compared);
+      }
+      List<Idle> idle = idle(clusters, schedule);
+      idle.forEach(progress);
+      return new ShardingGain(inFlight, rows, idle);
+    } finally {
+      clusters.forEach(NodeProcesses::close);
+    }
+  }
 
   private static List<Row> compare(
       List<NodeProcesses> clusters, Load load, int inFlight, Schedule schedule)
@@ -172,6 +190,4 @@ clusters.forEach(NodeProcesses::close);
     }
     return idle;
   }
-
-
 }
