@@ -257,7 +257,7 @@ class JobFaultsTest {
     isCut.set(true);
     workers.add(
         tasks()
-            .maxAttempts(2)
+            .maxAttempts(4)
             .open(all.kv(0))
             .work(
                 2,
@@ -270,9 +270,9 @@ class JobFaultsTest {
                   }
                 }));
     await(() -> queue.statistics().deadLetters() == 2);
-    assertThat(ran).map(Job::attempt).containsExactlyInAnyOrder(1, 1, 2, 2, 2, 2, 3, 3);
+    assertThat(ran).map(Job::attempt).containsExactlyInAnyOrder(1, 1, 2, 2, 2, 2, 3, 3, 3, 3, 4, 4);
     assertThat(queue.deadLetters().stream().map(WorkQueue.DeadLetter::attempts))
-        .containsExactly(2, 2);
+        .containsExactly(4, 4);
   }
 
   private void noteAndHang(Job<Task> job) throws InterruptedException {

@@ -65,12 +65,11 @@ class QueueRewindTest {
 
   private void open(ReplicatedKv store) {
     kv = store;
-    queue =
-        WorkQueue.builder("q", Task.class)
-            .orderedBy(Task::key)
-            .maxAttempts(1)
-            .lease(LEASE)
-            .open(kv);
+    queue = tasks().open(kv);
+  }
+
+  private static WorkQueue.Builder<Task> tasks() {
+    return WorkQueue.builder("q", Task.class).orderedBy(Task::key).maxAttempts(1).lease(LEASE);
   }
 
   /** Runs a and b, with c behind a. A job whose id begins with "long" runs until the test ends. */
@@ -113,9 +112,9 @@ class QueueRewindTest {
         });
   }
 
-  private void assertAllRunAgain(int stillRunning) throws InterruptedException {
+  private void assertAllRunAgain(int stillRunning, int attempt) throws InterruptedException {
     await(() -> runsOf("c").size() == 2 && queue.statistics().depth() == stillRunning);
-    assertThat(Stream.of("a", "b").map(this::runsOf)).containsOnly(List.of(1, 2));
+    assertThat(Stream.of("a", "b").map(this::runsOf)).containsOnly(List.of(1, attempt));
     assertThat(queue.statistics().deadLetters()).isZero();
   }
 
@@ -146,9 +145,11 @@ class QueueRewindTest {
       assertThat(queue.jobs(JobState.WAITING, null, 9).items())
           .map(QueuedJob::id)
           .containsExactly("a", "b");
-      workers.add(queue.work(1, ran::add));
+      // Only below its limit does attempt() show the earlier run.
+      workers.add(tasks().maxAttempts(3).open(kv).work(1, ran::add));
     }
-    assertAllRunAgain(afterwards == Afterwards.BUSY ? 2 : 0);
+    assertAllRunAgain(
+        afterwards == Afterwards.BUSY ? 2 : 0, afterwards == Afterwards.STOPPING ? 2 : 1);
   }
 
   @Test
@@ -166,7 +167,7 @@ class QueueRewindTest {
                 kv.scan(records, 1).stream())
             .toList());
 
-    assertAllRunAgain(1);
+    assertAllRunAgain(1, 1);
     assertThat(runsOf("long")).as("a claim that is held stays").containsExactly(1);
   }
 
@@ -189,7 +190,7 @@ class QueueRewindTest {
     cluster.stop(lost.id());
     var unusedCommit = nodes.get(0).groups().restore("jobs", backup);
 
-    assertAllRunAgain(0);
+    assertAllRunAgain(0, 1);
     assertThat(kv.counter("q-done").get()).isEqualTo(3);
   }
 
@@ -198,8 +199,7 @@ class QueueRewindTest {
   void aClosedQueueStopsProducersAndWorkersUntilItOpens(Setup setup) throws Exception {
     start(setup);
     Workers pool = runTwoJobs();
-    workers.add(
-        WorkQueue.builder("q", Task.class).orderedBy(Task::key).open(all.kv(1)).work(1, ran::add));
+    workers.add(tasks().open(all.kv(1)).work(1, ran::add));
     queue.putRecurring("r", Schedule.every(Duration.ofSeconds(20)), new Task("r"));
     byte[] schema = kv.get(bytes("q/schema"));
     Reversal undo =
@@ -227,7 +227,7 @@ class QueueRewindTest {
     await(() -> runsOf("c").size() == 1 && pool.failure().isEmpty());
     queue.removeRecurring("r");
     await(() -> queue.statistics().depth() == 0);
-    assertThat(Stream.of("a", "b").map(this::runsOf)).containsOnly(List.of(1, 2));
+    assertThat(Stream.of("a", "b").map(this::runsOf)).containsOnly(List.of(1, 1));
     assertThat(queue.statistics().deadLetters()).isZero();
   }
 }
