@@ -82,6 +82,9 @@ public final class Workers implements AutoCloseable {
   private final AtomicBoolean hasLoggedDeferral = new AtomicBoolean();
   private volatile @Nullable Throwable failure;
 
+  /** The store, or the one behind its wrapper. Of the dispatcher. */
+  private @Nullable StoreInternals target;
+
   private Workers(QueueStore queue, int count, Runner runner) {
     this.queue = queue;
     this.runner = runner;
@@ -289,7 +292,8 @@ public final class Workers implements AutoCloseable {
   }
 
   private void step(ProcessWorkers process) {
-    Round round = locked(this::planRound);
+    boolean hasEnded = hasNodeEnded();
+    Round round = locked(() -> planRound(hasEnded));
     if (round != null) {
       commit(round, process);
     }
@@ -315,9 +319,16 @@ public final class Workers implements AutoCloseable {
     }
   }
 
-  private @Nullable Round planRound() {
-    // Also behind a wrapper, because these threads keep the JVM alive.
-    if (!plan.isStopping() && StoreInternals.of(queue.kv).target().isClosedForGood()) {
+  /* Idle workers make no calls, so a wrapper is asked again only if it may have changed its node. */
+  private boolean hasNodeEnded() {
+    if (target == null || failure != null || target.isClosedForGood()) {
+      target = StoreInternals.of(queue.kv).target();
+    }
+    return target.isClosedForGood();
+  }
+
+  private @Nullable Round planRound(boolean hasNodeEnded) {
+    if (!plan.isStopping() && hasNodeEnded) {
       beginStop(DEFAULT_GRACE);
     }
     hasChanged = false;

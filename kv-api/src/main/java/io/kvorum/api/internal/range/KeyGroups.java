@@ -48,7 +48,7 @@ public record KeyGroups(
         while (next < found.size() && group.contains(found.get(next).key())) {
           next++;
         }
-        long count = next - first;
+        long count = (long) next - first;
         if (next == found.size() && !isLast) { // the group may go on
           if (first > 0) {
             stop = Ranges.farBound(group, !reverse);
