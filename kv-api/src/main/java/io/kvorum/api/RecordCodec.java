@@ -16,6 +16,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -237,7 +238,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
       Split split = split(bytes);
       return expected.keySet().stream()
           .filter(i -> parts.get(i).isNull(split.encoded().get(i)))
-          .allMatch(i -> expected.get(i).equals(split.nulls().get(i)));
+          .allMatch(i -> Objects.equals(expected.get(i), split.nulls().get(i)));
     } catch (InvalidArgumentException e) {
       return true; // the listing reports this key as unreadable
     }
