@@ -586,7 +586,8 @@ public final class OpenTransaction extends TransactionAttempt {
     if (query.limit() <= puts) {
       return query.stepTo(Ranges.farBound(query.range(0), query.reverse()), this::countByScan);
     }
-    unfinishedScans.addAll(query.ranges());
+    KeyRange span = Ranges.span(query.ranges());
+    unfinishedScans.add(span);
     KeyCount stored = query.atMost(Math.min(query.limit() - puts, InterpreterLimits.RANGE_KEYS));
     KeyQuery.Answer answer = snapshot.count(stored, ticker.lasting(KeyQuery.STEP_MILLIS));
     for (int i = 0; answer != null && i < answer.counts().length; i++) {
@@ -596,7 +597,7 @@ public final class OpenTransaction extends TransactionAttempt {
           visibleWrites(passed)
               - snapshot.countPresent(List.copyOf(Ranges.within(writes, passed).keySet()));
     }
-    query.ranges().forEach(unfinishedScans::remove);
+    unfinishedScans.remove(span);
     return answer;
   }
 
