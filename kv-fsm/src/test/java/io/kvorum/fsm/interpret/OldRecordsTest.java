@@ -18,7 +18,6 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.store.rocks.RocksMvccStore;
-import io.kvorum.store.rocks.StoreFiles;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -84,16 +83,8 @@ final class OldRecordsTest {
   }
 
   @Test
-  void locksThatEntriesKeepSteppingOverAreCompactedAway() {
-    StoreFiles files = StoreFiles.of(store);
-    assertThat(skippedByRound()).isGreaterThan(ROUNDS);
-
-    while (skippedByRound() >= 10) {
-      assertThat(round).isLessThan(10 * ROUNDS);
-      if (files.hasSkipped()) {
-        files.compactSkipped();
-      }
-    }
+  void anEntryStepsOverNoLocksOfFinishedTransactions() {
+    assertThat(skippedByRound()).isLessThan(10);
   }
 
   private long skippedByRound() {
