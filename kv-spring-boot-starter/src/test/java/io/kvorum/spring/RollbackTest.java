@@ -17,13 +17,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.session.FindByIndexNameSessionRepository;
@@ -42,13 +42,13 @@ class RollbackTest {
   @Test
   @Tag("gate")
   void thePreviousReleaseStartsAndKeepsALogin() throws Exception {
-    theOlderReleaseStartsAndKeepsALogin("0.7.0");
+    theOlderReleaseStartsAndKeepsALogin("0.7.0", 5);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.3.0", "0.4.0", "0.5.0", "0.6.0"})
+  @CsvSource({"0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.6.0, 4"})
   @SuppressWarnings("unchecked") // Service, of another class loader
-  void theOlderReleaseStartsAndKeepsALogin(String version) throws Exception {
+  void theOlderReleaseStartsAndKeepsALogin(String version, int level) throws Exception {
     String released = System.getProperty("kvorum.released", "");
     assumeFalse(released.isEmpty(), "-Dkvorum.released names no folder with released jars");
     Path jars = Path.of(released, version);
@@ -57,21 +57,23 @@ class RollbackTest {
         new ArrayList<>(
             Files.readAllLines(Path.of("../docs/reference/upgrading.md")).stream()
                 .filter(line -> line.startsWith("kvorum."))
+                .skip(level == 3 ? 2 : 0) // two lines for level 4, and then for level 3
+                .limit(level == 5 ? 0 : 2)
                 .toList());
     properties.addAll(
         List.of(
             "kvorum.data-dir=" + dir, "kvorum.request-timeout=1m", "kvorum.session.enabled=true"));
 
-    assertThat(new Service().apply(properties)).isEqualTo(1);
+    assertThat(new Service().apply(properties, level)).isEqualTo(1);
 
     ClassLoader own = Thread.currentThread().getContextClassLoader();
     try (URLClassLoader older = inFrontOfOurs(jars)) {
       OLDER_LOADERS.add(older);
       Thread.currentThread().setContextClassLoader(older);
       var service =
-          (Function<List<String>, Integer>)
+          (BiFunction<List<String>, Integer, Integer>)
               older.loadClass(Service.class.getName()).getConstructor().newInstance();
-      assertThat(service.apply(properties)).isEqualTo(2);
+      assertThat(service.apply(properties, level)).isEqualTo(2);
     } finally {
       Thread.currentThread().setContextClassLoader(own);
     }
@@ -89,10 +91,10 @@ class RollbackTest {
   }
 
   /** Starts with the given properties, logs a user in, and returns how many sessions she has. */
-  public static final class Service implements Function<List<String>, Integer> {
+  public static final class Service implements BiFunction<List<String>, Integer, Integer> {
 
     @Override
-    public Integer apply(List<String> properties) {
+    public Integer apply(List<String> properties, Integer level) {
       AtomicInteger count = new AtomicInteger();
       new WebApplicationContextRunner()
           .withConfiguration(
@@ -102,7 +104,7 @@ class RollbackTest {
           .run(
               context -> {
                 KvNode node = context.getBean(KvNode.class);
-                await().atMost(Duration.ofMinutes(1)).until(() -> node.featureLevel() == 3);
+                await().atMost(Duration.ofMinutes(1)).until(() -> node.featureLevel() == level);
                 FindByIndexNameSessionRepository<?> sessions =
                     context.getBean(FindByIndexNameSessionRepository.class);
                 count.set(login(sessions));
