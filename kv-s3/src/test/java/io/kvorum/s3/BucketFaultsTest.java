@@ -165,6 +165,7 @@ class BucketFaultsTest {
   private void runWith(
       Fault fault, int number, Task task, KvNode node, MemoryServer server, Path folder)
       throws IOException {
+    long begun = node.kv().readTimestamp();
     AtomicInteger count = new AtomicInteger();
     server.rule =
         call -> {
@@ -185,8 +186,12 @@ class BucketFaultsTest {
     boolean addsNew = task == Task.BACKUP || task == Task.KEEP;
     assertListedMomentsRestore(
         server, folder, Set.of("late", "kept", addsNew ? "new" : "second backup"));
+    int backups = task == Task.PRUNE ? 1 : task == Task.BACKUP ? 3 : 2;
+    // A quiet node writes an entry after some minutes. A repeated backup then has another state.
+    boolean mayDiffer =
+        task == Task.BACKUP && fault == Fault.DENIED && node.kv().readTimestamp() != begun;
     assertThat(BackupFolder.list(folder))
-        .hasSize(task == Task.PRUNE ? 1 : task == Task.BACKUP ? 3 : 2);
+        .hasSizeBetween(backups, mayDiffer ? backups + 1 : backups);
     assertThat(server.items.keySet()).noneMatch(key -> key.matches("f/unfinished-.*"));
   }
 
