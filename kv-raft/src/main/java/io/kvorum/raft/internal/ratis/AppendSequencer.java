@@ -169,7 +169,6 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
     final Parts parts;
     volatile @Nullable Log log;
     int idlePolls; // guarded by lock; in a row, with an append that has nothing to wait for
-    long polledIndex = -1; // guarded by lock; the fsynced index at the last poll
     long longUpTo = -1; // guarded by lock; the last entry of the last append that was not short
     CompletableFuture<?> truncation = CompletableFuture.completedFuture(null); // guarded by lock
 
@@ -215,14 +214,9 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
       Log log = turn.log;
       if (log != null && turn.lock.tryLock()) {
         try {
-          long fsynced = log.fsyncedIndex();
-          if (fsynced != turn.polledIndex) { // on a busy follower each poll may meet another append
-            turn.polledIndex = fsynced;
-            turn.idlePolls = 0;
-          }
           if (log.appendsUnderWay() == 0) {
             turn.idlePolls = 0;
-          } else if (fsynced == log.lastIndex()) { // it is greater during a cut
+          } else if (log.fsyncedIndex() == log.lastIndex()) { // it is greater during a cut
             isLost |= ++turn.idlePolls >= MAX_IDLE_POLLS;
           }
         } catch (IllegalStateException closed) {

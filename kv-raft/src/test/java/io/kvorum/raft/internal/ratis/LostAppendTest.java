@@ -15,7 +15,6 @@ final class LostAppendTest implements AppendSequencer.Log {
 
   private final AppendSequencer sequencer = new AppendSequencer(1_000);
   private int underWay = 1;
-  private long last = 7;
   private long fsynced = lastIndex();
 
   @BeforeEach
@@ -52,15 +51,6 @@ final class LostAppendTest implements AppendSequencer.Log {
   }
 
   @Test
-  void aBusyFollowerIsJudgedOnlyOnceItsLogStandsStill() {
-    for (int i = 0; i < 100; i++) {
-      fsynced = ++last;
-      assertThat(isLostAfter(1)).isFalse();
-    }
-    assertThat(isLostAfter(AppendSequencer.MAX_IDLE_POLLS)).isTrue();
-  }
-
-  @Test
   void appendsThatEndDoNotAddUp() {
     for (int i = 0; i < 3; i++) {
       underWay = 1;
@@ -82,7 +72,7 @@ final class LostAppendTest implements AppendSequencer.Log {
 
   @Override
   public long lastIndex() {
-    return last;
+    return 7;
   }
 
   @Override
