@@ -168,7 +168,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
     final ReentrantLock lock = new ReentrantLock(true);
     final Parts parts;
     volatile @Nullable Log log;
-    int idlePolls; // guarded by lock; in a row, with an append that has nothing to wait for
+    int idlePolls; // guarded by lock; that found the log idle, since no append was last under way
     long longUpTo = -1; // guarded by lock; the last entry of the last append that was not short
     CompletableFuture<?> truncation = CompletableFuture.completedFuture(null); // guarded by lock
 
@@ -303,6 +303,9 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
           long first = append.getEntries(0).getIndex();
           if (append.getSerializedSize() > SHORT_BYTES) {
             turn.longUpTo = first + append.getEntriesCount() - 1;
+          }
+          if (turn.idlePolls > 0 && log.appendsUnderWay() == 0) {
+            turn.idlePolls = 0; // on a busy follower, each poll may meet another append
           }
           append(first, message, log);
         }

@@ -12,7 +12,6 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 
 /** A stream that breaks off is news, unless the closing of a replica breaks it off. */
@@ -38,7 +37,7 @@ class BrokenStreamsTest {
     AtomicInteger told = new AtomicInteger();
     appends
         .interceptCall(
-            new DeadCall<>(method),
+            new SilentCall<>(method, /* isCancelled= */ true),
             new Metadata(),
             (call, headers) ->
                 new ServerCall.Listener<Q>() {
@@ -88,37 +87,6 @@ class BrokenStreamsTest {
     @Override
     public int appendsUnderWay() {
       return 0;
-    }
-  }
-
-  private static final class DeadCall<Q, A> extends ServerCall<Q, A> {
-
-    private final MethodDescriptor<Q, A> method;
-
-    DeadCall(MethodDescriptor<Q, A> method) {
-      this.method = method;
-    }
-
-    @Override
-    public void request(int messages) {}
-
-    @Override
-    public void sendHeaders(Metadata headers) {}
-
-    @Override
-    public void sendMessage(A message) {}
-
-    @Override
-    public void close(Status status, Metadata trailers) {}
-
-    @Override
-    public boolean isCancelled() {
-      return true;
-    }
-
-    @Override
-    public MethodDescriptor<Q, A> getMethodDescriptor() {
-      return method;
     }
   }
 }

@@ -4,9 +4,16 @@ package io.kvorum.raft.internal.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -14,12 +21,14 @@ import org.junit.jupiter.api.Test;
 final class LostAppendTest implements AppendSequencer.Log {
 
   private final AppendSequencer sequencer = new AppendSequencer(1_000);
+  private final RaftGroupId group = RaftGroupId.randomId();
   private int underWay = 1;
+  private long last = 7;
   private long fsynced = lastIndex();
 
   @BeforeEach
   void connect() {
-    RaftGroupId group = RaftGroupId.randomId();
+
     sequencer.add(group, (copy, bytes, last) -> {});
     sequencer.connect(group, this);
   }
@@ -60,6 +69,40 @@ final class LostAppendTest implements AppendSequencer.Log {
     }
   }
 
+  @Test
+  void aBusyFollowerIsSoundAlthoughEachPollMeetsAnAppend() {
+    underWay = 0;
+    assertThat(isLostBesideAppends(100)).isFalse();
+  }
+
+  @Test
+  void aLostAppendIsFoundWhileTheLogGrows() {
+    assertThat(isLostBesideAppends(AppendSequencer.MAX_IDLE_POLLS)).isTrue();
+  }
+
+  /* Each poll falls between the fsync of an append and its end. */
+  private boolean isLostBesideAppends(int polls) {
+    ServerCall.Listener<AppendEntriesRequestProto> stream =
+        sequencer.interceptCall(
+            new SilentCall<>(
+                RaftServerProtocolServiceGrpc.getAppendEntriesMethod(), /* isCancelled= */ false),
+            new Metadata(),
+            (call, headers) -> new ServerCall.Listener<>() {});
+    boolean isLost = false;
+    for (int i = 0; i < polls; i++) {
+      stream.onMessage(
+          AppendEntriesRequestProto.newBuilder()
+              .setServerRequest(
+                  RaftRpcRequestProto.newBuilder()
+                      .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group)))
+              .addEntries(LogEntryProto.newBuilder().setIndex(last + 1))
+              .build());
+      isLost |= sequencer.pollForLostEnd();
+      underWay--;
+    }
+    return isLost;
+  }
+
   @Override
   public int appendsUnderWay() {
     return underWay;
@@ -72,7 +115,7 @@ final class LostAppendTest implements AppendSequencer.Log {
 
   @Override
   public long lastIndex() {
-    return 7;
+    return last;
   }
 
   @Override
@@ -97,6 +140,8 @@ final class LostAppendTest implements AppendSequencer.Log {
 
   @Override
   public void append(long first, Runnable append) {
-    throw new UnsupportedOperationException();
+    underWay++;
+    last = first;
+    fsynced = first;
   }
 }
