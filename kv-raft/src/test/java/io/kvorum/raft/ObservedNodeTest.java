@@ -12,6 +12,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.raft.internal.group.health.TransactionObserver;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.raft.observe.CallOutcome;
 import io.kvorum.raft.observe.EntryTimes;
@@ -76,6 +77,29 @@ class ObservedNodeTest {
     public void logFsynced(long nanos) {
       fsyncs.add(nanos);
     }
+  }
+
+  @Test
+  void aTracerMayWaitForTheStoreAtTheEndOfAnAsynchronousTransaction() {
+    CompletableFuture<Boolean> returned = new CompletableFuture<>();
+    CompletableFuture<String> endedOn = new CompletableFuture<>();
+    TransactionObserver tracer =
+        isBlocking ->
+            error -> {
+              node.kv().delete(KEY);
+              endedOn.complete(Thread.currentThread().getName());
+            };
+    node.addTimeObserver(tracer);
+    var unused =
+        node.kv()
+            .transactAsync(
+                tx -> {
+                  tx.put(KEY, VALUE);
+                  return returned.join();
+                });
+    returned.complete(true);
+
+    assertThat(endedOn).succeedsWithin(Duration.ofSeconds(20)).asString().contains("callback");
   }
 
   @Test

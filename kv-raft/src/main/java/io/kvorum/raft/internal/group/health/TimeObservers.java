@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.health;
 
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.StackReserve;
+import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.raft.observe.CallOutcome;
@@ -14,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,32 +62,39 @@ public final class TimeObservers {
     try {
       result = work.get();
     } catch (Throwable e) {
-      ended(call, begin, spans, e);
+      ended(call, begin, e);
+      end(spans, e);
       throw e;
     }
-    ended(call, begin, spans, null);
+    ended(call, begin, null);
+    end(spans, null);
     return result;
   }
 
   /**
    * Begins a call, and reports how long it took until the future was complete, in the thread that
-   * completes it.
+   * completes it. A tracer runs handlers of the application, so its span ends on a callback thread.
    */
-  public <T> T timeUntil(Call call, Supplier<T> work, Function<T, CompletableFuture<?>> end) {
+  public <T extends @Nullable Object> CompletableFuture<T> timeAsync(
+      Call call, Supplier<CompletableFuture<T>> work, CallThreads threads) {
     if (!any) {
       return work.get();
     }
     long begin = begin();
     List<Span> spans = started(call, /* isBlocking= */ false);
-    T begun;
+    CompletableFuture<T> begun;
     try {
       begun = work.get();
     } catch (Throwable e) {
-      ended(call, begin, spans, e);
+      ended(call, begin, e);
+      end(spans, e);
       throw e;
     }
-    CompletableFuture<?> unused =
-        end.apply(begun).whenComplete((result, error) -> ended(call, begin, spans, error));
+    CompletableFuture<?> unused = begun.whenComplete((result, error) -> ended(call, begin, error));
+    if (!spans.isEmpty()) {
+      CompletableFuture<?> unusedEnd =
+          threads.handOver(begun).whenComplete((result, error) -> end(spans, error));
+    }
     return begun;
   }
 
@@ -112,14 +119,20 @@ public final class TimeObservers {
     return spans;
   }
 
-  private void ended(Call call, long begin, List<Span> spans, @Nullable Throwable error) {
+  private void ended(Call call, long begin, @Nullable Throwable error) {
     long nanos = ticker.nanos() - begin;
-    Throwable cause = error instanceof CompletionException ? error.getCause() : error;
-    CallOutcome outcome = CallOutcome.of(cause);
+    CallOutcome outcome = CallOutcome.of(causeOf(error));
     tell(observer -> observer.called(call, outcome, nanos));
+  }
+
+  private void end(List<Span> spans, @Nullable Throwable error) {
     for (Span span : spans) {
-      tell(span.observer(), observer -> span.end().accept(cause));
+      tell(span.observer(), observer -> span.end().accept(causeOf(error)));
     }
+  }
+
+  private static @Nullable Throwable causeOf(@Nullable Throwable error) {
+    return error instanceof CompletionException ? error.getCause() : error;
   }
 
   /** An entry was applied. */
