@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.Update;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.SessionState;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,6 +37,9 @@ public final class SessionRenewal {
 
   /** Keeps the command far below the smallest limit of an entry. */
   static final int MAX_REQUESTS = 20_000;
+
+  /** Room for about 2,000 locks. */
+  private static final int MAX_SEAT_BYTES = 256 << 10;
 
   /** A step ends this long before the session would. */
   private static final long MARGIN_MILLIS = 100;
@@ -68,15 +77,47 @@ public final class SessionRenewal {
         : Optional.of(new Command(walk.start(), walk.requests()));
   }
 
-  /** The requests that take the log to a time while its leases stand still; none without leases. */
-  public static List<Request> leap(StoreReader store, long epochMillis) {
-    if (store.scanRecords(RecordKeys.all(RecordKeys.LEASE), 1).isEmpty()) {
+  /**
+   * The requests that take the log from one time to another while its leases stand still; none
+   * without leases.
+   */
+  public static List<Request> leap(StoreReader store, long fromMillis, long epochMillis) {
+    if (FeatureLevel.of(store) < Request.LEASE_LEVEL) {
       return List.of();
     }
-    List<Request> requests =
-        new ArrayList<>(walk(store, Request.Clock.Kind.LEAP, epochMillis).requests());
+    List<Request> requests = prolongSeats(store, fromMillis, epochMillis);
+    if (requests.isEmpty() && store.scanRecords(RecordKeys.all(RecordKeys.LEASE), 1).isEmpty()) {
+      return List.of();
+    }
+    requests.addAll(walk(store, Request.Clock.Kind.LEAP, epochMillis).requests());
     requests.add(new Request.Clock(LogTime.ofMillis(epochMillis), Request.Clock.Kind.LEAP));
     return requests;
+  }
+
+  /*
+   * The seats of a lease that transactions keep expire as values do. What is left of their time counts
+   * twice, so that this write does not cut short a renewal that is just ahead of it in the log.
+   */
+  private static List<Request> prolongSeats(StoreReader store, long fromMillis, long toMillis) {
+    List<Request> writes = new ArrayList<>();
+    long bytes = 0;
+    try (MvccCursor seats = store.openCursor(LockKeys.SEATS, store.lastCommitTs(), false)) {
+      while (toMillis > fromMillis && seats.next()) {
+        long left = LogTime.millisOf(seats.expireAt()) - fromMillis;
+        KeyValue seat = seats.entry();
+        Duration life = Duration.ofMillis(toMillis - fromMillis + 2 * left);
+        if (left > 0 && life.toDays() < Mutation.LONGEST_LIFE_YEARS * 365L && !seat.isLarge()) {
+          bytes += seat.key().length + 2L * seat.value().length;
+          if (bytes > MAX_SEAT_BYTES) {
+            break;
+          }
+          Update prolong =
+              Update.compareAndSet(seat.key(), seat.value(), seat.value()).withTimeToLive(life);
+          writes.add(new Request.Write(List.of(), List.of(prolong)));
+        }
+      }
+    }
+    return writes;
   }
 
   private static Walk walk(StoreReader store, Request.Clock.Kind kind, long epochMillis) {

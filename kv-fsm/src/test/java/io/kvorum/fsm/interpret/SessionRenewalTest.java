@@ -4,14 +4,18 @@ package io.kvorum.fsm.interpret;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.fsm.StoreKind;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -97,6 +101,42 @@ final class SessionRenewalTest {
     assertThat(Commands.of(renewal.requests()).size()).isLessThan(1 << 19);
     apply(renewal);
     assertThat(sessions).filteredOn(this::isOpen).isEqualTo(sessions.subList(1, 11));
+  }
+
+  @Test
+  void aLeapProlongsOnlyTheSeatsThatExpireAndAreUnchanged() {
+    apply(BEGIN, new Request.RaiseLevel(3));
+    assertThat(SessionRenewal.leap(store, BEGIN, BEGIN + HOUR)).isEmpty();
+    byte[] holder = {1};
+    Duration life = Duration.ofSeconds(4);
+    apply(
+        BEGIN,
+        new Request.Write(
+            List.of(
+                Mutation.put(seat(0), holder, life),
+                Mutation.put(seat(1), holder, life),
+                Mutation.put(seat(2), holder),
+                Mutation.put(
+                    seat(3), holder, Duration.ofDays(Mutation.LONGEST_LIFE_YEARS * 365L)))));
+    List<Request> leap = SessionRenewal.leap(store, BEGIN, BEGIN + HOUR);
+    apply(BEGIN, new Request.Write(List.of(Mutation.delete(seat(1)))));
+
+    apply(new Command(LogTime.ofMillis(BEGIN), leap));
+
+    assertThat(LogTime.millisOf(store.lastCommitTs())).isEqualTo(BEGIN + HOUR);
+    assertThat(seatsAt(BEGIN + HOUR + 4_000)).containsExactly(seat(0), seat(2), seat(3));
+    assertThat(seatsAt(BEGIN + HOUR + 8_001)).containsExactly(seat(2), seat(3));
+  }
+
+  private static byte[] seat(int number) {
+    return new LockKeys.SeatKey("lock", number).encode();
+  }
+
+  private List<byte[]> seatsAt(long millis) {
+    apply(millis, new Request.Clock(0));
+    return store.scanAt(LockKeys.SEATS, 10, store.lastCommitTs()).stream()
+        .map(KeyValue::key)
+        .toList();
   }
 
   private boolean isOpen(long session) {

@@ -13,6 +13,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.testkit.contract.Decorated;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import io.kvorum.testkit.simulation.kernel.SimulationJvm;
@@ -170,11 +171,14 @@ final class ClocksTest {
           stepped.get(0),
           node -> {
             try (Lease lease = Lease.open(node.kv(), LEASE);
-                HeldLock lock = lease.lock("lock", LEASE)) {
+                HeldLock lock = lease.lock("lock", LEASE);
+                Lease ofWrapper = Lease.open(Decorated.of(node.kv()), LEASE);
+                HeldLock wrapped = ofWrapper.lock("wrapped", LEASE)) {
               stepped.forEach(machine -> machine.shiftClock(millis));
               for (int i = 0; i < 30; i++) { // the group follows the step after ten seconds at most
                 long began = kernel.nanos();
                 assertThat(lock.isHeld()).as(LOST).isTrue();
+                assertThat(wrapped.isHeld()).as(LOST).isTrue();
                 assertThat(lease.tryLock("lock")).as(LOST).isNull();
                 assertThat(map(node.kv()).get("none")).isNull();
                 assertThat(kernel.nanos() - began).isLessThan(MILLISECONDS.toNanos(200));

@@ -82,7 +82,7 @@ public final class OutageGate {
 
   /** Carries the leases to a time that the clock is about to step to. May wait for the disk. */
   CompletableFuture<?> leapTo(long millis) {
-    List<Request> leap = SessionRenewal.leap(store, millis);
+    List<Request> leap = SessionRenewal.leap(store, epochMillis.getAsLong(), millis);
     return leap.isEmpty()
         ? CompletableFuture.completedFuture(null)
         : scheduler.orTimeout(
