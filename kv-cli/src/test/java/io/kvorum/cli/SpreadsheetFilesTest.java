@@ -210,6 +210,16 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
     assertThat(revenue.get(added)).isEqualTo(new Revenue(added, 3000));
   }
 
+  @Test
+  void convertedKeysAreRefusedAlthoughEveryRowIsEdited() throws IOException {
+    var days = Table.builder("days", Revenue.class, "period", String.class).open(kv);
+    days.putAll(List.of(new Revenue("2027-03-15", 1), new Revenue("2027-03-16", 1)));
+    assertThat(load("days", "period,cents\n3/15/2027,2\n3/16/2027,2").code()).isEqualTo(2);
+    days.insert(new Revenue("März", 1));
+    assertThat(load("days", "period,cents\nMÃ¤rz,2").code()).isEqualTo(2);
+    assertThat(days.entries().count()).isEqualTo(3);
+  }
+
   record Ticket(long id, String state) {}
 
   @Test

@@ -30,9 +30,10 @@ import org.jspecify.annotations.Nullable;
  * Finds the new keys that a spreadsheet has made of stored ones, and that would double their rows.
  *
  * <p>A new key's <em>twin</em> is a stored key that the file lacks, and that {@linkplain Retyping
- * converts} to it. The key is refused if it has lost digits of its twin, as 7 of 007, or if the
- * file looks like an export. Otherwise it gets a notice: 1.1 is a sound key beside 1.10. The search
- * costs one scan of the table, if any new key is spelled as spreadsheets spell. One thread.
+ * converts} to it. The key is refused if it has lost digits of its twin, as 7 of 007, if its
+ * letters are garbled, or if the file looks like an export. Otherwise it gets a notice: 1.1 is a
+ * sound key beside 1.10. The search costs one scan of the table, if any new key is spelled as
+ * spreadsheets spell. One thread.
  */
 final class RetypedKeys implements Closeable {
 
@@ -65,6 +66,7 @@ final class RetypedKeys implements Closeable {
   // The stored rows that the file has, and those that it lacks although they are no twins.
   private long presentRows;
   private long absentRows;
+  private long keysWithTwin;
   private boolean repeatsATwin;
 
   RetypedKeys(Rows table, Notices notices) throws IOException {
@@ -115,11 +117,12 @@ final class RetypedKeys implements Closeable {
       return;
     }
     scan();
-    boolean isExport = repeatsATwin || presentRows > absentRows;
+    // For each converted key, the other converted keys stand for stored rows too.
+    boolean isExport = repeatsATwin || presentRows + keysWithTwin - 1 > absentRows;
     for (long offset = 0; offset < refusals.end(); offset = refusals.next(offset)) {
       RowSpool.Change refusal = refusals.get(offset);
       Place place = new Place(file, refusal.line());
-      if (isExport || Objects.equals(refusal.fields().get("hasLostDigits"), true)) {
+      if (isExport || Objects.equals(refusal.fields().get("isDamaged"), true)) {
         errors.accept(place.describe(Json.string(refusal.fields().get("text"))));
       } else {
         notices.add(
@@ -169,15 +172,17 @@ final class RetypedKeys implements Closeable {
     boolean isInSeries = ROUNDED.matcher(text).matches() && text.length() <= unroundedChars;
     boolean hasLostDigits =
         !isInSeries && DIGITS.matcher(text).matches() && DIGITS.matcher(twin.keyText()).matches();
+    boolean isGarbled = twin.keyText().chars().anyMatch(each -> each >= 0x80);
     repeatsATwin = repeatsATwin || (!isInSeries && repeats(fields, twin));
     byte[] line = Long.toString(suspect.line()).getBytes(UTF_8);
     if (linesWithTwin.putIfAbsent(line, 0) == HashFile.ABSENT) {
+      keysWithTwin++;
       String cell = Json.string(suspect.fields().get("cell"));
       String confirmation = Json.string(suspect.fields().get("confirmation"));
       String refusal = RetypedCells.refusal(key, cell, confirmation, twin.keyText());
       refusals.add(
           new RowSpool.Change(
-              suspect.line(), 0, Map.of("text", refusal, "hasLostDigits", hasLostDigits)));
+              suspect.line(), 0, Map.of("text", refusal, "isDamaged", hasLostDigits || isGarbled)));
     }
   }
 
