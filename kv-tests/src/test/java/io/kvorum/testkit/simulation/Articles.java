@@ -125,12 +125,16 @@ final class Articles implements Workload {
     String title = (random.nextBoolean() ? "t" : "T") + random.nextInt(2 * ROWS);
     List<String> tags = random.ints(random.nextInt(4), 0, TAGS.size()).mapToObj(TAGS::get).toList();
     Article row = new Article(id, title, author, tags, random.nextBoolean(), 0);
-    switch (random.nextInt(8)) {
+    switch (random.nextInt(9)) {
       case 0 -> table.remove(id);
       case 1, 2 -> table.update(id, old -> old.revised(author, old.expires()));
       case 3 -> {
         table.update(id, old -> old.revised(old.author(), true));
         table.expireAfter(id, life);
+      }
+      case 4 -> { // only the expiry changes in its index entries
+        checks.put(new Article(id, title, author, tags, true, 0), Duration.ofMillis(50));
+        checks.put(new Article(id, title, author, tags, false, 0), life);
       }
       default -> checks.put(row, life);
     }

@@ -12,9 +12,11 @@ import io.kvorum.records.Schedule;
 import io.kvorum.records.WorkQueue;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The part of {@link Queues} that adds, cancels, reschedules, postpones and lists jobs by id, and
@@ -84,6 +86,28 @@ final class JobVerbs {
         };
     boolean agrees = session.call(verb + " a job", kv -> kv.transact(body));
     load.check(agrees, () -> verb + " in slot " + slot + " disagrees with the model");
+  }
+
+  /** Adds and cancels jobs of an ordering key of its own. All but the first must be blocked. */
+  void changeChain(Session session, WorkQueue<Queues.Task> queue) {
+    var task = new Queues.Task("chain " + ++serial, 0);
+    int cancelled = load.random.nextInt(3);
+    Function<Transaction, List<JobState>> body =
+        tx -> {
+          var jobs = queue.in(tx);
+          List<String> ids =
+              new ArrayList<>(Stream.generate(() -> jobs.enqueue(task)).limit(3).toList());
+          jobs.cancel(ids.remove(cancelled));
+          ids.add(jobs.enqueue(task));
+          List<JobState> states =
+              ids.stream().flatMap(id -> jobs.find(id).stream()).map(QueuedJob::state).toList();
+          ids.forEach(jobs::cancel);
+          return states;
+        };
+    List<JobState> states = session.guarded("change a chain", () -> session.kv().transact(body));
+    load.check(
+        states.equals(List.of(JobState.WAITING, JobState.BLOCKED, JobState.BLOCKED)),
+        () -> "after job " + cancelled + " was cancelled and one added, the chain is " + states);
   }
 
   private static boolean isListed(WorkQueue<Queues.Task> jobs, JobState state, String id) {

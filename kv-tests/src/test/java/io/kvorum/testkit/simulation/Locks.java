@@ -323,6 +323,16 @@ final class Locks implements Workload {
             writes.stream().allMatch(write -> write.timestamp() < releasedTs),
             () -> name + " guards " + writes + " after its forced release at " + releasedTs);
       }
+      writeBesideSuccessor(session, held);
+    }
+  }
+
+  private void writeBesideSuccessor(Session session, HeldLock former) {
+    try (Lease rival = session.openLease();
+        HeldLock unused = session.guarded("lock", () -> rival.lock(former.name(), Duration.ZERO))) {
+      boolean isWritten =
+          session.call("guardedBy", kv -> writeGuarded(kv, former, new ArrayList<>()));
+      load.check(!isWritten, () -> former.name() + " guards a write while its successor holds it");
     }
   }
 

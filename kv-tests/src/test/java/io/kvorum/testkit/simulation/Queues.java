@@ -36,6 +36,7 @@ final class Queues implements Workload {
   private static final List<String> KINDS = List.of("a", "a", "b", UNORDERED, PLAIN);
   private static final Set<String> WITHOUT_KEY = Set.of(UNORDERED, JobVerbs.BY_ID, JobVerbs.TICK);
   private static final int MAX_SHIFTS = 3;
+  private static final int MAX_CHAINS = 12;
 
   /** The workers are slow, and a backlog would only make the seed long. */
   private static final int MAX_JOBS = 400;
@@ -49,6 +50,7 @@ final class Queues implements Workload {
   private final Set<Long> plainRuns = new TreeSet<>();
   private int shifts;
   private int attempts;
+  private int chains;
 
   Queues(Load load) {
     this.load = load;
@@ -77,6 +79,10 @@ final class Queues implements Workload {
       }
       workers.close(Duration.ofSeconds(load.oneOf(0, 3)));
       shifts--;
+      return;
+    }
+    if (load.random.nextInt(8) == 0 && chains++ < MAX_CHAINS) {
+      verbs.changeChain(session, queue);
       return;
     }
     if (load.random.nextBoolean()) {

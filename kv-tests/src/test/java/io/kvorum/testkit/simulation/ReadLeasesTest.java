@@ -74,6 +74,7 @@ final class ReadLeasesTest {
         "leases_wrong_does_not_wait",
         "leases_wrong_ignores_drift",
         "LeaseNeverEnds",
+        "RequestProlongsLease",
         "ReadIgnoresExpiry"
       })
   void aPlantedFaultIsFound(String plant) {
