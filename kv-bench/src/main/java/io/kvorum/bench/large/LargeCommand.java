@@ -8,34 +8,25 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.SyncMode;
 import io.kvorum.bench.driver.BlockDevice;
 import io.kvorum.bench.driver.InTurns;
-import io.kvorum.bench.driver.KeySpace;
 import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadDriver;
-import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.RoundResult;
-import io.kvorum.bench.jmh.BenchCommand;
-import io.kvorum.bench.jmh.BenchmarkFailedException;
-import io.kvorum.bench.jmh.Folders;
+import io.kvorum.bench.load.FeatureCommand;
 import io.kvorum.bench.load.KvorumTarget;
-import io.kvorum.bench.load.LoadOptions;
 import io.kvorum.raft.KvNode;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code kv bench large}: large values, alone and beside other load. */
@@ -47,14 +38,12 @@ import picocli.CommandLine.Option;
           + " them: how long it takes, and how much reaches the disk. Then it puts load on the"
           + " group while such values are written, and without that, in turns."
     })
-public final class LargeCommand extends BenchCommand implements Callable<Integer> {
+public final class LargeCommand extends FeatureCommand {
 
   private static final int REPLICAS = 3;
   private static final int MIB = 1024 * 1024;
   private static final int MAX_MEBIBYTES = 1 << 20;
   private static final Duration PATIENCE = Duration.ofMinutes(2);
-
-  @Mixin private LoadOptions options = new LoadOptions();
 
   @Option(
       names = "--values",
@@ -73,29 +62,20 @@ public final class LargeCommand extends BenchCommand implements Callable<Integer
   private long written; // values so far
 
   @Override
-  public Integer call() {
-    options.check();
+  protected void checkOptions() {
+    super.checkOptions();
     check("--values", values, 1, 64);
     check("--mib", mebibytes, 1, MAX_MEBIBYTES);
-    Path folder = options.newFolder("large");
-    try {
-      try (KvorumTarget target = KvorumTarget.start(folder, REPLICAS, SyncMode.SYNC)) {
-        LoadDriver driver =
-            new LoadDriver(target, new KeySpace(options.keys()), options.threads(), options.seed());
-        driver.load();
-        alone(target, BlockDevice.of(folder));
-        for (LoadCase load : options.cases()) {
-          beside(target, driver, load);
-        }
-        return 0;
-      } finally {
-        Folders.delete(folder);
+  }
+
+  @Override
+  protected void measure(Path folder) throws IOException, InterruptedException {
+    try (KvorumTarget target = KvorumTarget.start(folder, REPLICAS, SyncMode.SYNC)) {
+      LoadDriver driver = driver(target);
+      alone(target, BlockDevice.of(folder));
+      for (LoadCase load : options.cases()) {
+        beside(target, driver, load);
       }
-    } catch (IOException | LoadFailedException | CompletionException e) {
-      throw new BenchmarkFailedException("the run failed: " + e.getMessage(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new BenchmarkFailedException("interrupted", e);
     }
   }
 
@@ -194,11 +174,5 @@ public final class LargeCommand extends BenchCommand implements Callable<Integer
       isOver.set(true);
       writing.join();
     }
-  }
-
-  private void print(String line) {
-    PrintWriter out = spec().commandLine().getOut();
-    out.println(line);
-    out.flush();
   }
 }

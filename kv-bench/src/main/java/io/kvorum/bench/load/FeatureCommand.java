@@ -21,7 +21,7 @@ public abstract class FeatureCommand extends BenchCommand implements Callable<In
 
   @Override
   public final Integer call() {
-    options.check();
+    checkOptions();
     Path folder = options.newFolder(spec().name());
     try {
       try {
@@ -36,6 +36,11 @@ public abstract class FeatureCommand extends BenchCommand implements Callable<In
       Thread.currentThread().interrupt();
       throw new BenchmarkFailedException("interrupted", e);
     }
+  }
+
+  /** Refuses bad options before anything is created. */
+  protected void checkOptions() {
+    options.check();
   }
 
   /** Starts replicas in a folder that is deleted afterwards, and prints the results. */
