@@ -35,7 +35,7 @@ record Page(
   private static final String END = "<!-- end -->";
 
   private static final List<PageRow> HEADLINES =
-      List.of(PageRow.ROW_BY_KEY, PageRow.YCSB_B, PageRow.MANY_PUTS, PageRow.TATP, PageRow.TPCC);
+      List.of(PageRow.ROW_BY_KEY, PageRow.YCSB_B, PageRow.MANY_PUTS, PageRow.TATP);
 
   /** From the folders that {@link PageCommand} has left. */
   static Page read(Path results, boolean isDraft) throws IOException {
@@ -64,6 +64,12 @@ record Page(
     Map<String, String> method = new HashMap<>();
     readme.put("speed", headlines(Files.readString(source.resolve("README.md"))));
     if (!comparisons.isEmpty()) {
+      readme.put(
+          "contended",
+          clause(
+                  "Contended transactions, derived from TPC-C and measured without local reads, run at %s.",
+                  PageRow.TPCC, false)
+              .orElse(""));
       page.put(
           "summary", summary() + "\n\n![Kvorum's rates, divided by its peers'](" + CHART + ")");
       comparisons.forEach(part -> page.put(part.part().toString(), table(part)));
@@ -160,15 +166,15 @@ record Page(
     return (ratio.median() < 1 ? "only " + figure + " of " : figure + " times ") + peer + "'s rate";
   }
 
-  /** The table of the README. Like its example, a row has local reads, if it is measured so. */
+  /** The table of the README. Like its example, each row has local reads. */
   private String headlines(String readme) {
     PageTable table = new PageTable("load", "Kvorum, calls a second", "peer", "ratio to the peer");
     for (PageRow row : HEADLINES) {
-      boolean localReads = row != PageRow.TPCC;
+
       if (comparisons.isEmpty()) {
-        table.keep(title(row, localReads), readme);
+        table.keep(title(row, true), readme);
       } else {
-        headline(table, row, localReads);
+        headline(table, row);
       }
     }
     if (lists == null) {
@@ -179,15 +185,15 @@ record Page(
     return table.toString();
   }
 
-  private void headline(PageTable table, PageRow row, boolean localReads) {
+  private void headline(PageTable table, PageRow row) {
     PageResults part = of(row);
-    part.toPeer(row, localReads)
+    part.toPeer(row, true)
         .ifPresent(
             ratio ->
                 table.row(
-                    title(row, localReads),
+                    title(row, true),
                     part.figures()
-                        .rate(part.kvorum(localReads), row.load())
+                        .rate(part.kvorum(true), row.load())
                         .map(rate -> rate.text(rate.median())),
                     part.peerName(),
                     ratio.asRatio()));

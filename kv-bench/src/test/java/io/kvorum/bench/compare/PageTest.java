@@ -51,7 +51,7 @@ final class PageTest {
   private static final Map<String, List<String>> BLOCKS =
       Map.of(
           "README.md",
-          List.of("speed", "apply"),
+          List.of("speed", "contended", "apply"),
           Page.FILE,
           List.of("summary", "standard", "tables", "lists", "apply"),
           MethodPage.FILE,
@@ -105,8 +105,9 @@ final class PageTest {
   }
 
   @Test
-  void theReadmeHasFiveRowsWithTheLosses() throws IOException {
+  void theReadmeHasRowsWithLocalReadsAndTellsTheLoss() throws IOException {
     assertThat(write("README.md"))
+        .contains("without local reads, run at only **0.50** of PostgreSQL's rate.")
         .contains(
             """
             |---|---|---|---|
@@ -114,7 +115,6 @@ final class PageTest {
             | YCSB B (95 % gets), 24 in flight, local reads | 16,000 | RheaKV | 5.0 (5.0-5.0) |
             | puts, 192 in flight, local reads | 16,000 | RheaKV | 5.0 (5.0-5.0) |
             | TATP mix (80 % reads), local reads | 160,000 | PostgreSQL | 20 (20-20) |
-            | TPC-C mix | 4,000 | PostgreSQL | 0.50 (0.50-0.50) |
 
             """,
             "28,000 single entries a second in `sync` and 48,000 in `nosync`: **about 2 times");
@@ -318,9 +318,11 @@ final class PageTest {
             samples.add(0, sample(1, 2.2, 0, new Disturbance(PageRow.TPCC.load(), 1, 0, 0))));
 
     assertThat(write(Page.FILE))
-        .contains("transactions at a rate **about equal** to PostgreSQL's.");
+        .contains(
+            "transactions at a rate **about equal** to PostgreSQL's.",
+            "| about equal: 0.50 (0.50-1.10) |");
     assertThat(write("README.md"))
-        .contains("| about equal: 0.50 (0.50-1.10) |")
+        .contains("run at a rate **about equal** to PostgreSQL's.")
         .containsOnlyOnce("about equal");
     assertThat(write("docs/" + Page.CHART)).containsOnlyOnce("about equal");
   }
