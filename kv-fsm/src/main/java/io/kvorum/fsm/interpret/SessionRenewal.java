@@ -38,8 +38,11 @@ public final class SessionRenewal {
   /** Keeps the command far below the smallest limit of an entry. */
   static final int MAX_REQUESTS = 20_000;
 
-  /** Room for about 2,000 locks. */
-  private static final int MAX_SEAT_BYTES = 256 << 10;
+  /** Room for about 1,000 locks. */
+  private static final int MAX_SEAT_BYTES = 128 << 10;
+
+  private static final long MAX_LIFE_MILLIS =
+      Duration.ofDays(Mutation.LONGEST_LIFE_YEARS * 365L).toMillis();
 
   /** A step ends this long before the session would. */
   private static final long MARGIN_MILLIS = 100;
@@ -49,6 +52,15 @@ public final class SessionRenewal {
     /* An owner renews after less than half of the time to live, so it survives a shorter gap. */
     long outageMillis() {
       return Math.max(MIN_OUTAGE_MILLIS, state.timeToLiveMillis() / 4);
+    }
+  }
+
+  /** The seat of a lease that transactions keep, which expires as any value does. */
+  private record ExpiringSeat(KeyValue seat, long lifeMillis) {
+    Request prolongBy(long millis) {
+      Update ifUnchanged = Update.compareAndSet(seat.key(), seat.value(), seat.value());
+      return new Request.Write(
+          List.of(), List.of(ifUnchanged.withTimeToLive(Duration.ofMillis(lifeMillis + millis))));
     }
   }
 
@@ -85,39 +97,38 @@ public final class SessionRenewal {
     if (FeatureLevel.of(store) < Request.LEASE_LEVEL) {
       return List.of();
     }
-    List<Request> requests = prolongSeats(store, fromMillis, epochMillis);
-    if (requests.isEmpty() && store.scanRecords(RecordKeys.all(RecordKeys.LEASE), 1).isEmpty()) {
+    long from = Math.max(fromMillis, LogTime.millisOf(store.lastCommitTs()));
+    List<ExpiringSeat> seats = expiringSeats(store, from, epochMillis);
+    if (seats.isEmpty() && store.scanRecords(RecordKeys.all(RecordKeys.LEASE), 1).isEmpty()) {
       return List.of();
     }
+    List<Request> requests = new ArrayList<>();
+    seats.forEach(seat -> requests.add(seat.prolongBy(epochMillis - from)));
     requests.addAll(walk(store, Request.Clock.Kind.LEAP, epochMillis).requests());
     requests.add(new Request.Clock(LogTime.ofMillis(epochMillis), Request.Clock.Kind.LEAP));
+    // If the log has leapt by then, the seats would last a whole step too long.
+    seats.forEach(seat -> requests.add(seat.prolongBy(0)));
     return requests;
   }
 
-  /*
-   * The seats of a lease that transactions keep expire as values do. What is left of their time counts
-   * twice, so that this write does not cut short a renewal that is just ahead of it in the log.
-   */
-  private static List<Request> prolongSeats(StoreReader store, long fromMillis, long toMillis) {
-    List<Request> writes = new ArrayList<>();
+  private static List<ExpiringSeat> expiringSeats(StoreReader store, long from, long to) {
+    List<ExpiringSeat> seats = new ArrayList<>();
     long bytes = 0;
-    try (MvccCursor seats = store.openCursor(LockKeys.SEATS, store.lastCommitTs(), false)) {
-      while (toMillis > fromMillis && seats.next()) {
-        long left = LogTime.millisOf(seats.expireAt()) - fromMillis;
-        KeyValue seat = seats.entry();
-        Duration life = Duration.ofMillis(toMillis - fromMillis + 2 * left);
-        if (left > 0 && life.toDays() < Mutation.LONGEST_LIFE_YEARS * 365L && !seat.isLarge()) {
+    try (MvccCursor cursor = store.openCursor(LockKeys.SEATS, store.lastCommitTs(), false)) {
+      while (to > from && cursor.next()) {
+        // Twice the rest, so that a renewal just ahead in the log is not cut short.
+        long life = 2 * (LogTime.millisOf(cursor.expireAt()) - from);
+        KeyValue seat = cursor.entry();
+        if (life > 0 && life + to - from < MAX_LIFE_MILLIS && !seat.isLarge()) {
           bytes += seat.key().length + 2L * seat.value().length;
           if (bytes > MAX_SEAT_BYTES) {
             break;
           }
-          Update prolong =
-              Update.compareAndSet(seat.key(), seat.value(), seat.value()).withTimeToLive(life);
-          writes.add(new Request.Write(List.of(), List.of(prolong)));
+          seats.add(new ExpiringSeat(seat, life));
         }
       }
     }
-    return writes;
+    return seats;
   }
 
   private static Walk walk(StoreReader store, Request.Clock.Kind kind, long epochMillis) {

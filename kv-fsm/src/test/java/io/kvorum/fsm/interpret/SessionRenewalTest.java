@@ -103,8 +103,9 @@ final class SessionRenewalTest {
     assertThat(sessions).filteredOn(this::isOpen).isEqualTo(sessions.subList(1, 11));
   }
 
-  @Test
-  void aLeapProlongsOnlyTheSeatsThatExpireAndAreUnchanged() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLeapProlongsOnlyTheSeatsThatExpireAndAreUnchanged(boolean isRepeated) {
     apply(BEGIN, new Request.RaiseLevel(3));
     assertThat(SessionRenewal.leap(store, BEGIN, BEGIN + HOUR)).isEmpty();
     byte[] holder = {1};
@@ -122,6 +123,10 @@ final class SessionRenewalTest {
     apply(BEGIN, new Request.Write(List.of(Mutation.delete(seat(1)))));
 
     apply(new Command(LogTime.ofMillis(BEGIN), leap));
+    if (isRepeated) {
+      assertThat(SessionRenewal.leap(store, BEGIN, BEGIN + HOUR)).isEmpty();
+      apply(new Command(LogTime.ofMillis(BEGIN), leap));
+    }
 
     assertThat(LogTime.millisOf(store.lastCommitTs())).isEqualTo(BEGIN + HOUR);
     assertThat(seatsAt(BEGIN + HOUR + 4_000)).containsExactly(seat(0), seat(2), seat(3));
