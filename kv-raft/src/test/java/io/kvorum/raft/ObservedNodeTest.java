@@ -90,7 +90,7 @@ class ObservedNodeTest {
               endedOn.complete(Thread.currentThread().getName());
             };
     node.addTimeObserver(tracer);
-    var unused =
+    CompletableFuture<Boolean> call =
         node.kv()
             .transactAsync(
                 tx -> {
@@ -99,7 +99,8 @@ class ObservedNodeTest {
                 });
     returned.complete(true);
 
-    assertThat(endedOn).succeedsWithin(Duration.ofSeconds(20)).asString().contains("callback");
+    assertThat(call).succeedsWithin(Duration.ofSeconds(20));
+    assertThat(endedOn.getNow("not ended")).contains("callback");
   }
 
   @Test

@@ -143,7 +143,8 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   /* Times a call until its end, and then hands it to the threads for code of users. */
   private <T extends @Nullable Object> CompletableFuture<T> async(
       Call call, Supplier<CompletableFuture<T>> work) {
-    return threads.handOver(times.timeAsync(call, work, threads));
+    return threads.handOver(
+        times.timeAsync(call, work, task -> threads.users(deadline()).execute(task)));
   }
 
   static <T> T await(CompletableFuture<T> answer, Deadline deadline) {

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.group.health;
 
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.StackReserve;
-import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.raft.observe.CallOutcome;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -73,10 +73,12 @@ public final class TimeObservers {
 
   /**
    * Begins a call, and reports how long it took until the future was complete, in the thread that
-   * completes it. A tracer runs handlers of the application, so its span ends on a callback thread.
+   * completes it.
+   *
+   * @param callbacks ends the spans, because a tracer runs handlers of the application
    */
   public <T extends @Nullable Object> CompletableFuture<T> timeAsync(
-      Call call, Supplier<CompletableFuture<T>> work, CallThreads threads) {
+      Call call, Supplier<CompletableFuture<T>> work, Executor callbacks) {
     if (!any) {
       return work.get();
     }
@@ -91,11 +93,27 @@ public final class TimeObservers {
       throw e;
     }
     CompletableFuture<?> unused = begun.whenComplete((result, error) -> ended(call, begin, error));
-    if (!spans.isEmpty()) {
-      CompletableFuture<?> unusedEnd =
-          threads.handOver(begun).whenComplete((result, error) -> end(spans, error));
-    }
-    return begun;
+    return spans.isEmpty() ? begun : afterSpans(begun, spans, callbacks);
+  }
+
+  private <T extends @Nullable Object> CompletableFuture<T> afterSpans(
+      CompletableFuture<T> call, List<Span> spans, Executor callbacks) {
+    CompletableFuture<T> traced = new CompletableFuture<>();
+    CompletableFuture<?> unused =
+        call.handleAsync(
+            (result, error) -> {
+              end(spans, error);
+              return complete(traced, result, error);
+            },
+            call.isDone() ? Runnable::run : callbacks);
+    CompletableFuture<?> unusedCancel =
+        traced.handle((result, error) -> complete(call, result, error));
+    return traced;
+  }
+
+  private static <T extends @Nullable Object> boolean complete(
+      CompletableFuture<T> future, T result, @Nullable Throwable error) {
+    return error == null ? future.complete(result) : future.completeExceptionally(error);
   }
 
   /* On a full stack a sound observer would overflow, and be removed. */
