@@ -415,7 +415,7 @@ public final class Table<K, R extends Record> {
   }
 
   private <T> KvListing<T> bound(KvListing<T> listing) {
-    KvListing<T> owned = listing.ownedBy(opened().store);
+    KvListing<T> owned = opened().store.own(listing);
     return transaction == null ? owned : owned.in(transaction);
   }
 

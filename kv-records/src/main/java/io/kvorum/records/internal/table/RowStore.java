@@ -9,6 +9,7 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
@@ -264,6 +265,11 @@ public final class RowStore implements ListingOwner {
       action.accept(row);
     }
     return row.exists();
+  }
+
+  /** Not in {@code Table}, which must load beside an older kv-api in order to refuse it. */
+  public <T> KvListing<T> own(KvListing<T> listing) {
+    return listing.ownedBy(this);
   }
 
   @Override
