@@ -2,6 +2,7 @@
 package io.kvorum.testkit.chaos;
 
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.node.replica.LocalGroup;
@@ -30,12 +31,9 @@ final class ReplicaThatKeepsItsLease {
       if (held != null) {
         Constructor<?> endless = held.getClass().getDeclaredConstructors()[0];
         endless.setAccessible(true);
-        long untilNanos = System.nanoTime() + TimeUnit.HOURS.toNanos(1);
+        HostTime until = HostTime.now().plusNanos(TimeUnit.HOURS.toNanos(1));
         field(lease, "held")
-            .set(
-                lease,
-                endless.newInstance(
-                    valueOf(held, "term"), valueOf(held, "floor"), untilNanos, Long.MAX_VALUE));
+            .set(lease, endless.newInstance(valueOf(held, "term"), valueOf(held, "floor"), until));
       }
       return node.kv();
     } catch (ReflectiveOperationException e) {
