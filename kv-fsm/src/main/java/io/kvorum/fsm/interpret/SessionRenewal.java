@@ -5,12 +5,10 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
-import io.kvorum.api.Update;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.SessionState;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -41,8 +39,7 @@ public final class SessionRenewal {
   /** Room for about 1,000 locks. */
   private static final int MAX_SEAT_BYTES = 128 << 10;
 
-  private static final long MAX_LIFE_MILLIS =
-      Duration.ofDays(Mutation.LONGEST_LIFE_YEARS * 365L).toMillis();
+  private static final long MAX_LIFE_MILLIS = Mutation.LONGEST_LIFE_YEARS * 365L * 86_400_000;
 
   /** A step ends this long before the session would. */
   private static final long MARGIN_MILLIS = 100;
@@ -58,9 +55,7 @@ public final class SessionRenewal {
   /** The seat of a lease that transactions keep, which expires as any value does. */
   private record ExpiringSeat(KeyValue seat, long lifeMillis) {
     Request prolongBy(long millis) {
-      Update ifUnchanged = Update.compareAndSet(seat.key(), seat.value(), seat.value());
-      return new Request.Write(
-          List.of(), List.of(ifUnchanged.withTimeToLive(Duration.ofMillis(lifeMillis + millis))));
+      return Request.Write.ofNewLife(seat, lifeMillis + millis);
     }
   }
 

@@ -2,10 +2,12 @@
 package io.kvorum.fsm.wire;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.lock.LeaseBatch;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -122,6 +124,12 @@ public sealed interface Request {
     /** A write without updates. */
     public Write(List<Mutation> mutations) {
       this(mutations, List.of());
+    }
+
+    /** Gives an entry a new time to live, unless its value has changed. */
+    public static Write ofNewLife(KeyValue entry, long millis) {
+      Update ifUnchanged = Update.compareAndSet(entry.key(), entry.value(), entry.value());
+      return new Write(List.of(), List.of(ifUnchanged.withTimeToLive(Duration.ofMillis(millis))));
     }
 
     @Override
