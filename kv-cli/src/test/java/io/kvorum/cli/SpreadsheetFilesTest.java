@@ -217,7 +217,27 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
     assertThat(load("days", "period,cents\n3/15/2027,2\n3/16/2027,2").code()).isEqualTo(2);
     days.insert(new Revenue("März", 1));
     assertThat(load("days", "period,cents\nMÃ¤rz,2").code()).isEqualTo(2);
-    assertThat(days.entries().count()).isEqualTo(3);
+    days.insert(new Revenue("Łódź", 1));
+    assertThat(load("days", "period,cents\n?ód?,2").code()).isEqualTo(2);
+    assertThat(days.entries().count()).isEqualTo(4);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "euros, 5 €, 5.00 €",
+    "letters, März, Marz;Märze",
+    "versions, 1.10;2.10;3.10, 1.1;2.1"
+  })
+  void keysThatAreNeitherGarbledNorAnExportAreAdded(String name, String stored, String added)
+      throws IOException {
+    var revenue = Table.builder(name, Revenue.class, "period", String.class).open(kv);
+    List.of(stored.split(";")).forEach(key -> revenue.insert(new Revenue(key, 1)));
+
+    Run run = load(name, "period,cents\n" + added.replace(";", ",2\n") + ",2");
+
+    assertThat(run.code()).as(run.err()).isZero();
+    assertThat(revenue.entries().map(KvEntry::getKey).stream())
+        .containsExactlyInAnyOrder((stored + ";" + added).split(";"));
   }
 
   record Ticket(long id, String state) {}

@@ -172,7 +172,7 @@ final class RetypedKeys implements Closeable {
     boolean isInSeries = ROUNDED.matcher(text).matches() && text.length() <= unroundedChars;
     boolean hasLostDigits =
         !isInSeries && DIGITS.matcher(text).matches() && DIGITS.matcher(twin.keyText()).matches();
-    boolean isGarbled = twin.keyText().chars().anyMatch(each -> each >= 0x80);
+    boolean isGarbled = Retyping.isGarbled(twin.keyText(), text);
     repeatsATwin = repeatsATwin || (!isInSeries && repeats(fields, twin));
     byte[] line = Long.toString(suspect.line()).getBytes(UTF_8);
     if (linesWithTwin.putIfAbsent(line, 0) == HashFile.ABSENT) {

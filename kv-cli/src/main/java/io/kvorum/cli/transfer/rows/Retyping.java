@@ -76,6 +76,11 @@ final class Retyping {
     return !before.equals(cell) && !Collections.disjoint(results(before), meanings(cell));
   }
 
+  /** Whether a wrong encoding may have made the cell of another text. */
+  static boolean isGarbled(String before, String cell) {
+    return !Collections.disjoint(garbledResults(before), meanings(cell));
+  }
+
   /** Whether a number has lost only trailing zeros, or the digits after the fifteenth. */
   static boolean isRounding(String before, String cell) {
     BigDecimal saved = number(cell, '.', ',');
@@ -90,11 +95,7 @@ final class Retyping {
 
   /** The values that a spreadsheet may save for a text. */
   static Set<String> results(String text) {
-    Set<String> results = new HashSet<>();
-    if (!isAscii(text)) {
-      results.add("misread " + text);
-      results.add("narrowed " + new String(text.getBytes(ANSI), ANSI));
-    }
+    Set<String> results = new HashSet<>(garbledResults(text));
     if (text.length() <= MAX_CHARS) {
       addNumberResults(text, results);
       addDateResults(text, results);
@@ -126,6 +127,12 @@ final class Retyping {
       }
     }
     return meanings;
+  }
+
+  private static Set<String> garbledResults(String text) {
+    return isAscii(text)
+        ? Set.of()
+        : Set.of("misread " + text, "narrowed " + new String(text.getBytes(ANSI), ANSI));
   }
 
   /* Windows-1252 leaves five bytes undefined. They become U+00xx, or in LibreOffice U+F1xx. */
