@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
@@ -101,6 +102,23 @@ class ObservedNodeTest {
 
     assertThat(call).succeedsWithin(Duration.ofSeconds(20));
     assertThat(endedOn.getNow("not ended")).contains("callback");
+  }
+
+  @Test
+  void cancellingATracedTransactionEndsItsSpan() {
+    CompletableFuture<Boolean> returned = new CompletableFuture<>();
+    CompletableFuture<Throwable> endedWith = new CompletableFuture<>();
+    TransactionObserver tracer = isBlocking -> endedWith::complete;
+    node.addTimeObserver(tracer);
+    try {
+      node.kv().transactAsync(tx -> returned.join()).cancel(false);
+
+      assertThat(endedWith)
+          .succeedsWithin(Duration.ofSeconds(20))
+          .isInstanceOf(CancellationException.class);
+    } finally {
+      returned.complete(true);
+    }
   }
 
   @Test

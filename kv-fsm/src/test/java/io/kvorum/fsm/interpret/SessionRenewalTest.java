@@ -133,13 +133,30 @@ final class SessionRenewalTest {
     assertThat(seatsAt(BEGIN + HOUR + 8_001)).containsExactly(seat(2), seat(3));
   }
 
+  @Test
+  void aLeapIsBoundedAndCarriesAboutAThousandSeats() {
+    apply(BEGIN, new Request.RaiseLevel(3));
+    for (int i = 0; i < 3_000; i++) {
+      byte[] seat = new LockKeys.SeatKey("order/" + i, 0).encode();
+      apply(
+          BEGIN,
+          new Request.Write(List.of(Mutation.put(seat, new byte[50], Duration.ofSeconds(4)))));
+    }
+
+    List<Request> leap = SessionRenewal.leap(store, BEGIN, BEGIN + HOUR);
+    apply(new Command(LogTime.ofMillis(BEGIN), leap));
+
+    assertThat(Commands.of(leap).size()).isLessThan(1 << 19);
+    assertThat(seatsAt(BEGIN + HOUR + 1_000)).hasSizeBetween(900, 1_200);
+  }
+
   private static byte[] seat(int number) {
     return new LockKeys.SeatKey("lock", number).encode();
   }
 
   private List<byte[]> seatsAt(long millis) {
     apply(millis, new Request.Clock(0));
-    return store.scanAt(LockKeys.SEATS, 10, store.lastCommitTs()).stream()
+    return store.scanAt(LockKeys.SEATS, 10_000, store.lastCommitTs()).stream()
         .map(KeyValue::key)
         .toList();
   }
