@@ -13,16 +13,19 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.ThrowingRunnable;
 import org.jspecify.annotations.Nullable;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Dimension;
+import org.openqa.selenium.ElementNotInteractableException;
 import org.openqa.selenium.ImmutableCapabilities;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.NoSuchElementException;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.StaleElementReferenceException;
+import org.openqa.selenium.WebElement;
 import org.openqa.selenium.remote.RemoteWebDriver;
 import org.opentest4j.TestAbortedException;
 
@@ -96,7 +99,7 @@ final class Browser implements AutoCloseable {
 
   /** Clicks an element, and returns the text that this selects. */
   String copy(String xpath) {
-    eventually(() -> driver.findElement(By.xpath(xpath)).click());
+    use(By.xpath(xpath), WebElement::click);
     return String.valueOf(run("return String(getSelection())"));
   }
 
@@ -143,18 +146,31 @@ final class Browser implements AutoCloseable {
 
   /** Activates a link or button with the keyboard. */
   Browser press(String label) {
-    return eventually(
-        () ->
-            driver
-                .findElement(By.xpath("(//a|//button)[starts-with(., '" + label + "')]"))
-                .sendKeys(Keys.ENTER));
+    return use(
+        By.xpath("(//a|//button)[starts-with(., '" + label + "')]"),
+        element -> element.sendKeys(Keys.ENTER));
   }
 
   Browser submit(String input, String value) {
+    return use(
+        By.name(input),
+        element -> {
+          element.clear();
+          element.sendKeys(value, Keys.ENTER);
+        });
+  }
+
+  /* If a panel is redrawn during a command, the driver may call its element not interactable. */
+  private Browser use(By locator, Consumer<WebElement> action) {
     return eventually(
         () -> {
-          driver.findElement(By.name(input)).clear();
-          driver.findElement(By.name(input)).sendKeys(value, Keys.ENTER);
+          WebElement element = driver.findElement(locator);
+          try {
+            action.accept(element);
+          } catch (ElementNotInteractableException e) {
+            boolean unused = element.isEnabled(); // throws if it is stale, which repeats the step
+            throw e;
+          }
         });
   }
 
