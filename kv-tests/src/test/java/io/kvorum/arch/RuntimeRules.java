@@ -90,6 +90,7 @@ final class RuntimeRules {
           Map.entry("api.ReplicatedKv", CLOCK),
           Map.entry("api.internal.time.HostTime", CLOCK),
           Map.entry("api.internal.RetryLoop", EnumSet.of(Use.THREAD, Use.SLEEP)),
+          Map.entry("api.internal.StepLoop", EnumSet.of(Use.CLOCK, Use.SLEEP)),
           Map.entry("api.lock.LeaderLoop", EnumSet.of(Use.SLEEP)),
           Map.entry("api.lock.AnnouncedKey", CLOCK),
           Map.entry("api.lock.Claim", CLOCK),

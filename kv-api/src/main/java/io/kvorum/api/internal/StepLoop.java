@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.internal;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyLockedException;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.RequestId;
+import io.kvorum.api.RequestOutcome;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.TryLaterException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.WriteConflictException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sizes, repeats and logs the transactions of one long piece of work. The caller keeps the
+ * position, and calls {@link #commit} until nothing is left. One thread.
+ *
+ * <p>A transaction outlasts an election by itself, within the store's timeout. Unless the work is
+ * {@link #resumable}, a step is repeated only if it has failed in the first half of that timeout.
+ * So when the cluster is down, the work fails as soon as a single transaction would.
+ */
+public final class StepLoop {
+
+  /*
+   * A step shrinks inside its call of transact, from one run of the body to the next. A step of a
+   * fixed size would lose to hot or expiring rows until its timeout. The second run keeps its size,
+   * because a body also runs again when it merely has waited for its turn.
+   */
+
+  private static final Logger LOG = LoggerFactory.getLogger(StepLoop.class);
+  private static final long LOG_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** A step leaves most of the timeout to its commit, and to further runs. */
+  private static final int SHARES_OF_TIMEOUT = 8;
+
+  private static final int RUNS_AT_FULL_SIZE = 2;
+  private static final int MAX_FAILURES_IN_A_ROW = 6;
+
+  private final ReplicatedKv kv;
+  private final StoreInternals node;
+  private final String work;
+  private final int maxItems;
+  private final long maxBytes;
+  private final long timeoutNanos;
+  private final LongSupplier clock;
+  private final long begun;
+  private boolean isResumable;
+  private Predicate<RuntimeException> isOfOneItem = e -> e instanceof InvalidArgumentException;
+  private int size;
+  private long items;
+  private long logged;
+  private boolean hasCommitted;
+
+  /**
+   * @param work for the log, such as {@code the build of index "a" of table "b"}
+   * @param maxBytes a step ends with the item that reaches this
+   */
+  public StepLoop(ReplicatedKv kv, String work, int maxItems, long maxBytes) {
+    this(kv, work, maxItems, maxBytes, () -> System.nanoTime());
+  }
+
+  StepLoop(ReplicatedKv kv, String work, int maxItems, long maxBytes, LongSupplier clock) {
+    this.kv = kv;
+    this.node = StoreInternals.of(kv).target();
+    this.work = work;
+    this.maxItems = maxItems;
+    this.maxBytes = maxBytes;
+    this.timeoutNanos = TimeUnit.NANOSECONDS.convert(node.callTimeout());
+    this.clock = clock;
+    this.begun = clock.getAsLong();
+    this.logged = begun;
+    this.size = maxItems;
+  }
+
+  /**
+   * Declares that each step reads and writes its position in its transaction. A step is then tried
+   * six times, however long that takes, and also if its outcome cannot be found.
+   */
+  public StepLoop resumable() {
+    isResumable = true;
+    return this;
+  }
+
+  /**
+   * Names further failures that one item may cause. As after an {@link InvalidArgumentException},
+   * the step is halved. So the items before that item commit, and it fails as a step's first item.
+   */
+  public StepLoop halvingAfter(Predicate<RuntimeException> failure) {
+    isOfOneItem = isOfOneItem.or(failure);
+    return this;
+  }
+
+  /** The most items of the next step, for a caller that lists them outside its transaction. */
+  public int size() {
+    return size;
+  }
+
+  /**
+   * Commits one step, and returns the result of the run that has committed. The body may run many
+   * times, each time with another {@link Step}, and must not move the caller's position.
+   *
+   * @throws OutcomeUnknownException if the step may have committed; after any other exception of
+   *     the store it has not
+   */
+  public <T extends @Nullable Object> T commit(BiFunction<Transaction, Step, T> body) {
+    if (hasCommitted && Thread.currentThread().isInterrupted()) {
+      throw new UnavailableException("the thread was interrupted during " + work, null);
+    }
+    Failures failures = new Failures();
+    while (true) {
+      Attempt<T> attempt = new Attempt<>(body);
+      RuntimeException failure;
+      try {
+        return committed(attempt, kv.transact(attempt));
+      } catch (RuntimeException e) {
+        failure = e;
+      }
+      Supplier<T> result = attempt.result;
+      if (attempt.isCommitted) {
+        throw failure; // of a listener
+      } else if (failure instanceof OutcomeUnknownException unknown && result != null) {
+        if (resolvesAsCommitted(unknown, failures)) {
+          return committed(attempt, result.get());
+        }
+      } else if (isOfOneItem.test(failure) && attempt.items() > 1) {
+        size = attempt.items() / 2;
+      } else {
+        failures.pauseOrThrow(failure);
+        shrink(attempt.items());
+      }
+    }
+  }
+
+  /** Makes a read between two steps, and repeats it as a step would be. */
+  public <T extends @Nullable Object> T read(Supplier<T> read) {
+    Failures failures = new Failures();
+    while (true) {
+      try {
+        return read.get();
+      } catch (TryLaterException | KeyLockedException e) {
+        failures.pauseOrThrow(e);
+      }
+    }
+  }
+
+  /** Logs the end of work whose progress was logged. */
+  public void finished() {
+    if (logged != begun) {
+      log("has finished");
+    }
+  }
+
+  /** False if the step may be repeated. */
+  private boolean resolvesAsCommitted(OutcomeUnknownException unknown, Failures failures) {
+    RequestId id = unknown.requestId().orElse(null);
+    RequestOutcome outcome = null;
+    while (outcome == null) {
+      failures.pauseOrThrow(unknown);
+      try {
+        outcome = id == null ? new RequestOutcome.Forgotten() : kv.outcomeOf(id);
+      } catch (TryLaterException e) {
+        unknown.addSuppressed(e);
+      }
+    }
+    if (outcome instanceof RequestOutcome.Forgotten && !isResumable) {
+      throw unknown;
+    }
+    return outcome instanceof RequestOutcome.Committed;
+  }
+
+  private <T extends @Nullable Object> T committed(Attempt<T> attempt, T result) {
+    hasCommitted = true;
+    items += attempt.items();
+    long reached = attempt.step != null && attempt.step.isCut() ? attempt.items() : size;
+    long grown = attempt.runs == 1 ? 2 * reached : reached + 1 + reached / 8;
+    size = (int) Math.max(1, Math.min(maxItems, Math.min(grown, attempt.itemsInTime)));
+    if (clock.getAsLong() - logged >= LOG_NANOS) {
+      log("is running");
+    }
+    return result;
+  }
+
+  private void shrink(int failedItems) {
+    if (failedItems > 0) {
+      size = Math.max(1, Math.min(size, failedItems / 4));
+    }
+  }
+
+  private void log(String state) {
+    logged = clock.getAsLong();
+    long seconds = TimeUnit.NANOSECONDS.toSeconds(logged - begun);
+    LOG.info("{} {}: {} items in {} s", work, state, items, seconds);
+  }
+
+  /** One call of transact. Its fields describe the last run of the body. */
+  private final class Attempt<T extends @Nullable Object> implements Function<Transaction, T> {
+    private final BiFunction<Transaction, Step, T> body;
+    private int runs;
+    private @Nullable Step step;
+    private @Nullable Supplier<T> result;
+    private long itemsInTime;
+    private boolean isCommitted;
+
+    Attempt(BiFunction<Transaction, Step, T> body) {
+      this.body = body;
+    }
+
+    @Override
+    public T apply(Transaction tx) {
+      if (++runs > RUNS_AT_FULL_SIZE) {
+        shrink(items());
+      }
+      Step room = new Step(size, maxBytes, timeoutNanos / SHARES_OF_TIMEOUT, clock);
+      step = room;
+      result = null;
+      tx.onCommit(commit -> isCommitted = true);
+      T returned = body.apply(tx, room);
+      result = () -> returned;
+      itemsInTime = room.itemsInTime();
+      return returned;
+    }
+
+    int items() {
+      return step == null ? 0 : step.items();
+    }
+  }
+
+  /** The failures of one step or read. */
+  private final class Failures {
+    private final long first = clock.getAsLong();
+    private int count;
+
+    void pauseOrThrow(RuntimeException failure) {
+      long pause = failure instanceof TryLaterException later ? later.retryAfter().toNanos() : 0;
+      boolean isLate = !isResumable && clock.getAsLong() - first + pause >= timeoutNanos / 2;
+      if (!mayPass(failure)
+          || ++count == MAX_FAILURES_IN_A_ROW
+          || isLate
+          || node.isClosedForGood()
+          || Thread.currentThread().isInterrupted()) {
+        throw failure;
+      }
+      try {
+        TimeUnit.NANOSECONDS.sleep(pause);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw failure;
+      }
+    }
+
+    private boolean mayPass(RuntimeException failure) {
+      return failure instanceof TryLaterException
+          || failure instanceof WriteConflictException
+          || failure instanceof KeyLockedException
+          || failure instanceof OutcomeUnknownException;
+    }
+  }
+}
