@@ -119,6 +119,11 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
       note   | 01/02/2030 | 2030-01-02
       note   | 2030-01-02 | 01.02.2030
       note   | 1-2        | 2 pcs
+      note   | 1/2        | 1 cup
+      note   | 2.10       | Rev 10
+      note   | 1-2        | 2-way
+      note   | 2027-03    | 03/15/27
+      amount | 1234567.89 | 1.24E+06
       note   | $5.00      | $5
       note   | high       | 4.50E+00
       note   | high       | "1,2E+15"
@@ -156,6 +161,12 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
       note   | 2030-01-02        | 1/2/2030
       note   | 2030-01-02        | 47485
       note   | 2027-03           | Mar-27
+      note   | 2027-03           | 03/01/27
+      note   | 3/2027            | 01.03.2027
+      note   | 1/2               | 02-Jan
+      note   | 1.10              | 01. Okt
+      note   | 1234567           | 1.23E+06
+      amount | 1234567.89        | 1.23E+06
       note   | 12:30:15.5        | 12:30:15.50
       amount | 1.250             | 1250
       amount | 1234567890123456  | 1.23457E+15
@@ -184,6 +195,51 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
   }
 
   @Test
+  void aGuardedCellShowsNothingOfItsColumn() throws IOException {
+    load("samples", "id,note\na,1.250\nb,-1.085");
+    assertThat(load("samples", "id;note\na;1250\nb;'-1.085").code()).isEqualTo(2);
+    assertThat(table.get("a")).extracting(Sample::note).isEqualTo("1.250");
+    assertThat(load("samples", "id;note\na;1250\nb;-1.085").code()).isZero();
+  }
+
+  record Person(long id, @Nullable String name, @Nullable String phone, int age) {}
+
+  @Test
+  void replacedTextsAreReportedOnceForEachColumn() throws IOException {
+    var people = Table.builder("people", Person.class, "id", Long.class).open(kv);
+    String header = "id;name;phone;age\n";
+    assertThat(load("people", header + "1;Ann;12 345;1\n2;Bo;16:9;1\n3;;5 pm;1").err())
+        .doesNotContain("stored text");
+    String saved = header + "1;Ann;12345;2\n2;;04:09:00 PM;2\n3;Cy;5 pm;2\n4;Di;1;2";
+    Run run = load("people", saved);
+    assertThat(run.code()).isZero();
+    assertThat(run.err().lines().filter(line -> line.contains("stored text")))
+        .satisfiesExactly(
+            line ->
+                assertThat(line)
+                    .contains("line 2:", "12 345", "12345", "2 stored texts of field phone"),
+            line ->
+                assertThat(line).contains("line 3:", "Bo", "null", "1 stored text of field name"));
+    assertThat(people.get(1L)).isEqualTo(new Person(1, "Ann", "12345", 2));
+    assertThat(load("people", saved).err()).doesNotContain("stored text");
+  }
+
+  @Test
+  void theTenthIdOfASeriesIsAddedUnlessItResemblesAnEarlierRow() throws IOException {
+    var people = Table.builder("series", Person.class, "id", Long.class).open(kv);
+    long base = 2026010200000000L;
+    for (int n = 2; n <= 9; n++) {
+      people.insert(new Person(base + n, "name " + n, null, n));
+    }
+    String tenth = "id,name,phone,age\n" + (base + 10);
+    assertThat(load("series", tenth + ",Ann,,40").code()).isEqualTo(2);
+    people.insert(new Person(base + 1, "name 1", null, 1));
+    assertThat(load("series", tenth + ",name 7,,40").err()).contains(base + 7 + "", "has an error");
+    assertThat(load("series", tenth + ",Ann,,40").code()).isZero();
+    assertThat(people.get(base + 10)).isEqualTo(new Person(base + 10, "Ann", null, 40));
+  }
+
+  @Test
   void aNewKeyIsRefusedOnlyInPlaceOfItsStoredTwin() throws IOException {
     String export = Files.readString(FILES.resolve("export.csv"));
     for (String damaged :
@@ -201,7 +257,7 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
   record Revenue(String period, long cents) {}
 
   @ParameterizedTest
-  @CsvSource({"2026-01, 2026-01-15", "2026-02, 2026-02-01", "1.10, 1.1"})
+  @CsvSource({"2026-01, 2026-01-15", "2026-02, 2026-02-01", "1.10, 1.1", "2.10, INV-10"})
   void aScriptAddsAKeyBesideASimilarOne(String stored, String added) throws IOException {
     String name = "revenue" + stored;
     var revenue = Table.builder(name, Revenue.class, "period", String.class).open(kv);

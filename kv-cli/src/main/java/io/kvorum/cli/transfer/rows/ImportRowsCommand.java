@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -72,9 +73,12 @@ public final class ImportRowsCommand implements Callable<Integer> {
     TableOptions.checkOpen(table);
     try (Source source = input.open(file)) {
       Notices notices = new Notices();
+      ReplacedTexts replaced = new ReplacedTexts();
+      Consumer<RowDrafts.Draft> changes = replaced::add;
       try (RowDrafts drafts = new RowDrafts(table, to.maxValueBytes(), notices);
           ImportPlan plan =
-              new ImportPlan(table, source.name(), drafts, this::report, this::preview)) {
+              new ImportPlan(
+                  table, source.name(), drafts, this::report, changes.andThen(this::preview))) {
         source.read(
             "checking",
             new RowReader(
@@ -86,6 +90,9 @@ public final class ImportRowsCommand implements Callable<Integer> {
                 plan::add));
         plan.finish();
         notices.sentences(source.name(), "the table's fields").forEach(this::say);
+        if (errors == 0) {
+          replaced.sentences().forEach(this::say);
+        }
         if (plan.added() > 0 && TableOptions.hasExpiringRows(to, table)) {
           say(
               "rows of this table expire, but files hold no expiries: "

@@ -20,10 +20,11 @@ final class InputRow {
   /**
    * A cell as the file spells it.
    *
+   * @param isGuarded whether it had the apostrophe of an export, which no spreadsheet converts
    * @param confirmation the step that marks it as text; null if the file has marked it, so that no
    *     spreadsheet has retyped it
    */
-  record Cell(String text, boolean isQuoted, @Nullable String confirmation) {
+  record Cell(String text, boolean isQuoted, boolean isGuarded, @Nullable String confirmation) {
     boolean isRetypable() {
       return confirmation != null;
     }
@@ -31,6 +32,9 @@ final class InputRow {
 
   final Place place;
   final Map<String, Object> fields = new LinkedHashMap<>();
+
+  /** The columns of the file; none in JSON. */
+  final Collection<Column> columns;
 
   /** The cells of a CSV file or a workbook. */
   final Map<Column, Cell> cells = new LinkedHashMap<>();
@@ -41,7 +45,8 @@ final class InputRow {
   /** The first error of each subject, which is usually a field. */
   private final Map<String, String> errors = new LinkedHashMap<>();
 
-  InputRow(Place place) {
+  InputRow(Place place, Collection<Column> columns) {
+    this.columns = columns;
     this.place = place;
   }
 

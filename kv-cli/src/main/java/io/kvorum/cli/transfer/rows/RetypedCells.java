@@ -55,7 +55,7 @@ final class RetypedCells implements Closeable {
       if (column.get(row.fields) instanceof String value) {
         Object old = column.get(stored);
         String before = Objects.toString(old, "");
-        if (showsDecimalPoint(before, cell.text())) {
+        if (!cell.isGuarded() && showsDecimalPoint(before, cell.text())) {
           pointsKept.merge(column.toString(), 1L, Long::sum);
         }
         if (!cell.isRetypable() || value.equals(before)) {
@@ -100,6 +100,8 @@ final class RetypedCells implements Closeable {
       row.refuse(column, cell.text(), "is a spreadsheet's error value" + asText);
     } else if (column.isVerbatim() && !cell.isQuoted() && SHORTENED.matcher(value).matches()) {
       row.refuse(column, cell.text(), "may have been shortened by a spreadsheet" + asText);
+    } else if (column.isRetypable() && Retyping.isShortening(before, value)) {
+      row.refuse(column.toString(), refusal(column, cell.text(), cell.confirmation(), before));
     } else if (!column.isRetypable()
         || column.isLocalTime()
         || !Retyping.isConversion(before, value)) {

@@ -18,12 +18,16 @@ import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.Closeable;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +47,9 @@ final class RetypedKeys implements Closeable {
   private static final Pattern ROUNDED = Pattern.compile("-?[1-9]\\d{14}0+");
   private static final Pattern UNROUNDED = Pattern.compile("-?[1-9]\\d{14}0*[1-9]\\d*");
 
+  /** So many ids lie between two that end in a zero. */
+  private static final int SERIES = 9;
+
   private final Rows table;
   private final Column key;
   private final Notices notices;
@@ -59,6 +66,9 @@ final class RetypedKeys implements Closeable {
   private final RowSpool refusals = new RowSpool();
 
   private final HashFile linesWithTwin = new HashFile();
+
+  /** For a rounded key with a twin, how many of the ids just before it are stored. */
+  private final HashFile storedPredecessors = new HashFile();
 
   /** The most characters of a new key with more digits than a spreadsheet keeps. */
   private int unroundedChars;
@@ -158,22 +168,26 @@ final class RetypedKeys implements Closeable {
     for (String result : Retyping.results(stored.keyText())) {
       long offset = suspectsByMeaning.get(result.getBytes(UTF_8));
       if (offset != HashFile.ABSENT) {
-        pair(suspects.get(offset), stored);
-        isTwin = true;
+        isTwin |= pair(suspects.get(offset), stored);
       }
     }
     return isTwin;
   }
 
-  private void pair(RowSpool.Change suspect, Rows.Row twin) throws IOException {
+  /** Returns false if the new key merely continues a series of stored ids. */
+  private boolean pair(RowSpool.Change suspect, Rows.Row twin) throws IOException {
     Map<String, Object> fields = Json.object(suspect.fields().get("fields"));
     String text = String.valueOf(fields.remove(key.toString()));
+    Set<String> shared = shared(fields, twin);
+    if (shared.stream().map(fields::get).allMatch(Objects::isNull) && continuesSeries(text)) {
+      return false;
+    }
     // One in ten of a series of new ids looks rounded, and the other nine show that it is not.
     boolean isInSeries = ROUNDED.matcher(text).matches() && text.length() <= unroundedChars;
     boolean hasLostDigits =
         !isInSeries && DIGITS.matcher(text).matches() && DIGITS.matcher(twin.keyText()).matches();
     boolean isGarbled = Retyping.isGarbled(twin.keyText(), text);
-    repeatsATwin = repeatsATwin || (!isInSeries && repeats(fields, twin));
+    repeatsATwin |= !isInSeries && !fields.isEmpty() && shared.equals(fields.keySet());
     byte[] line = Long.toString(suspect.line()).getBytes(UTF_8);
     if (linesWithTwin.putIfAbsent(line, 0) == HashFile.ABSENT) {
       keysWithTwin++;
@@ -184,10 +198,30 @@ final class RetypedKeys implements Closeable {
           new RowSpool.Change(
               suspect.line(), 0, Map.of("text", refusal, "isDamaged", hasLostDigits || isGarbled)));
     }
+    return true;
   }
 
-  /** Whether these fields are the twin's, as a spreadsheet may save them. */
-  private boolean repeats(Map<String, Object> fields, Rows.Row twin) {
+  /** Whether a key is the tenth of a series, whose other nine ids are stored. */
+  private boolean continuesSeries(String id) throws IOException {
+    if (!ROUNDED.matcher(id).matches()) {
+      return false;
+    }
+    byte[] name = id.getBytes(UTF_8);
+    if (storedPredecessors.get(name) == HashFile.ABSENT) {
+      BigInteger number = new BigInteger(id);
+      List<byte[]> preceding =
+          LongStream.rangeClosed(1, SERIES)
+              .mapToObj(back -> number.subtract(BigInteger.valueOf(back * number.signum())))
+              .map(each -> table.key(each.toString()))
+              .toList();
+      storedPredecessors.putIfAbsent(
+          name, table.getAll(preceding).stream().filter(Objects::nonNull).count());
+    }
+    return storedPredecessors.get(name) == SERIES;
+  }
+
+  /** The names of the fields that have the twin's values, as a spreadsheet may save them. */
+  private Set<String> shared(Map<String, Object> fields, Rows.Row twin) {
     try {
       Map<String, Object> stored = twin.fields();
       Map<String, Object> others = new HashMap<>(fields);
@@ -199,9 +233,12 @@ final class RetypedKeys implements Closeable {
                       String.valueOf(stored.get(field.getKey())),
                       String.valueOf(field.getValue())));
       key.set(others, key.get(stored));
-      return !fields.isEmpty() && table.draft(others, twin).fields().equals(stored);
+      Map<String, Object> edited = table.draft(others, twin).fields();
+      Set<String> shared = new HashSet<>(fields.keySet());
+      shared.removeIf(field -> !Objects.equals(edited.get(field), stored.get(field)));
+      return shared;
     } catch (CodecException damagedTwin) {
-      return false;
+      return Set.of();
     }
   }
 
@@ -210,6 +247,7 @@ final class RetypedKeys implements Closeable {
     try (present;
         suspects;
         suspectsByMeaning;
+        storedPredecessors;
         refusals) {
       linesWithTwin.close();
     }

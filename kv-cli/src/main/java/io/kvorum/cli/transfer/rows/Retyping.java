@@ -62,8 +62,15 @@ final class Retyping {
           "(\\d\\d[-.]\\d\\d[-.]|\\d+/\\d+/|\\d+[- ]\\p{L}+[- ]|\\p{L}+ \\d+,? )\\d{2,4}( .+)?");
   private static final Pattern SHORT_YEAR = Pattern.compile("^(\\d\\d?\\D\\d\\d?\\D)(\\d\\d?)\\b");
   private static final Pattern HALF_DATE = Pattern.compile("0?(\\d{1,4})[-./]0?(\\d{1,4})\\.?");
+  // In the languages of TRUTH, and the Nordic ones.
+  private static final String MONTH =
+      "(?iu:jan|ene|gen|feb|fev|mar|m\u00e4r|mrz|mrt|apr|abr|avr|may|mai|maj|mag|mei|jun|giu|jul|lug"
+          + "|aug|ago|sep|set|oct|okt|out|ott|nov|dec|dez|des|dic)";
   private static final Pattern NAMED_MONTH =
-      Pattern.compile("(\\d\\d?)(?:-|\\. )\\p{L}{3}|\\p{L}{3}[- ](\\d\\d)");
+      Pattern.compile("(\\d\\d?)(?:-|\\. )" + MONTH + "|" + MONTH + "[- ](\\d\\d)");
+  private static final Pattern YEAR_AND_MONTH =
+      Pattern.compile("(\\d{4})[-./]0?(\\d\\d?)|0?(\\d\\d?)[-./](\\d{4})");
+  private static final Pattern FIRST_OF_MONTH = Pattern.compile(" (\\d{4})-0?(\\d+)-01T00:00$");
   private static final Pattern TIME = Pattern.compile("(\\d{4}-.+|\\d+):.+");
   private static final Pattern TRUTH =
       Pattern.compile(
@@ -74,6 +81,17 @@ final class Retyping {
   /** Whether a spreadsheet may have made the cell of another text. */
   static boolean isConversion(String before, String cell) {
     return !before.equals(cell) && !Collections.disjoint(results(before), meanings(cell));
+  }
+
+  /** Whether the cell is a number in scientific notation that has lost digits of another one. */
+  static boolean isShortening(String before, String cell) {
+    if (!NumberText.isScientific(cell)) {
+      return false;
+    }
+    BigDecimal saved = new BigDecimal(cell.replace(',', '.'));
+    MathContext shown = new MathContext(saved.precision());
+    return readings(before).stream()
+        .anyMatch(old -> old.compareTo(saved) != 0 && old.round(shown).compareTo(saved) == 0);
   }
 
   /** Whether a wrong encoding may have made the cell of another text. */
@@ -232,6 +250,10 @@ final class Retyping {
       results.add("half " + half.group(1) + " " + half.group(2));
       Stream.of(1, 2).forEach(i -> results.add("named " + Integer.parseInt(half.group(i)) % 100));
     }
+    Matcher month = YEAR_AND_MONTH.matcher(text);
+    if (month.matches()) {
+      results.add(month.replaceFirst("month $1$4 $2$3"));
+    }
     Temporal time = time(text);
     if (time != null) {
       results.add("time " + time + " 0");
@@ -253,7 +275,13 @@ final class Retyping {
     } else if (named.matches()) {
       meanings.add("named " + Integer.valueOf(Objects.toString(named.group(1), named.group(2))));
     } else if (LOCAL_DATE.matcher(cell).matches() && !dates(cell).isEmpty()) {
-      meanings.addAll(dates(cell));
+      for (String date : dates(cell)) {
+        meanings.add(date);
+        Matcher first = FIRST_OF_MONTH.matcher(date);
+        if (first.find()) {
+          meanings.add("month " + first.group(1) + " " + first.group(2));
+        }
+      }
       if (half.lookingAt()) {
         meanings.add("half " + half.group(1) + " " + half.group(2));
       }

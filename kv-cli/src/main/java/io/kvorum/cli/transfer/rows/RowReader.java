@@ -119,7 +119,9 @@ final class RowReader implements Source.Content {
       notices.add(row.place, "trimmed the spaces around a cell; between double quotes they stay");
     }
     String text = SpreadsheetCell.unguarded(cell.text());
-    row.cells.put(column, new InputRow.Cell(text, cell.isQuoted(), confirmation(cell, separator)));
+    boolean isGuarded = text.length() < cell.text().length();
+    row.cells.put(
+        column, new InputRow.Cell(text, cell.isQuoted(), isGuarded, confirmation(cell, separator)));
     set(row, column, text, () -> values.ofText(column, text));
   }
 
@@ -161,7 +163,7 @@ final class RowReader implements Source.Content {
         if (column != null) {
           String confirmation =
               cell.kind() == SheetRows.Kind.TEXT ? null : "type it into a cell formatted as Text";
-          row.cells.put(column, new InputRow.Cell(cell.text(), false, confirmation));
+          row.cells.put(column, new InputRow.Cell(cell.text(), false, false, confirmation));
           set(row, column, cell.text(), () -> values.ofSheet(column, cell, epoch));
         }
       }
@@ -194,7 +196,7 @@ final class RowReader implements Source.Content {
     if (!given.equals(names)) {
       useNames(place, given);
     }
-    InputRow row = new InputRow(place);
+    InputRow row = new InputRow(place, List.of());
     columns.forEach(
         (index, column) -> {
           Object value = object.get(given.get(index));
@@ -306,7 +308,7 @@ final class RowReader implements Source.Content {
         notices.add(place, "kept the spaces around the text of field " + columns.get(i));
       }
     }
-    return new InputRow(place);
+    return new InputRow(place, columns.values());
   }
 
   private static void set(
