@@ -87,13 +87,18 @@ final class IndexWalk implements Hits {
       counts = index.confirmation(state == null ? null : state.value());
     }
     int resolved = 0;
+    KeyValue unconfirmed = null;
     while (targets.hasNext()) {
       Hit hit = unresolved.get(resolved++);
       KeyValue target = targets.next();
-      if (target != null
-          && (counts == null || (counts.test(hit.entry(), target.value()) && isFirstSight(hit)))) {
+      if (target == null || (counts != null && !counts.test(hit.entry(), target.value()))) {
+        unconfirmed = hit.entry();
+      } else if (counts == null || isFirstSight(hit)) {
         fetched.add(new Hit(hit.position(), target, 1));
       }
+    }
+    if (unconfirmed != null) {
+      walk.reportUnconfirmed(unconfirmed);
     }
     if (resolved == unresolved.size() && resolved < batch) {
       rest = null;

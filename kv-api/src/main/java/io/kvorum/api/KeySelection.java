@@ -233,6 +233,11 @@ record KeySelection(
         : beyond(Ranges.behind(position, reverse), reverse);
   }
 
+  KeySelection only(byte[] key) {
+    return new KeySelection(
+        format, index, scope, List.of(new Branch(key, KeyRange.only(key))), Given.NOTHING, null);
+  }
+
   KeySelection nothing() {
     return beyond(prefix -> prefix, true);
   }

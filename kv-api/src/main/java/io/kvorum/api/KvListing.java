@@ -292,10 +292,12 @@ public final class KvListing<T> {
    * closed, and its memory does not grow with the listing, except {@link #in} a transaction. It
    * throws {@link ReadTimestampCompactedException} if it is consumed for longer than the store's
    * retention; use pages for such work. The timeout bounds each step, and an interrupt ends a long
-   * stream.
+   * stream: it hands out one more item unless it must wait, and then throws {@link
+   * UnavailableException} if the flag is still set.
    */
   public Stream<T> stream() {
-    return items.stream(walk(), null).map(item -> item.value().get());
+    ListingWalk walk = new ListingWalk(keys, reverse, reader, ListingTime.ofStream());
+    return items.stream(walk, null).map(item -> item.value().get());
   }
 
   /**

@@ -155,7 +155,7 @@ record ListingItems<T>(
       public boolean tryAdvance(Consumer<? super E> action) {
         E item = items.get();
         if (item != null) {
-          time.checkAtEntry();
+          time.checkAtItem();
           action.accept(item);
         }
         return item != null;

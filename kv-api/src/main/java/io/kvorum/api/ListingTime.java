@@ -10,19 +10,30 @@ final class ListingTime {
 
   private final long timeoutNanos;
   private final long begun;
+  private final int graceEntries;
   private long entries;
 
-  private ListingTime(long timeoutNanos, long begun) {
+  /** How many more entries an interrupted thread may pass on its way to an item. */
+  private int grace;
+
+  private ListingTime(long timeoutNanos, long begun, int graceEntries) {
     this.timeoutNanos = timeoutNanos;
     this.begun = begun;
+    this.graceEntries = graceEntries;
+    grace = graceEntries;
   }
 
   static ListingTime unlimited() {
-    return new ListingTime(Long.MAX_VALUE, 0);
+    return new ListingTime(Long.MAX_VALUE, 0, 0);
+  }
+
+  /** An interrupted stream hands out one more item, so that its consumer can see the flag. */
+  static ListingTime ofStream() {
+    return new ListingTime(Long.MAX_VALUE, 0, SHORT_READ);
   }
 
   static ListingTime of(Duration timeout) {
-    return new ListingTime(timeout.toNanos(), System.nanoTime());
+    return new ListingTime(timeout.toNanos(), System.nanoTime(), 0);
   }
 
   boolean isOver() {
@@ -30,9 +41,18 @@ final class ListingTime {
   }
 
   void checkAtEntry() {
-    if (++entries > SHORT_READ || isOver()) {
+    if (grace > 0 && Thread.currentThread().isInterrupted()) {
+      entries++;
+      grace--;
+    } else if (++entries > SHORT_READ || isOver()) {
       check();
     }
+  }
+
+  /** Before a stream hands out an item. */
+  void checkAtItem() {
+    checkAtEntry();
+    grace = entries > SHORT_READ && Thread.currentThread().isInterrupted() ? 0 : graceEntries;
   }
 
   /** Between two steps. */

@@ -271,6 +271,24 @@ record ListingWalk(KeySelection keys, boolean reverse, RangeReader reader, Listi
     return reader.asSource(keys.readScope(), time);
   }
 
+  /**
+   * Tells the index of an entry without its row, if a count would trust it. The reader is pinned.
+   */
+  void reportUnconfirmed(KeyValue entry) {
+    ListingIndex index = keys.index();
+    if (index == null || index.hasStaleEntries()) {
+      return;
+    }
+    Passed one = over(keys.only(entry.key())).pass(Long.MAX_VALUE);
+    // A body may have rewritten the entry since the walk read it.
+    if (one != null
+        && one.isExact
+        && one.count == 1
+        && reader.getAll(List.of(entry.key())).contains(entry)) {
+      index.foundStaleEntry();
+    }
+  }
+
   /* Tells whether the keys are exact. In a sharded store that takes a count of all index entries. */
   private @Nullable Passed probe() {
     Passed one = pass(1);
@@ -290,7 +308,8 @@ record ListingWalk(KeySelection keys, boolean reverse, RangeReader reader, Listi
       }
       boolean isSharded = step.spread() != ListingReads.Spread.UNSHARDED;
       boolean needsRows =
-          (isSharded && step.answer().firstExpiry() != KeySource.NEVER)
+          (index != null && index.hasStaleEntries())
+              || (isSharded && step.answer().firstExpiry() != KeySource.NEVER)
               || (step.spread() == ListingReads.Spread.SPLIT && reader.mayBeTorn());
       boolean isExact = (passed == null || passed.isExact) && (index == null || !needsRows);
       byte[] stop = step.answer().stop();

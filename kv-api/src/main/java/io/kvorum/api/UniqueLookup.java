@@ -28,23 +28,24 @@ final class UniqueLookup {
   /**
    * Returns the target; null if there is none.
    *
-   * @param bySnapshot for a reader without these point reads, and an entry that keeps changing
+   * @param bySnapshot for a reader without these point reads, for an entry that keeps changing, and
+   *     to judge an entry without its target
    */
   @Nullable KeyValue find(RangeReader reader, Supplier<@Nullable KeyValue> bySnapshot) {
     if (reader instanceof RangeReader.OfTransaction in) {
-      return find(in.transaction());
+      return find(in.transaction(), bySnapshot);
     } else if (reader instanceof RangeReader.OfStore of && DefaultRead.is(of.options())) {
       return find(StoreInternals.of(of.kv()).withOneDeadline(), bySnapshot);
     }
     return bySnapshot.get();
   }
 
-  private @Nullable KeyValue find(Transaction tx) {
+  private @Nullable KeyValue find(Transaction tx, Supplier<@Nullable KeyValue> bySnapshot) {
     TransactionInternals.of(tx)
         .prefetchWithTarget(key, index.targetPrefix(), List.of(index.stateKey()));
     BiPredicate<KeyValue, byte[]> counts = index.confirmation(tx.get(index.stateKey()));
     byte[] link = tx.get(key);
-    return link == null ? null : confirmed(counts, link, tx.get(targetOf(link)));
+    return link == null ? null : confirmed(counts, link, tx.get(targetOf(link)), bySnapshot);
   }
 
   private @Nullable KeyValue find(ReplicatedKv kv, Supplier<@Nullable KeyValue> bySnapshot) {
@@ -65,14 +66,20 @@ final class UniqueLookup {
       }
     }
     BiPredicate<KeyValue, byte[]> counts = index.confirmation(valueOf(index.stateKey(), found));
-    return link == null ? null : confirmed(counts, link, valueOf(targetOf(link), found));
+    return link == null
+        ? null
+        : confirmed(counts, link, valueOf(targetOf(link), found), bySnapshot);
   }
 
   private @Nullable KeyValue confirmed(
-      BiPredicate<KeyValue, byte[]> counts, byte[] link, byte @Nullable [] value) {
-    return value != null && counts.test(new KeyValue(key, link), value)
-        ? new KeyValue(targetOf(link), value)
-        : null;
+      BiPredicate<KeyValue, byte[]> counts,
+      byte[] link,
+      byte @Nullable [] value,
+      Supplier<@Nullable KeyValue> bySnapshot) {
+    if (value != null && counts.test(new KeyValue(key, link), value)) {
+      return new KeyValue(targetOf(link), value);
+    }
+    return index.hasStaleEntries() ? null : bySnapshot.get();
   }
 
   private byte[] targetOf(byte[] link) {

@@ -43,6 +43,12 @@ public interface ListingIndex {
   /** The bytes of the components from number {@code first} on, as they stand in an entry's key. */
   byte[] encode(int first, List<@Nullable Object> components);
 
+  /** Whether an entry may lack its target for good, so that the targets must confirm a count. */
+  boolean hasStaleEntries();
+
+  /** An entry was met that no target confirms, and neither an expiry nor a commit explains it. */
+  void foundStaleEntry();
+
   /**
    * Tells whether an entry counts, given the value of its target. Throws if the index cannot be
    * used.

@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -48,6 +49,8 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The rows of a table and their index entries. Thread-safe.
@@ -59,6 +62,7 @@ import org.jspecify.annotations.Nullable;
  * moment if the two expire in different groups.
  */
 public final class RowStore implements ListingOwner {
+  private static final Logger LOG = LoggerFactory.getLogger(RowStore.class);
 
   /** Computes the tree to store from the current shape and the stored tree, if there is one. */
   public interface Edit {
@@ -99,6 +103,9 @@ public final class RowStore implements ListingOwner {
 
   /** Saves parsing the schema. It is used only if its bytes are the ones that a call has read. */
   private volatile Schema lastSeen;
+
+  /** Whether a write from outside the table is known to have left index entries behind. */
+  private final AtomicBoolean hasStaleEntries = new AtomicBoolean();
 
   public RowStore(ReplicatedKv kv, Schema schema, Function<byte[], String> showKey) {
     this.kv = kv;
@@ -283,6 +290,17 @@ public final class RowStore implements ListingOwner {
     return row.exists() ? row.remove() : List.of();
   }
 
+  private void foundStaleEntry() {
+    if (!hasStaleEntries.getAndSet(true)) {
+      LOG.warn(
+          "table \"{}\" has index entries without a row, because a write from outside the table"
+              + " deleted or damaged rows. Counts by its indexes now read the rows, which is"
+              + " slower. Run \"kv tables repair {}\", and then open the table again",
+          name,
+          name);
+    }
+  }
+
   /** Refuses an exclusive entry that belongs to another row. */
   void checkUnique(
       Transaction tx,
@@ -291,11 +309,13 @@ public final class RowStore implements ListingOwner {
       Index.Entry entry,
       byte[] primaryKey,
       byte @Nullable [] owner) {
-    if (owner != null
-        && !Arrays.equals(owner, primaryKey)
-        && confirms(schema, index, entry.key(), owner, tx.get(rowKey(owner)))) {
+    if (owner == null || Arrays.equals(owner, primaryKey)) {
+      return;
+    } else if (confirms(schema, index, entry.key(), owner, tx.get(rowKey(owner)))) {
       throw new DuplicateKeyException(
           name, index.name(), showKey.apply(primaryKey), showKey.apply(owner));
+    } else if (tx.expireAt(entry.key()) == 0) {
+      foundStaleEntry(); // the owner's entries in other indexes stay
     }
   }
 
@@ -499,7 +519,8 @@ public final class RowStore implements ListingOwner {
       prefetch(tx, () -> exclusiveKeys(primaryKey, () -> Json.parse(requireNonNull(stored))));
       List<Index.Entry> entries = new ArrayList<>();
       for (Index index : schema.indexes.values()) {
-        entriesOf(schema, index, primaryKey, requireNonNull(stored)).ifPresent(entries::addAll);
+        entriesOf(schema, index, primaryKey, requireNonNull(stored))
+            .ifPresentOrElse(entries::addAll, RowStore.this::foundStaleEntry);
       }
       entries.removeIf(entry -> !isOwn(entry));
       entries.forEach(this::reserve);
@@ -611,6 +632,16 @@ public final class RowStore implements ListingOwner {
     @Override
     public boolean isUniqueKey(byte[] key) {
       return key.length <= MvccStore.MAX_KEY_BYTES && index.isExclusiveKey(key);
+    }
+
+    @Override
+    public boolean hasStaleEntries() {
+      return hasStaleEntries.get();
+    }
+
+    @Override
+    public void foundStaleEntry() {
+      RowStore.this.foundStaleEntry();
     }
 
     @Override
