@@ -544,7 +544,9 @@ public final class Table<K, R extends Record> {
      * <p>Returns when the declared indexes are ready. A new index is built in small transactions
      * while other processes use the table, so the call takes time in proportion to the rows. If it
      * fails or the process dies, the next open continues the build. If the record's constructor
-     * computes an indexed value that a row does not store yet, the build writes it into the row.
+     * computes an indexed value, the build writes it into rows that lack one. It also replaces a
+     * text that differs only in letter case or outer spaces, and any text under a unique index.
+     * Other rows are indexed by their stored values, and a warning counts them.
      *
      * @param wait how long to wait for the store's first answer, as when the other nodes are still
      *     starting; from 1 ms to 1 hour. All later calls have the timeout of {@code kv}

@@ -2,7 +2,7 @@
 package io.kvorum.cli.undo;
 
 import io.kvorum.cli.text.Shown;
-import io.kvorum.records.internal.tools.Fingerprints;
+import io.kvorum.records.internal.Fingerprints;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -31,32 +31,81 @@ final class BuildStep {
   private final Schema schema;
   private final Index index;
   private final ComputedFields computed;
+  private final boolean mayChangeRows;
+  private final List<byte[]> rowKeys = new ArrayList<>();
+  private final List<Set<Index.Entry>> entries = new ArrayList<>();
   private int entryCount;
   private long bytes;
+  private int mismatches;
 
-  BuildStep(RowStore table, Transaction tx, Schema schema, Index index, RowCodec<?> codec) {
+  BuildStep(
+      RowStore table,
+      Transaction tx,
+      Schema schema,
+      Index index,
+      RowCodec<?> codec,
+      boolean mayChangeRows) {
     this.table = table;
     this.tx = tx;
     this.schema = schema;
     this.index = index;
+    this.mayChangeRows = mayChangeRows;
     computed = new ComputedFields(schema, index, codec);
   }
 
+  boolean isFull() {
+    return entryCount >= ENTRIES || bytes >= BYTES;
+  }
+
   /**
-   * Indexes as many of the leading rows as fit, and returns their number.
+   * How many of the added rows get other entries than those of the values that they are read with.
+   */
+  int mismatches() {
+    return mismatches;
+  }
+
+  /** Stores the computed values of a row, and notes its entries. False if that is not allowed. */
+  boolean add(KeyValue row) {
+    byte[] primaryKey = table.primaryKey(row.key());
+    Map<String, Object> stored;
+    Set<Index.Entry> needed;
+    try {
+      stored = Json.parse(row.value());
+      needed = index.entriesOf(schema.row, stored, primaryKey);
+    } catch (RuntimeException e) {
+      throw new CodecException("value", row.key(), e);
+    }
+    ComputedFields.Mismatch mismatch = computed.mismatchOf(stored, needed, primaryKey).orElse(null);
+    Map<String, Object> replacement = mismatch == null ? null : mismatch.replacement();
+    if (replacement != null && !mayChangeRows) {
+      return false;
+    } else if (replacement != null && tryReplace(primaryKey, replacement)) {
+      needed = index.entriesOf(schema.row, replacement, primaryKey);
+      bytes += Json.heapOf(replacement);
+      for (Index any : schema.indexes.values()) {
+        count(any.entriesOf(schema.row, stored, primaryKey), primaryKey);
+        count(any.entriesOf(schema.row, replacement, primaryKey), primaryKey);
+      }
+    }
+    table.checkLimits(index, needed, primaryKey);
+    count(needed, primaryKey);
+    mismatches += mismatch == null || mismatch.asRead().equals(needed) ? 0 : 1;
+    rowKeys.add(row.key());
+    entries.add(needed);
+    return true;
+  }
+
+  /**
+   * Writes the missing entries of the added rows.
    *
    * @param expiring the keys of the rows that have an expiry
    */
-  int indexLeading(List<KeyValue> rows, Set<ByteBuffer> expiring) {
-    List<Set<Index.Entry>> entries = new ArrayList<>();
-    while (entries.size() < rows.size() && entryCount < ENTRIES && bytes < BYTES) {
-      entries.add(prepare(rows.get(entries.size())));
-    }
+  void writeEntries(Set<ByteBuffer> expiring) {
     ValuesByKey owners =
         new ValuesByKey(
             tx.getAll(entries.stream().flatMap(Set::stream).map(Index.Entry::key).toList()));
     for (int i = 0; i < entries.size(); i++) {
-      byte[] rowKey = rows.get(i).key();
+      byte[] rowKey = rowKeys.get(i);
       byte[] primaryKey = table.primaryKey(rowKey);
       for (Index.Entry entry : entries.get(i)) {
         byte[] owner = owners.get(entry.key());
@@ -71,32 +120,6 @@ final class BuildStep {
         }
       }
     }
-    return entries.size();
-  }
-
-  /** Stores the computed values of a row, and returns the entries that it needs. */
-  private Set<Index.Entry> prepare(KeyValue row) {
-    byte[] primaryKey = table.primaryKey(row.key());
-    Map<String, Object> stored;
-    Set<Index.Entry> entries;
-    try {
-      stored = Json.parse(row.value());
-      entries = index.entriesOf(schema.row, stored, primaryKey);
-    } catch (RuntimeException e) {
-      throw new CodecException("value", row.key(), e);
-    }
-    Map<String, Object> replacement = computed.replacementOf(stored, primaryKey).orElse(null);
-    if (replacement != null && tryReplace(primaryKey, replacement)) {
-      entries = index.entriesOf(schema.row, replacement, primaryKey);
-      bytes += Json.heapOf(replacement);
-      for (Index any : schema.indexes.values()) {
-        count(any.entriesOf(schema.row, stored, primaryKey), primaryKey);
-        count(any.entriesOf(schema.row, replacement, primaryKey), primaryKey);
-      }
-    }
-    table.checkLimits(index, entries, primaryKey);
-    count(entries, primaryKey);
-    return entries;
   }
 
   /* Only a duplicate in the new index ends the build. After another refusal, the row is unchanged. */
@@ -113,8 +136,8 @@ final class BuildStep {
     }
   }
 
-  private void count(Set<Index.Entry> entries, byte[] primaryKey) {
-    entryCount += entries.size();
-    entries.forEach(entry -> bytes += entry.key().length + primaryKey.length);
+  private void count(Set<Index.Entry> some, byte[] primaryKey) {
+    entryCount += some.size();
+    some.forEach(entry -> bytes += entry.key().length + primaryKey.length);
   }
 }

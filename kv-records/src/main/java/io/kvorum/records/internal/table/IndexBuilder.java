@@ -30,6 +30,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Builds and drops the indexes of a table while other processes write to it. */
 public final class IndexBuilder {
@@ -41,6 +43,8 @@ public final class IndexBuilder {
    * still missing, together with the position reached. Any process can continue from there.
    * It ends at the row that was last when it began, or it might never catch up with rising keys.
    */
+
+  private static final Logger LOG = LoggerFactory.getLogger(IndexBuilder.class);
 
   private static final int STEP_ROWS = 500;
   private static final int STEP_BYTES = 1 << 20;
@@ -68,10 +72,18 @@ public final class IndexBuilder {
     }
     KeyRange rows = presentRows();
     int failures = 0;
-    Outcome last = new Outcome(false, STEP_ROWS);
+    boolean mayChangeRows = false;
+    long mismatches = 0;
+    Outcome last = new Outcome(false, STEP_ROWS, false, 0);
     while (!last.isReady()) {
       try {
-        last = step(index, codec, rows, Math.max(1, last.nextRows() >> (2 * failures)));
+        if (last.needsCheck() && !mayChangeRows) {
+          new BuildCheck(table, index, codec).run(rows);
+          mayChangeRows = true;
+        }
+        int maxRows = Math.max(1, last.nextRows() >> (2 * failures));
+        last = step(index, codec, rows, maxRows, mayChangeRows);
+        mismatches += last.mismatches();
         failures = 0;
       } catch (ConflictException | TryLaterException | OutcomeUnknownException e) {
         if (++failures == MAX_FAILURES_IN_A_ROW) {
@@ -84,6 +96,23 @@ public final class IndexBuilder {
             ? new DuplicateKeyException(first, schema.describe(index).fields())
             : e;
       }
+    }
+    if (mismatches > 0) {
+      LOG.warn(
+          "index \"{}\" of table \"{}\" lists {} rows by their stored values, which the constructor"
+              + " of {} reads differently. To overwrite those values, call"
+              + " table.backfill(\"store-{}\", (tx, row) -> table.in(tx).update(row.{}(), same ->"
+              + " same))",
+          index.name(),
+          table.name,
+          mismatches,
+          codec.type().getSimpleName(),
+          index.name(),
+          codec.binding().fields().stream()
+              .filter(field -> field.storedName().equals(schema.keyField()))
+              .findFirst()
+              .orElseThrow()
+              .name());
     }
   }
 
@@ -102,7 +131,8 @@ public final class IndexBuilder {
     }
   }
 
-  private Outcome step(Index index, RowCodec<?> codec, KeyRange rows, int maxRows) {
+  private Outcome step(
+      Index index, RowCodec<?> codec, KeyRange rows, int maxRows, boolean mayChangeRows) {
     byte[] progress = kv.get(index.progressKey());
     KeyRange rest = rows.intersection(KeyRange.from(progress));
     List<byte[]> keys = new ArrayList<>();
@@ -131,10 +161,16 @@ public final class IndexBuilder {
                 table.name,
                 "another process dropped index \"" + index.name() + "\" during its build");
           } else if (current.isReady() || !Arrays.equals(tx.get(index.progressKey()), progress)) {
-            return new Outcome(current.isReady(), maxRows); // another process has made this step
+            return new Outcome(
+                current.isReady(), maxRows, false, 0); // another process has made this step
           }
           List<KeyValue> found = tx.getAll(keys);
-          int done = new BuildStep(table, tx, schema, index, codec).indexLeading(found, expiring);
+          BuildStep step = new BuildStep(table, tx, schema, index, codec, mayChangeRows);
+          int done = 0;
+          while (done < found.size() && !step.isFull() && step.add(found.get(done))) {
+            done++;
+          }
+          step.writeEntries(expiring);
           boolean isCut = done < found.size();
           byte[] reached = isCut ? found.get(done).key() : unlisted;
           if (reached == null) {
@@ -143,7 +179,8 @@ public final class IndexBuilder {
           } else {
             tx.put(index.progressKey(), reached);
           }
-          return new Outcome(reached == null, Math.min(STEP_ROWS, 4 * (isCut ? done : maxRows)));
+          int nextRows = Math.min(STEP_ROWS, 4 * (step.isFull() ? done : maxRows));
+          return new Outcome(reached == null, nextRows, isCut && !step.isFull(), step.mismatches());
         });
   }
 
@@ -197,6 +234,7 @@ public final class IndexBuilder {
    * The result of a step.
    *
    * @param nextRows how many rows the next step lists: few, if each has many entries
+   * @param needsCheck whether the step has ended before a row that it was not allowed to change
    */
-  private record Outcome(boolean isReady, int nextRows) {}
+  private record Outcome(boolean isReady, int nextRows, boolean needsCheck, int mismatches) {}
 }

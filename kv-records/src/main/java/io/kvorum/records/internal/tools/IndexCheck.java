@@ -14,6 +14,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.records.internal.Fingerprints;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.Schema;

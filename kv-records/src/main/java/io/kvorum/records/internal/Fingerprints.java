@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.records.internal.tools;
+package io.kvorum.records.internal;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.internal.codec.Hashes;
