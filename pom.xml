@@ -97,6 +97,7 @@
     <kafka.version>3.9.1</kafka.version>                   <!-- a test runs Kafka Streams beside Kvorum -->
     <kafka.rocksdb.version>7.9.2</kafka.rocksdb.version>   <!-- the one that Kafka Streams brings; a start must refuse it -->
     <older.ratis.version>3.2.1</older.ratis.version>       <!-- a start must refuse it -->
+    <older.slf4j.version>1.7.36</older.slf4j.version>      <!-- Kafka Streams brings it; nodes and clients must run on it -->
     <older.jackson.version>2.15.4</older.jackson.version>  <!-- has only some of the limits that tables lift -->
     <oldest.jackson.version>2.8.11</oldest.jackson.version> <!-- the oldest that tables work with -->
     <refused.jackson.version>2.7.9</refused.jackson.version> <!-- tables must refuse it -->

@@ -121,6 +121,8 @@
                 <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-proto</artifactId><version>${older.ratis.version}</version></artifactItem>
                 <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><version>${older.ratis.version}</version></artifactItem>
                 <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-server-api</artifactId><version>${older.ratis.version}</version></artifactItem>
+                <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${older.slf4j.version}</version></artifactItem>
+                <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>${older.slf4j.version}</version></artifactItem>
               </artifactItems>
               <outputDirectory>${project.build.directory}/foreign</outputDirectory>
             </configuration>

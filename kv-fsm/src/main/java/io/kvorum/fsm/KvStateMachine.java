@@ -52,7 +52,6 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * The Ratis state machine over one store: applies committed entries in batches, takes checkpoints,
@@ -376,9 +375,12 @@ public final class KvStateMachine extends BaseStateMachine {
                 listener.logIsSuperseded();
               }
               setLastAppliedTermIndex(checkpointer.begin());
-              boolean replays = log.last() > store.appliedPosition().index();
-              LOG.atLevel(replays ? Level.INFO : Level.DEBUG)
-                  .log("{}: {}", getId(), log.plan(store.appliedPosition(), checkpointer.begin()));
+              String plan = log.plan(store.appliedPosition(), checkpointer.begin());
+              if (log.last() > store.appliedPosition().index()) {
+                LOG.info("{}: {}", getId(), plan);
+              } else {
+                LOG.debug("{}: {}", getId(), plan);
+              }
               if (store.appliedPosition().isAfter(LogPosition.NONE)) {
                 listener.applied(store.appliedPosition());
               }

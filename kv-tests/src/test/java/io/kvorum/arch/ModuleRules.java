@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.arch;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
@@ -115,6 +116,24 @@ final class ModuleRules {
   @ArchTest
   static final ArchRule ALL_LOGS_GO_THROUGH_SLF4J =
       noClasses().should().dependOnClassesThat().belongToAnyOf(System.Logger.class);
+
+  /**
+   * A host may bring SLF4J 1.7, so the product keeps to these members, which both versions have.
+   */
+  @ArchTest
+  static final ArchRule SLF4J_1_7_IS_ENOUGH =
+      noClasses()
+          .should()
+          .accessTargetWhere(
+              describe(
+                  "a member of SLF4J that is not known to be in 1.7",
+                  access ->
+                      access.getTargetOwner().getName().startsWith("org.slf4j.")
+                          && !(access.getTargetOwner().getSimpleName() + "." + access.getName())
+                              .matches(
+                                  "Logger[.](trace|debug|info|warn|error|is[A-Z][a-z]+Enabled)"
+                                      + "|I?LoggerFactory[.]get(Logger|ILoggerFactory)"
+                                      + "|Level[.]([A-Z]+|name|ordinal|values)")));
 
   @ArchTest
   static final ArchRule ONLY_THE_STORE_KNOWS_ROCKSDB =

@@ -3,7 +3,10 @@ package io.kvorum.testkit.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.store.DurableFiles;
+import io.kvorum.testkit.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,10 +20,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /**
- * A service whose other dependencies bring their own RocksDB, Ratis, Jackson or Kvorum. The build
- * fetches the jars.
+ * A service whose other dependencies bring their own RocksDB, Ratis, Jackson, SLF4J or Kvorum. The
+ * build fetches the jars.
  */
 @Tag("slow")
 @Timeout(300)
@@ -57,6 +61,27 @@ final class ForeignLibrariesTest {
   void anOlderJacksonWorksOrIsRefused(String version, String output) throws Exception {
     assertThat(run(FOREIGN, "jackson-core-" + version, RecordsService.class.getName()))
         .contains(output);
+  }
+
+  @Test
+  void aNodeAndAClientRunOnSlf4j17AndRatisStaysQuiet() throws Exception {
+    assertThat(run(FOREIGN, "slf4j", ClientService.class.getName()))
+        .contains("org.slf4j.impl.SimpleLoggerFactory", "INFO io.kvorum", "counted: 2")
+        .doesNotContain("INFO org.apache.ratis");
+  }
+
+  /** Counts at a node and at a client. */
+  static final class ClientService {
+    public static void main(String[] arguments) {
+      System.out.println(LoggerFactory.getILoggerFactory().getClass().getName());
+      String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
+      KvNode.Builder builder = KvNode.builder().dataDir(Path.of(arguments[0], "kv"));
+      try (KvNode node = builder.peer("n1", address).seeds(address).replicas(1).start();
+          KvorumClient client = KvorumClient.builder().seeds(address).start()) {
+        node.kv().counter("calls").increment();
+        System.out.println("counted: " + client.kv().counter("calls").increment());
+      }
+    }
   }
 
   @ParameterizedTest

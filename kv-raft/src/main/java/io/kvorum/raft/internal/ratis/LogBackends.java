@@ -16,7 +16,7 @@ import org.slf4j.event.Level;
 
 /**
  * The logging libraries whose levels Kvorum can set without depending on them: Logback,
- * slf4j-simple and java.util.logging.
+ * slf4j-simple and java.util.logging, each under SLF4J 1.7 and 2.
  */
 final class LogBackends {
 
@@ -31,8 +31,10 @@ final class LogBackends {
     try {
       return switch (loggers.getClass().getName()) {
         case "ch.qos.logback.classic.LoggerContext" -> Optional.of(Logback.of(loggers));
-        case "org.slf4j.simple.SimpleLoggerFactory" -> Optional.of(Simple.of(loggers));
-        case "org.slf4j.jul.JDK14LoggerFactory" -> Optional.of(JAVA_UTIL);
+        case "org.slf4j.simple.SimpleLoggerFactory", "org.slf4j.impl.SimpleLoggerFactory" ->
+            Optional.of(Simple.of(loggers));
+        case "org.slf4j.jul.JDK14LoggerFactory", "org.slf4j.impl.JDK14LoggerFactory" ->
+            Optional.of(JAVA_UTIL);
         default -> Optional.empty();
       };
     } catch (ReflectiveOperationException | IOException | IllegalArgumentException e) {
@@ -40,6 +42,17 @@ final class LogBackends {
           "could not adjust the log levels of Ratis; set the logger org.apache.ratis to WARN", e);
       return Optional.empty();
     }
+  }
+
+  private static boolean passes(ILoggerFactory loggers, Level level) {
+    Logger root = loggers.getLogger(Logger.ROOT_LOGGER_NAME);
+    return switch (level) {
+      case ERROR -> root.isErrorEnabled();
+      case WARN -> root.isWarnEnabled();
+      case INFO -> root.isInfoEnabled();
+      case DEBUG -> root.isDebugEnabled();
+      case TRACE -> root.isTraceEnabled();
+    };
   }
 
   private record Logback(ILoggerFactory loggers, Method getter, Method setter, Method parser)
@@ -67,7 +80,7 @@ final class LogBackends {
 
     @Override
     public boolean rootPasses(Level level) {
-      return loggers.getLogger(Logger.ROOT_LOGGER_NAME).isEnabledForLevel(level);
+      return passes(loggers, level);
     }
 
     @Override
@@ -107,7 +120,7 @@ final class LogBackends {
 
     @Override
     public boolean rootPasses(Level level) {
-      return loggers.getLogger(Logger.ROOT_LOGGER_NAME).isEnabledForLevel(level);
+      return passes(loggers, level);
     }
 
     @Override
