@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * {@link #close} frees everything that the lease holds. The group does the same if the process
  * dies, stops or is cut off for longer than the time to live. The clock of the log measures that
  * time, so no clock of a single host decides. After an election every lease gets ten more seconds,
- * or its time to live, whichever is shorter. After a long outage, 15 minutes by default, a lease
- * may also keep the time that it had left.
+ * or its time to live, whichever is shorter. After a restart of all nodes, or a long outage, a
+ * lease may also keep the time that it had left: a node cannot tell these from a step of its clock.
  *
  * <p>A lock costs one small key, which is gone while the lock is free. So a lock for each order or
  * customer is a normal use. The keys begin with {@code kvorum.lock/}; leave them alone.

@@ -7,6 +7,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.LeaseState;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.SessionState;
 import java.util.ArrayList;
@@ -27,7 +28,9 @@ import java.util.TreeMap;
  * walk. So then the steps are leaps, during which leases stand still.
  */
 
-/** Makes the command that carries the open sessions over an outage, or over a step of the clock. */
+/**
+ * Makes the commands that carry sessions and leases over an outage, or over a step of the clock.
+ */
 public final class SessionRenewal {
 
   /** A shorter time without an entry is never an outage. */
@@ -58,6 +61,13 @@ public final class SessionRenewal {
       return Request.Write.ofNewLife(seat, lifeMillis + millis);
     }
   }
+
+  /**
+   * The first command of a term, which carries locks over a time that may not have passed.
+   *
+   * @param untilMillis when the last of these locks ends, unless it is renewed
+   */
+  public record TakeOver(Command command, long untilMillis) {}
 
   private record Walk(long start, List<Request> requests) {}
 
@@ -93,26 +103,66 @@ public final class SessionRenewal {
       return List.of();
     }
     long from = Math.max(fromMillis, LogTime.millisOf(store.lastCommitTs()));
-    List<ExpiringSeat> seats = expiringSeats(store, from, epochMillis);
-    if (seats.isEmpty() && store.scanRecords(RecordKeys.all(RecordKeys.LEASE), 1).isEmpty()) {
-      return List.of();
+    // Twice the rest, so that a renewal just ahead in the log is not cut short.
+    List<ExpiringSeat> seats = expiringSeats(store, from, epochMillis, 2);
+    return seats.isEmpty() && store.scanRecords(RecordKeys.all(RecordKeys.LEASE), 1).isEmpty()
+        ? List.of()
+        : leap(seats, walk(store, Request.Clock.Kind.LEAP, epochMillis), from, epochMillis);
+  }
+
+  /**
+   * The leap of a new leader whose clock is ahead of the time that has certainly passed; empty if
+   * the grace after an election covers all locks. No entry may be ahead of it in the log.
+   *
+   * @param certainMillis the time of the log, plus the time that has certainly passed since then
+   */
+  public static Optional<TakeOver> takeOver(
+      StoreReader store, long certainMillis, long epochMillis) {
+    if (FeatureLevel.of(store) < Request.LEASE_LEVEL
+        || (longestLease(store, certainMillis) <= InterpreterLimits.LEASE_GRACE_MILLIS
+            && expiringSeats(store, certainMillis, epochMillis, 1).isEmpty())) {
+      return Optional.empty();
     }
+    Walk walk = walk(store, Request.Clock.Kind.LEAP, epochMillis);
+    long start =
+        walk.requests().isEmpty()
+            ? Math.max(walk.start(), LogTime.ofMillis(certainMillis))
+            : walk.start();
+    long from = LogTime.millisOf(start);
+    List<ExpiringSeat> seats = expiringSeats(store, from, epochMillis, 1);
+    long longest =
+        seats.stream()
+            .mapToLong(ExpiringSeat::lifeMillis)
+            .reduce(longestLease(store, from), Math::max);
+    return Optional.of(
+        new TakeOver(
+            new Command(start, leap(seats, walk, from, epochMillis)), epochMillis + longest));
+  }
+
+  /* The most time that a lease has left. */
+  private static long longestLease(StoreReader store, long millis) {
+    return store.scanRecords(RecordKeys.all(RecordKeys.LEASE), InterpreterLimits.LEASES).stream()
+        .mapToLong(lease -> LogTime.millisOf(LeaseState.decode(lease.value()).expireAt()) - millis)
+        .reduce(0, Math::max);
+  }
+
+  private static List<Request> leap(List<ExpiringSeat> seats, Walk walk, long from, long to) {
     List<Request> requests = new ArrayList<>();
-    seats.forEach(seat -> requests.add(seat.prolongBy(epochMillis - from)));
-    requests.addAll(walk(store, Request.Clock.Kind.LEAP, epochMillis).requests());
-    requests.add(new Request.Clock(LogTime.ofMillis(epochMillis), Request.Clock.Kind.LEAP));
+    seats.forEach(seat -> requests.add(seat.prolongBy(to - from)));
+    requests.addAll(walk.requests());
+    requests.add(new Request.Clock(LogTime.ofMillis(to), Request.Clock.Kind.LEAP));
     // If the log has leapt by then, the seats would last a whole step too long.
     seats.forEach(seat -> requests.add(seat.prolongBy(0)));
     return requests;
   }
 
-  private static List<ExpiringSeat> expiringSeats(StoreReader store, long from, long to) {
+  private static List<ExpiringSeat> expiringSeats(
+      StoreReader store, long from, long to, int factor) {
     List<ExpiringSeat> seats = new ArrayList<>();
     long bytes = 0;
     try (MvccCursor cursor = store.openCursor(LockKeys.SEATS, store.lastCommitTs(), false)) {
       while (to > from && cursor.next()) {
-        // Twice the rest, so that a renewal just ahead in the log is not cut short.
-        long life = 2 * (LogTime.millisOf(cursor.expireAt()) - from);
+        long life = factor * (LogTime.millisOf(cursor.expireAt()) - from);
         KeyValue seat = cursor.entry();
         if (life > 0 && life + to - from < MAX_LIFE_MILLIS && !seat.isLarge()) {
           bytes += seat.key().length + 2L * seat.value().length;

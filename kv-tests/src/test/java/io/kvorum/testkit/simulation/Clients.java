@@ -51,7 +51,7 @@ final class Clients {
     }
   }
 
-  private KvorumClient open(Endpoint endpoint) {
+  KvorumClient open(Endpoint endpoint) {
     return SimulatedStart.client(
             endpoint.process().scheduler("client"), deployment.network.of(endpoint))
         .seeds(deployment.seeds())

@@ -13,10 +13,12 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.contract.Decorated;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import io.kvorum.testkit.simulation.kernel.SimulationJvm;
+import io.kvorum.testkit.simulation.world.Endpoint;
 import io.kvorum.testkit.simulation.world.Ledger;
 import io.kvorum.testkit.simulation.world.SimNetwork;
 import java.time.Duration;
@@ -33,6 +35,7 @@ final class ClocksTest {
 
   private static final String UNNOTICED = "a suspend goes unnoticed";
   private static final String LOST = "a step of the clock costs a lock";
+  private static final String KEPT = "a dead holder keeps its lock";
   private static final Duration LEASE = Duration.ofSeconds(4);
 
   @Test
@@ -50,6 +53,114 @@ final class ClocksTest {
   @Test
   void aLogThatFollowsAStepWithoutALeapEndsLocks() {
     assertThat(outputWith("return OutageGate.leapTo done")).contains(LOST);
+  }
+
+  @Test
+  @Tag("gate")
+  void aStepWithoutALeaderGivesNoLockTwoHoldersAndRestartsFreeADeadOne() {
+    SimulationJvm.Run run = SimulationJvm.of(Leaderless.class).run(1, 2);
+    assertThat(run.hasPassed()).as(run.output()).isTrue();
+  }
+
+  @Test
+  void aNewLeaderThatTrustsItsClockEndsLocks() {
+    assertThat(
+            SimulationJvm.of(Leaderless.class)
+                .plant("return OutageGate.takesOver false")
+                .run(1, 2)
+                .output())
+        .contains(LOST);
+  }
+
+  @Test
+  void restartsOfASilentLogKeepADeadHoldersLock() {
+    assertThat(
+            SimulationJvm.of(Leaderless.class)
+                .plant("return OutageGate.needsEntry false")
+                .run(1, 2)
+                .output())
+        .contains(KEPT);
+  }
+
+  /** Clocks are stepped while no replica leads. Odd seeds have three nodes, and even seeds one. */
+  static final class Leaderless {
+    private static final Duration LONG = Duration.ofSeconds(90);
+
+    static void run(Kernel kernel) {
+      Hosts hosts = new Hosts(kernel.seed() % 2 == 0 ? 1 : 3);
+      List<Machine> all = hosts.cluster.machines;
+      SimProcess owner = kernel.process("owner");
+      Clients clients = new Clients(hosts.cluster, hosts.cluster.callers);
+      KvorumClient client =
+          owner.spawn("main", () -> clients.open(new Endpoint("owner", owner))).join();
+      for (long millis : List.of(120_000L, 7_200_000L)) { // the latter looks like an outage
+        owner.spawn("main", () -> step(hosts, client.kv(), all, millis)).join();
+        owner
+            .spawn("main", () -> step(hosts, client.kv(), List.of(hosts.machine(true)), millis))
+            .join();
+      }
+      List<Lease> dead = owner.spawn("main", () -> lockTwice(client.kv())).join();
+      owner.pause();
+      for (int life = 0; life < 10; life++) {
+        restart(hosts, all, 0);
+        var unused = Hosts.at(all.get(0), kv -> Hosts.map(kv).put("k", 0L));
+        hosts.sleep(12_000);
+      }
+      assertThat(List.of("dead", "dead too")).as(KEPT).allMatch(name -> isFree(hosts, name));
+      owner.resume();
+      owner
+          .spawn(
+              "main",
+              () -> {
+                dead.forEach(Lease::close);
+                client.close();
+                return true;
+              })
+          .join();
+      hosts.cluster.close();
+    }
+
+    private static List<Lease> lockTwice(ReplicatedKv kv) {
+      List<Lease> leases = List.of(Lease.open(kv, LONG), Lease.open(Decorated.of(kv), LONG));
+      HeldLock unused = leases.get(0).lock("dead", LEASE);
+      unused = leases.get(1).lock("dead too", LEASE);
+      return leases;
+    }
+
+    private static boolean step(
+        Hosts hosts, ReplicatedKv kv, List<Machine> restarted, long millis) {
+      try (Lease lease = Lease.open(kv, LONG);
+          HeldLock lock = lease.lock("lock", LEASE);
+          Lease ofWrapper = Lease.open(Decorated.of(kv), LONG);
+          HeldLock wrapped = ofWrapper.lock("wrapped", LEASE)) {
+        restart(hosts, restarted, millis);
+        for (int i = 0; i < 40; i++) {
+          assertThat(List.of(lock, wrapped))
+              .as(LOST)
+              .allMatch(held -> !isFree(hosts, held.name()) && held.isHeld());
+          hosts.sleep(1_000);
+        }
+      }
+      return true;
+    }
+
+    private static void restart(Hosts hosts, List<Machine> restarted, long stepMillis) {
+      restarted.forEach(machine -> machine.crash(false));
+      hosts.cluster.machines.forEach(machine -> machine.shiftClock(stepMillis));
+      hosts.sleep(1_500);
+      restarted.forEach(Machine::start);
+      hosts.settle();
+    }
+
+    private static boolean isFree(Hosts hosts, String name) {
+      return Hosts.at(
+          hosts.cluster.machines.get(0),
+          kv -> {
+            try (Lease rival = Lease.open(kv, LEASE)) {
+              return rival.tryLock(name) != null;
+            }
+          });
+    }
   }
 
   private static String outputWith(String plant) {

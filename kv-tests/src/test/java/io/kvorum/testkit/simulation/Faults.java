@@ -272,6 +272,10 @@ final class Faults {
     hasWrongClock = true;
     long millis = (random.nextBoolean() ? 1L : -1L) << random.nextInt(8, 22);
     machine.shiftClock(millis);
+    if (machine.life() != null && random.nextBoolean()) { // the new process cannot know of the step
+      machine.crash(false);
+      machine.start();
+    }
     return () -> {
       machine.shiftClock(-millis);
       hasWrongClock = false;

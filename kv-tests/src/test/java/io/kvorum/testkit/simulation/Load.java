@@ -3,6 +3,7 @@ package io.kvorum.testkit.simulation;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.lock.Lease;
 import io.kvorum.testkit.history.Latin;
 import io.kvorum.testkit.simulation.Callers.Caller;
 import io.kvorum.testkit.simulation.Callers.Client;
@@ -10,9 +11,11 @@ import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import io.kvorum.testkit.simulation.world.Ledger;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -57,6 +60,11 @@ final class Load {
   /** Whether the operator may balance, which splits ranges between any two keys. */
   final boolean maySplitAnywhere;
 
+  /** The leases on a wrapper, and those too short for the margin that a small step needs. */
+  final Set<Lease> exposedLeases = new HashSet<>();
+
+  private final BooleanSupplier isAtOldLevel;
+
   /** Whether the seed has only one workload. */
   final boolean isAlone;
 
@@ -84,6 +92,7 @@ final class Load {
     this.kernel = kernel;
     this.callers = callers;
     this.limits = limits;
+    this.isAtOldLevel = isAtOldLevel;
     random = new Random(kernel.random().nextLong());
     maySplitAnywhere =
         random.nextInt(5) == 0 && !Registers.class.getSimpleName().equals(Mix.CHOSEN);
@@ -315,7 +324,12 @@ final class Load {
     return mayLoseOldVersions || limits.retention().toNanos() < kernel.nanos();
   }
 
-  /** Whether log time has lately lagged, so that a lock that transactions keep may end early. */
+  /** Whether one of the exceptions in {@code clocks.md} applies to the locks of this lease. */
+  boolean isExposedToSteps(Lease lease) {
+    return exposedLeases.contains(lease) || maySplitAnywhere || isAtOldLevel.getAsBoolean();
+  }
+
+  /** Whether log time has lately lagged, so that an exposed lock may end early. */
   boolean mayExpireEarly() {
     return kernel.nanos() < earlyExpiriesUntil;
   }

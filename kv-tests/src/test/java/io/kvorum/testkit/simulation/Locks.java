@@ -20,10 +20,12 @@ import io.kvorum.testkit.chaos.ChaosClients;
 import io.kvorum.testkit.history.Latin;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -57,6 +59,7 @@ final class Locks implements Workload {
   private final Load load;
   private final Lock election = new Lock("office", 1);
   private final List<Lock> locks = List.of(new Lock("one", 1), election, new Lock("pair", 2));
+  private final Set<HeldLock> exposed = new HashSet<>();
   private int claims;
   private int forcedLocks;
 
@@ -123,10 +126,10 @@ final class Locks implements Workload {
   private boolean runAsLeader(Session session, Duration wait) {
     AtomicInteger runs = new AtomicInteger();
     CompletableFuture<Boolean> repeated = new CompletableFuture<>();
+    Lease lease = session.lease();
     Lease.LeaderTask task =
         held -> {
-          election.highestToken = Math.max(election.highestToken, held.token());
-          election.holders.put(held, session);
+          note(session, lease, election, held);
           if (held.isHeld() && !session.hasCrashed()) {
             checkOthers(election, held);
           }
@@ -135,7 +138,7 @@ final class Locks implements Workload {
           }
         };
     try (BackgroundTask unused =
-        session.lease().runAsLeader(election.name, session.name(), Duration.ofMillis(50), task)) {
+        lease.runAsLeader(election.name, session.name(), Duration.ofMillis(50), task)) {
       return repeated.completeOnTimeout(false, wait.toMillis(), TimeUnit.MILLISECONDS).join();
     }
   }
@@ -156,8 +159,7 @@ final class Locks implements Workload {
     long began = load.kernel.nanos();
     HeldLock held = take(session, lease, lock, wait);
     try {
-      lock.highestToken = Math.max(lock.highestToken, held.token());
-      lock.holders.put(held, session);
+      note(session, lease, lock, held);
       checkBelief(session, lock, held, began);
       long end = load.kernel.nanos() + holdNanos;
       while (load.kernel.nanos() < end && session.goesOn()) {
@@ -168,6 +170,7 @@ final class Locks implements Workload {
         Optional<String> leader = session.guarded("leader", () -> lease.leader(lock.name));
         checkExclusion(
             leader.equals(Optional.of(session.name())) || !held.isHeld(),
+            List.of(held),
             () -> session.name() + " leads, but the election names " + leader);
       }
       if (lock.equals(election) && load.random.nextInt(3) == 0) {
@@ -180,6 +183,14 @@ final class Locks implements Workload {
     } catch (KvException e) {
       held.close();
       throw e;
+    }
+  }
+
+  private void note(Session session, Lease lease, Lock lock, HeldLock held) {
+    lock.highestToken = Math.max(lock.highestToken, held.token());
+    lock.holders.put(held, session);
+    if (load.isExposedToSteps(lease)) {
+      exposed.add(held);
     }
   }
 
@@ -233,6 +244,7 @@ final class Locks implements Workload {
     } else if (!session.hasCrashed()) {
       checkExclusion(
           lock.permits > 1 || highest == held.token(),
+          List.of(held),
           () -> "the lock " + lock.name + " is held with " + held.token() + " and " + highest);
       checkOthers(lock, held);
     }
@@ -244,7 +256,7 @@ final class Locks implements Workload {
     if (together.size() <= lock.permits) {
       return;
     }
-    int[] believers = {0};
+    List<HeldLock> believers = new ArrayList<>();
     together.forEach(
         (held, holder) ->
             holder
@@ -254,15 +266,19 @@ final class Locks implements Workload {
                       if (!held.isHeld() || holder.hasCrashed()) {
                         lock.holders.remove(held);
                       } else {
+                        believers.add(held);
                         checkExclusion(
-                            ++believers[0] <= lock.permits,
+                            believers.size() <= lock.permits,
+                            believers,
                             () -> lock.name + " has too many holders, one with " + newest.token());
                       }
                     }));
   }
 
-  private void checkExclusion(boolean holds, Supplier<String> violation) {
-    load.check(holds || load.mayExpireEarly(), violation);
+  private void checkExclusion(boolean holds, List<HeldLock> believers, Supplier<String> violation) {
+    load.check(
+        holds || (load.mayExpireEarly() && believers.stream().anyMatch(exposed::contains)),
+        violation);
   }
 
   private void raise(Session session, Lock lock, HeldLock held) {

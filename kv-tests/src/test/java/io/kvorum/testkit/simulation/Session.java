@@ -102,8 +102,13 @@ final class Session {
 
   /** A new lease, which either the log or its own transactions keep. */
   Lease openLease() {
-    ReplicatedKv store = load.random.nextInt(3) == 0 ? Decorated.of(kv()) : kv();
-    return Lease.open(store, Duration.ofSeconds(load.oneOf(1, 3, 10)));
+    boolean isWrapped = load.random.nextInt(3) == 0;
+    Duration timeToLive = Duration.ofSeconds(load.oneOf(1, 3, 4, 10, 16));
+    Lease lease = Lease.open(isWrapped ? Decorated.of(kv()) : kv(), timeToLive);
+    if (isWrapped || timeToLive.toSeconds() < 4) {
+      load.exposedLeases.add(lease);
+    }
+    return lease;
   }
 
   boolean isGone() {

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 public final class GroupClock {
 
   /** Clocks that are no further apart than this agree. */
-  static final long TOLERANCE_MILLIS = 1_000;
+  public static final long TOLERANCE_MILLIS = 1_000;
 
   /** How long a clock that no other clock confirms must have been off before it is followed. */
   static final long LONE_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -13,7 +13,9 @@
  * back with a leap that is right.
  *
  * <p>When a leader's clock has to step ahead, no time passes for the owners of leases. So the log
- * leaps there first, which extends the leases, and the clock follows.
+ * leaps there first, which extends the leases, and the clock follows. A clock may also have stepped
+ * before its replica began to lead, or before its process started. So a new leader leaps over all
+ * the time that its monotonic clock has not counted ({@code OutageGate}).
  *
  * <p>The time of the log never falls, regardless of the clocks: the state machine ensures that.
  * Where the log is ahead of the clocks, as after the only clock of a group was set back, the leader

@@ -217,6 +217,7 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
   private boolean propose(boolean leads) {
     long newest = due.store().lastCommitTs();
     long highest = highestWatermark(); // of followers, too
+    long unused = log.witnessedMillis(); // likewise
     if (!leads) {
       return false;
     }

@@ -6,10 +6,12 @@ import io.kvorum.api.KvException;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.SessionRenewal;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.clock.GroupClock;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.List;
@@ -27,6 +29,12 @@ import java.util.function.LongSupplier;
  *
  * <p>Such a time is an outage because a working group has none: while a session is open, {@link
  * Maintenance} proposes an entry after half of that time.
+ *
+ * <p>The gate also keeps a new leader's clock from ending locks. That clock may have stepped since
+ * the last entry, and no time has passed for the holders then. So the first command of a term leaps
+ * over the time that this replica has not witnessed on its monotonic clock. A restart forgets that
+ * clock, so a quiet group gets an entry now and then while the carried locks last. Otherwise
+ * repeated restarts would keep the lock of a dead holder for ever.
  */
 public final class OutageGate {
 
@@ -35,28 +43,37 @@ public final class OutageGate {
   /** {@link SessionRenewal#outageMillis} of the state after one commit. */
   private record Known(long commitTs, long outageMillis) {}
 
+  /** When this replica first saw that its log had reached a timestamp. */
+  private record Witness(long commitTs, long nanos) {}
+
   private final CheckpointableStore store;
   private final LongSupplier term;
-  private final LongSupplier epochMillis;
+  private final GroupClock clock;
   private final Function<ProposalGate, CompletableFuture<Reply>> log;
   private final Scheduler scheduler;
   private final AtomicBoolean isRenewing = new AtomicBoolean();
   private volatile Known known = new Known(0, Long.MAX_VALUE);
+  private volatile Witness witness = new Witness(-1, 0);
+
+  /** The term whose proposals need no leap any more. */
+  private volatile long openTerm = -1;
+
+  private volatile long carriedUntilMillis;
 
   /**
    * @param term the current term of this replica
-   * @param epochMillis the clock that stamps this replica's proposals
+   * @param clock stamps this replica's proposals
    * @param log proposes a command on this replica
    */
   public OutageGate(
       CheckpointableStore store,
       LongSupplier term,
-      LongSupplier epochMillis,
+      GroupClock clock,
       Function<ProposalGate, CompletableFuture<Reply>> log,
       Scheduler scheduler) {
     this.store = store;
     this.term = term;
-    this.epochMillis = epochMillis;
+    this.clock = clock;
     this.log = log;
     this.scheduler = scheduler;
   }
@@ -82,7 +99,7 @@ public final class OutageGate {
 
   /** Carries the leases to a time that the clock is about to step to. May wait for the disk. */
   CompletableFuture<?> leapTo(long millis) {
-    List<Request> leap = SessionRenewal.leap(store, epochMillis.getAsLong(), millis);
+    List<Request> leap = SessionRenewal.leap(store, clock.millis(), millis);
     return leap.isEmpty()
         ? CompletableFuture.completedFuture(null)
         : scheduler.orTimeout(
@@ -93,7 +110,23 @@ public final class OutageGate {
 
   /** Whether a quiet group needs an entry, so that its silence is not taken for an outage. */
   boolean needsEntry(long now) {
-    return isSilent(now, 2);
+    long last = LogTime.millisOf(store.lastCommitTs());
+    return isSilent(now, 2)
+        || (last < carriedUntilMillis && now - last >= SessionRenewal.MIN_OUTAGE_MILLIS);
+  }
+
+  /**
+   * The time of the log, plus the time since this replica first saw it there. Every replica calls
+   * this soon after each entry.
+   */
+  long witnessedMillis() {
+    long last = store.lastCommitTs();
+    Witness seen = witness;
+    if (seen.commitTs() != last) {
+      seen = new Witness(last, scheduler.nanos());
+      witness = seen;
+    }
+    return LogTime.millisOf(last) + TimeUnit.NANOSECONDS.toMillis(scheduler.nanos() - seen.nanos());
   }
 
   /* Whether the time since the last entry is at least this fraction of an outage. */
@@ -113,31 +146,56 @@ public final class OutageGate {
 
   private boolean isHeldBack() {
     try {
-      long now = epochMillis.getAsLong();
-      if (!isSilent(now, 1)) {
+      long now = clock.millis();
+      long ownTerm = term.getAsLong();
+      if (ownTerm == openTerm && !isSilent(now, 1)) {
         return false;
       }
-      long ownTerm = term.getAsLong();
       if (isRenewing.get() || store.appliedPosition().term() < ownTerm) {
-        return true; // entries of earlier terms may open further sessions
+        return true; // entries of earlier terms may open further sessions and leases
       }
+      if (ownTerm != openTerm && takesOver(ownTerm, now)) {
+        return true;
+      }
+      openTerm = ownTerm;
       Optional<Command> renewal = SessionRenewal.of(store, ownTerm, now);
-      renewal.ifPresent(this::renew);
+      renewal.ifPresent(command -> renew(command, ownTerm));
       return renewal.isPresent();
     } catch (KvException | IllegalStateException stopped) {
       return false; // the state machine refuses the proposal, and says why
     }
   }
 
+  /* True if a leap must come first. The time that a test skips passes for the holders too. */
+  private boolean takesOver(long ownTerm, long now) {
+    long certain = witnessedMillis();
+    if (now - certain <= GroupClock.TOLERANCE_MILLIS || clock.skipped().nanos() > 0) {
+      return false;
+    }
+    Optional<SessionRenewal.TakeOver> leap = SessionRenewal.takeOver(store, certain, now);
+    // The log would jump to an earlier leader's ceiling first, so that time has to pass.
+    if (leap.isPresent() && LogTime.ofMillis(certain) > StateReads.ceiling(store).ts()) {
+      carriedUntilMillis = leap.get().untilMillis();
+      renew(leap.get().command(), ownTerm);
+    }
+    return leap.isPresent();
+  }
+
   /* If the renewal fails, the next proposal finds the same gap. */
-  private void renew(Command renewal) {
+  private void renew(Command renewal, long ownTerm) {
     if (isRenewing.compareAndSet(false, true)) {
       ProposalGate command =
           new MaintenanceCommand(Commands.of(renewal.requests()), renewal.clockHint());
       CompletableFuture<Reply> unused =
           scheduler
               .orTimeout(log.apply(command), PROPOSAL_SECONDS, TimeUnit.SECONDS)
-              .whenComplete((reply, error) -> isRenewing.set(false));
+              .whenComplete(
+                  (reply, error) -> {
+                    if (error == null) { // however long it took, that time was witnessed
+                      openTerm = ownTerm;
+                    }
+                    isRenewing.set(false);
+                  });
     }
   }
 }

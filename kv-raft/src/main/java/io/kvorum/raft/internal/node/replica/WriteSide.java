@@ -46,8 +46,7 @@ final class WriteSide {
     this.scheduler = context.scheduler();
     this.closed = new ClosedTimestamps(server, state, this::urgentlyHere);
     this.log =
-        new OutageGate(
-            state.store(), server::term, state.clock()::millis, closed::propose, scheduler);
+        new OutageGate(state.store(), server::term, state.clock(), closed::propose, scheduler);
     this.founding = opened.add(new FoundingGate(context, state, server));
     this.submitter =
         new Submitter(
