@@ -191,7 +191,7 @@ final class RollingUpgradeTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.7.0, 5"})
+  @CsvSource({"0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.8.0, 5"})
   void aClusterUnderLoadGoesBackHalfWayAndThenServesThePreviousTools(String version, int level)
       throws Exception {
     startGroups(version, level);
@@ -279,7 +279,7 @@ final class RollingUpgradeTest {
   @Test
   @Tag("gate")
   void aHeldClusterGoesBackToThePreviousRelease() {
-    upgradeUnderHoldAndGoBack("0.7.0", 5);
+    upgradeUnderHoldAndGoBack("0.8.0", 5);
   }
 
   @ParameterizedTest
@@ -436,7 +436,7 @@ final class RollingUpgradeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"})
+  @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"})
   void anOlderLeaderAnswersEachOfManyWritesOfAFollower(String version) {
     startAll(version);
     lead("n1");
