@@ -261,6 +261,7 @@ class BulkTest {
       assertThat(reads.applyAsInt(in -> in.insert(user(99, "a")))).isEqualTo(1);
       assertThat(reads.applyAsInt(in -> in.insertAll(users(50, "a")))).isEqualTo(1);
       assertThat(reads.applyAsInt(in -> in.putAll(users(50, "b")))).isEqualTo(2);
+      assertThat(reads.applyAsInt(in -> in.putAll(users(50, "b")))).isEqualTo(1);
       assertThat(reads.applyAsInt(in -> in.update(1, old -> user(1, "c")))).isEqualTo(2);
       assertThat(reads.applyAsInt(in -> in.remove(1))).isEqualTo(2);
       assertThat(

@@ -87,7 +87,7 @@ final class BuildStep {
         count(any.entriesOf(schema.row, replacement, primaryKey), primaryKey);
       }
     }
-    table.checkLimits(index, needed, primaryKey);
+    table.checkLimits(index, Index.excess(needed, primaryKey), primaryKey);
     count(needed, primaryKey);
     mismatches += mismatch == null || mismatch.asRead().equals(needed) ? 0 : 1;
     rowKeys.add(row.key());

@@ -182,8 +182,8 @@ public final class RowStore implements ListingOwner {
   }
 
   /**
-   * At a client, fetches the keys that the writes of the leading rows will read, in one or two
-   * round trips.
+   * Asks for the keys that the writes of the leading rows will read, all together: first the rows
+   * and their new entries, and then the entries that the stored rows lose.
    *
    * @return the number of these rows, at least 1
    */
@@ -194,7 +194,7 @@ public final class RowStore implements ListingOwner {
           Stream.Builder<byte[]> keys = Stream.builder();
           for (Encoded row : rows) {
             keys.add(rowKey(row.primaryKey()));
-            exclusiveKeys(row.primaryKey(), row.tree()).forEach(keys);
+            guessKeysToRead(row, null).forEach(keys);
           }
           return keys.build();
         });
@@ -204,31 +204,39 @@ public final class RowStore implements ListingOwner {
       fetched++;
     }
     List<Encoded> leading = rows.subList(0, fetched);
-    if (fetched > 1) { // the entries of the replaced rows
+    if (fetched > 1) {
       prefetch(
           tx,
           () ->
               leading.stream()
-                  .map(Encoded::primaryKey)
                   .flatMap(
-                      primaryKey -> {
-                        byte[] old = tx.get(rowKey(primaryKey));
-                        return old == null
-                            ? Stream.empty()
-                            : exclusiveKeys(primaryKey, () -> Json.parse(old));
-                      }));
+                      row ->
+                          Stream.ofNullable(tx.get(rowKey(row.primaryKey())))
+                              .flatMap(stored -> guessKeysToRead(row, stored))));
     }
     return fetched;
   }
 
-  /* A guess, by the last schema seen. The write itself reports a row that does not fit. */
-  private Stream<byte[]> exclusiveKeys(byte[] primaryKey, Supplier<Map<String, Object>> row) {
+  /* By the last schema seen, and without the fields that the writer does not know. */
+  private Stream<byte[]> guessKeysToRead(Encoded row, byte @Nullable [] stored) {
     Schema schema = lastSeen;
-    return schema.indexes.values().stream()
-        .filter(Index::isUnique)
-        .flatMap(index -> entriesOf(schema, index, primaryKey, row).orElse(Set.of()).stream())
-        .filter(Index.Entry::isExclusive)
-        .map(Index.Entry::key);
+    List<Index> unique = schema.indexes.values().stream().filter(Index::isUnique).toList();
+    if (unique.isEmpty()) {
+      return Stream.empty();
+    }
+    byte[] primaryKey = row.primaryKey();
+    try {
+      Map<String, Object> old = stored == null ? null : Json.parse(stored);
+      RowChange change =
+          new RowChange(schema.row, rowKey(primaryKey), primaryKey, old, row.tree().get(), false);
+      return keysToRead(unique.stream().map(change::in).toList());
+    } catch (IllegalArgumentException | DateTimeException | CodecException misfit) {
+      return Stream.empty(); // the write itself reports it
+    }
+  }
+
+  private static Stream<byte[]> keysToRead(List<RowChange.Entries> changes) {
+    return changes.stream().flatMap(RowChange.Entries::keysToRead);
   }
 
   private void prefetch(Transaction tx, Supplier<Stream<byte[]>> keys) {
@@ -319,8 +327,7 @@ public final class RowStore implements ListingOwner {
     }
   }
 
-  void checkLimits(Index index, Set<Index.Entry> entries, byte[] primaryKey) {
-    Optional<String> excess = Index.excess(entries, primaryKey);
+  void checkLimits(Index index, Optional<String> excess, byte[] primaryKey) {
     if (excess.isPresent()) {
       throw new InvalidArgumentException(
           "the values of row "
@@ -440,51 +447,35 @@ public final class RowStore implements ListingOwner {
               && !expiry.isKept()
               && !schema.indexes.isEmpty()
               && (expiry.timeToLive() != null || tx.expireAt(key) != 0);
-      prefetch(
-          tx,
-          () -> {
-            if (old == null) {
-              return exclusiveKeys(primaryKey, () -> tree);
-            }
-            byte[][] before = exclusiveKeys(primaryKey, () -> old).toArray(byte[][]::new);
-            byte[][] after = exclusiveKeys(primaryKey, () -> tree).toArray(byte[][]::new);
-            return isExpiryChanged || !Arrays.deepEquals(before, after)
-                ? Stream.concat(Stream.of(before), Stream.of(after))
-                : Stream.empty();
-          });
+      RowChange change = new RowChange(schema.row, key, primaryKey, old, tree, isExpiryChanged);
+      List<RowChange.Entries> changes = new ArrayList<>();
+      schema.indexes.values().forEach(index -> changes.add(change.in(index)));
+      prefetch(tx, () -> keysToRead(changes));
       List<Index.Entry> added = new ArrayList<>();
       List<Index.Entry> renewed = new ArrayList<>();
       List<Index.Entry> outdated = new ArrayList<>();
-      for (Index index : schema.indexes.values()) {
-        Set<Index.Entry> before =
-            old == null ? Set.of() : fromStored(() -> index.entriesOf(schema.row, old, primaryKey));
-        Set<Index.Entry> after = index.entriesOf(schema.row, tree, primaryKey);
-        if (!isExpiryChanged && after.equals(before)) {
-          continue;
-        }
-        checkLimits(index, after, primaryKey);
-        // An undo or import may have brought a row beyond the limits, without its entries.
-        boolean renews = isExpiryChanged || Index.excess(before, primaryKey).isPresent();
-        for (Index.Entry entry : after) {
-          boolean isNew = !before.contains(entry);
-          if (isNew || renews) {
-            if (entry.isExclusive()) {
-              checkUnique(tx, schema, index, entry, primaryKey, tx.get(entry.key()));
-            }
-            (isNew ? added : renewed).add(entry);
-          }
-        }
-        for (Index.Entry entry : before) {
-          if (!after.contains(entry) && isOwn(entry)) {
-            outdated.add(entry);
-          }
-        }
+      for (RowChange.Entries entries : changes) {
+        checkLimits(entries.index(), entries.excess(), primaryKey);
+        checkFree(entries.index(), entries.added());
+        checkFree(entries.index(), entries.renewed());
+        added.addAll(entries.added());
+        renewed.addAll(entries.renewed());
+        outdated.addAll(entries.outdated());
       }
+      outdated.removeIf(entry -> !isOwn(entry));
       renewed.forEach(this::reserve);
       outdated.forEach(this::reserve);
       putRowWith(added, value, expiry);
       renewed.forEach(entry -> put(entry, expiry));
       outdated.forEach(entry -> tx.delete(entry.key()));
+    }
+
+    private void checkFree(Index index, List<Index.Entry> entries) {
+      for (Index.Entry entry : entries) {
+        if (entry.isExclusive()) {
+          checkUnique(tx, schema, index, entry, primaryKey, tx.get(entry.key()));
+        }
+      }
     }
 
     /*
@@ -516,17 +507,29 @@ public final class RowStore implements ListingOwner {
 
     /** Returns the keys of the row and its entries. */
     public List<byte[]> remove() {
-      prefetch(tx, () -> exclusiveKeys(primaryKey, () -> Json.parse(requireNonNull(stored))));
-      List<Index.Entry> entries = new ArrayList<>();
+      List<RowChange.Entries> changes = new ArrayList<>();
+      RowChange change = null;
       for (Index index : schema.indexes.values()) {
-        entriesOf(schema, index, primaryKey, requireNonNull(stored))
-            .ifPresentOrElse(entries::addAll, RowStore.this::foundStaleEntry);
+        try {
+          change = change != null ? change : removal();
+          changes.add(change.in(index));
+        } catch (CodecException damaged) {
+          foundStaleEntry(); // nothing tells which entries it has
+        }
       }
+      prefetch(tx, () -> keysToRead(changes));
+      List<Index.Entry> entries = new ArrayList<>();
+      changes.forEach(each -> entries.addAll(each.outdated()));
       entries.removeIf(entry -> !isOwn(entry));
       entries.forEach(this::reserve);
       rawRows.in(tx).remove(primaryKey);
       entries.forEach(entry -> tx.delete(entry.key()));
       return Stream.concat(Stream.of(key), entries.stream().map(Index.Entry::key)).toList();
+    }
+
+    private RowChange removal() {
+      Map<String, Object> old = fromStored(() -> Json.parse(requireNonNull(stored)));
+      return new RowChange(schema.row, key, primaryKey, old, null, false);
     }
 
     /* Through the map, which checks the guard of a guarded store. */
