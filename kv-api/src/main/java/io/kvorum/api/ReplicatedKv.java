@@ -213,7 +213,8 @@ public interface ReplicatedKv {
    * @return the result of the body, from the run that was committed
    * @throws IllegalStateException if the body writes to this store outside its transaction, or
    *     another thread has called the transaction; nothing of the transaction is written
-   * @throws WriteConflictException if the last run before the timeout ended with a conflict
+   * @throws WriteConflictException if the last run before the timeout ended with a conflict, or the
+   *     call's turn on a contended key would come too late
    * @throws KeyLockedException if another transaction had locked or reserved a key at the timeout
    * @throws UnavailableException also if every run took longer than the node's retention, or if no
    *     leader confirmed in time the reads of a body that has thrown or written nothing

@@ -12,7 +12,10 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.Update;
+import io.kvorum.api.WriteConflictException;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.simulation.Simulated;
@@ -21,7 +24,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -106,7 +113,11 @@ final class HotKeyTest {
 
   /** What all calls of all callers have returned. */
   private static <T> List<T> race(boolean sharded, boolean async, Function<Transaction, T> body) {
-    List<ReplicatedKv> stores = stores(sharded);
+    return race(stores(sharded), async, body);
+  }
+
+  private static <T> List<T> race(
+      List<ReplicatedKv> stores, boolean async, Function<Transaction, T> body) {
     List<CompletableFuture<List<T>>> callers = new ArrayList<>();
     for (int i = 0; i < CALLERS; i++) {
       ReplicatedKv kv = stores.get(i % stores.size());
@@ -155,6 +166,108 @@ final class HotKeyTest {
     assertThat(commits.values().stream().map(Commit::position).distinct().count())
         .as("entries: without assumed writes no two commits can share one")
         .isLessThan(CALLERS * CALLS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false,scan",
+    "false,count",
+    "false,large",
+    "false,brief",
+    "false,add",
+    "true,scan",
+    "true,large"
+  })
+  void whatABodyDoesUnderOtherKeysDoesNotKeepItOutOfSharedEntries(boolean sharded, String extra) {
+    ReplicatedKv kv = stores(sharded).get(0);
+    Set<Object> entries = ConcurrentHashMap.newKeySet();
+    List<Long> offsets =
+        race(
+            sharded,
+            false,
+            tx -> {
+              tx.onCommit(commit -> entries.add(commit.position()));
+              return append(kv, tx, extra, extra);
+            });
+    assertThat(offsets).containsExactlyInAnyOrderElementsOf(oneTo(CALLERS * CALLS));
+    assertThat(entries.size()).isLessThan(CALLERS * CALLS);
+  }
+
+  /* A client's reads take as long as a commit, so its bodies overlap commits but share few entries. */
+  @Test
+  void aClientsBodyScansWhileTheCommitBeforeItIsUnderWay() {
+    try (KvorumClient client = KvorumClient.builder().seeds(cluster.address("n1")).start()) {
+      ReplicatedKv kv = client.kv().withTimeout(PATIENCE);
+      Set<Long> ahead = ConcurrentHashMap.newKeySet();
+      ReplicatedKv leader = cluster.awaitLeader().kv();
+      List<Long> offsets =
+          race(
+              List.of(kv),
+              false,
+              tx -> {
+                byte[] applied = leader.get(bytes("a/offset/client"), ReadOptions.atLeast(1));
+                long offset = append(kv, tx, "client", "scan");
+                if (isAhead(offset - 1, applied)) {
+                  tx.onCommit(commit -> ahead.add(offset));
+                }
+                return offset;
+              });
+      assertThat(offsets).containsExactlyInAnyOrderElementsOf(oneTo(CALLERS * CALLS));
+      assertThat(ahead).isNotEmpty();
+    }
+  }
+
+  /* Takes an offset, and does something under a key of its own. */
+  private static long append(ReplicatedKv kv, Transaction tx, String log, String extra) {
+    long offset = increment(tx, bytes("a/offset/" + log));
+    String event = "a/event/" + log + "/" + offset + "/";
+    KeyRange own = KeyRange.prefix(bytes(event));
+    switch (extra) {
+      case "scan" -> assertThat(tx.reverseScan(own, 1)).hasSizeLessThan(2);
+      case "count" -> assertThat(kv.entries(own).in(tx).count()).isLessThan(2);
+      case "large" -> tx.put(bytes(event), new byte[20_000]);
+      case "brief" -> tx.put(bytes(event), bytes(""), PATIENCE);
+      default -> tx.update(Update.add(bytes("a/sum"), 1));
+    }
+    tx.put(bytes(event + "event"), bytes(""));
+    return offset;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBacklogLongerThanTheTimeoutKeepsItsRateAndLeavesNoCallInDoubt(boolean sharded) {
+    byte[] key = bytes("a/backlog");
+    int calls = 300;
+    Duration timeout = Duration.ofSeconds(4);
+    Duration work = Duration.ofMillis(20);
+    List<ReplicatedKv> stores = stores(sharded);
+    AtomicInteger lateRuns = new AtomicInteger();
+    long halfTime = System.nanoTime() + timeout.toNanos() / 2;
+    List<CompletableFuture<Optional<Throwable>>> ends = new ArrayList<>();
+    for (int i = 0; i < calls; i++) {
+      ends.add(
+          stores
+              .get(i % stores.size())
+              .withTimeout(timeout)
+              .transactAsync(
+                  tx -> {
+                    lateRuns.addAndGet(System.nanoTime() - halfTime > 0 ? 1 : 0);
+                    LockSupport.parkNanos(work.toNanos());
+                    return increment(tx, key);
+                  })
+              .handle((offset, error) -> Optional.ofNullable(error)));
+    }
+    List<Throwable> errors = ends.stream().flatMap(end -> end.join().stream()).toList();
+
+    int commits = calls - errors.size();
+    assertThat(errors)
+        .isNotEmpty()
+        .allSatisfy(
+            error ->
+                assertThat(error instanceof CompletionException ? error.getCause() : error)
+                    .isInstanceOf(WriteConflictException.class));
+    assertThat(stores.get(0).get(key)).isEqualTo(Codec.int64().encode((long) commits));
+    assertThat(lateRuns.get()).as("runs in the second half").isBetween(1, commits);
   }
 
   @ParameterizedTest

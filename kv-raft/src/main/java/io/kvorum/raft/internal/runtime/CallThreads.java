@@ -171,7 +171,7 @@ public final class CallThreads implements UserCode {
    * Runs code of a user that a call needs to go on.
    *
    * @return the code's result; UnavailableException if the code has not begun before the deadline,
-   *     because all threads are held up, and then the code never runs
+   *     and then the code never runs
    */
   @Override
   public <T extends @Nullable Object> CompletableFuture<T> run(
@@ -181,15 +181,7 @@ public final class CallThreads implements UserCode {
     Future<?> late =
         scheduler.after(
             deadline.remainingNanos(),
-            () ->
-                turn.completeExceptionally(
-                    new UnavailableException(
-                        "all "
-                            + users.getPoolSize()
-                            + " threads for callbacks of asynchronous calls are busy, because"
-                            + " some callbacks are slow or blocked; run such callbacks on your"
-                            + " own executor",
-                        null)));
+            () -> turn.completeExceptionally(new UnavailableException(whyNotBegun(), null)));
     try {
       users.execute(
           () -> {
@@ -202,6 +194,18 @@ public final class CallThreads implements UserCode {
       turn.completeExceptionally(Lifecycle.closed(node));
     }
     return result;
+  }
+
+  /* Below the bound, slow callbacks would have got more threads: the call may just be late. */
+  private String whyNotBegun() {
+    return users.getActiveCount() >= MOST
+        ? "all "
+            + MOST
+            + " threads for callbacks of asynchronous calls are busy, because some callbacks are"
+            + " slow or blocked; run such callbacks on your own executor"
+        : "the call timed out before its next step could begin; "
+            + users.getQueue().size()
+            + " tasks were waiting for the threads of asynchronous calls";
   }
 
   /** Whether the calling thread runs code of a user. */

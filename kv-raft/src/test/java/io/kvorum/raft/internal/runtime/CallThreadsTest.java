@@ -67,6 +67,29 @@ class CallThreadsTest {
   }
 
   @Test
+  void aCallThatIsLateInABacklogBlamesNoCallbacks() throws InterruptedException {
+    ManualClock clock = new ManualClock();
+    Scheduler still = clock.scheduler();
+    CallThreads few = new CallThreads("few", still);
+    CompletableFuture<String> goOn = new CompletableFuture<>();
+    CompletableFuture<String> last = goOn;
+    for (int i = 0; i < 10; i++) {
+      last =
+          few.run(
+              () -> CompletableFuture.completedFuture(goOn.join()),
+              still.deadline(Duration.ofMillis(1)));
+    }
+    clock.advance(Duration.ofMillis(1));
+    goOn.complete("done");
+
+    assertThatThrownBy(last::join)
+        .hasMessageContaining("timed out")
+        .hasMessageNotContaining("slow");
+    assertThat(few.end(LONG.toSeconds())).isTrue();
+    still.close();
+  }
+
+  @Test
   void theyRunThoughTheEndingThrows() {
     CompletableFuture<?> ended = calls(3, () -> assertThat(threads.isOwn()).isTrue());
 

@@ -3,43 +3,35 @@ package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
-import io.kvorum.api.Mutation;
-import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.group.write.KeyWaitQueue;
+import io.kvorum.raft.internal.group.write.TurnWrites;
 import io.kvorum.raft.internal.runtime.Deadline;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.IdentityHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. A run on top of pending writes begins at the snapshot of the callers before
- * it, and makes their writes before the body runs. So the body sees these writes as its own, and
- * its state is one that a serial order gives. At the commit the pending writes are taken out again
- * and travel as assumed writes. Such a run counts only if it commits: any other result or exception
- * is dropped, and the body runs again on committed state.
+ * it, and sees their writes over that snapshot. So its state is one that a serial order gives. The
+ * pending writes that it has read or replaced travel as assumed writes; the log checks all its other
+ * keys and ranges against the snapshot. Such a run counts only if it commits: any other result or
+ * exception is dropped, and the body runs again on committed state.
  *
  * A run over several groups hands its writes on when it is decided. The next prepare then travels
- * right behind the commit that frees the locks. A call gets only the pending writes of the groups
- * that its last run has touched, and none if that run has read nothing.
+ * right behind the commit that frees the locks. A call over several groups that has read nothing
+ * gets no pending writes, because the log checks no versions for it.
  */
 
 /** The turns of one call of transact, see {@link KeyWaitQueue}. Used by one thread at a time. */
 final class CallTurns<S, V extends TransactionAttempt> {
-
-  /** Each transaction of a turn carries the pending writes, so they must be few. */
-  private static final int MAX_PENDING_BYTES = 16 * 1024;
 
   private final TransactionBackend<S, V> backend;
   private final Deadline deadline;
@@ -48,10 +40,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
   /* Null while the current run has not waited for a turn. */
   private volatile @Nullable Queued queued;
   private volatile boolean isGivenUp;
-  private KeyWaitQueue.@Nullable Pending pending;
-  private final IdentityHashMap<OpenTransaction, List<Mutation>> inherited =
-      new IdentityHashMap<>();
-
+  private @Nullable TurnWrites pending;
   private boolean takesPending = true;
   private boolean isTooSlow;
   private byte @Nullable [] lastConflict;
@@ -136,7 +125,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
   }
 
   /**
-   * Waits for a turn, but for no more than half of the time that is left.
+   * Waits for a turn, and fails as {@link KeyWaitQueue.Place#reached} does.
    *
    * @param key null: the next run takes no turn
    * @param last the run before
@@ -144,7 +133,6 @@ final class CallTurns<S, V extends TransactionAttempt> {
    */
   CompletableFuture<@Nullable S> await(byte @Nullable [] key, V last) {
     Queued before = queued;
-    boolean wasOnPending = isOnPending();
     pending = null;
     if (key == null || isTooSlow) {
       leave();
@@ -153,17 +141,12 @@ final class CallTurns<S, V extends TransactionAttempt> {
     }
     GroupWrites group = backend.groupOf(key);
     Map<GroupWrites, OpenTransaction> parts = backend.parts(last);
-    List<TransactionRequest> requests =
-        parts.values().stream().map(OpenTransaction::request).toList();
-    takesPending &=
-        parts.containsKey(group) && requests.stream().allMatch(part -> part.readRanges().isEmpty());
-    // The run's reads of pending writes would not show.
+    OpenTransaction inTurn = parts.get(group);
+    takesPending &= inTurn != null && !hasScanned(key, inTurn);
     boolean isBlind =
-        !wasOnPending
-            && parts.size() > 1
-            && requests.stream().allMatch(TransactionRequest::readsNothing);
+        parts.size() > 1 && parts.values().stream().allMatch(part -> part.request().readsNothing());
     KeyWaitQueue.Place place =
-        group.turns().join(key, since, takesPending, deadline.remainingNanos() / 2);
+        group.turns().join(key, since, takesPending, deadline.remainingNanos());
     queued = new Queued(group, key, place);
     if (before != null) {
       before.place().leave(); // only now, so that this call is the next one
@@ -175,75 +158,46 @@ final class CallTurns<S, V extends TransactionAttempt> {
         .reached()
         .<@Nullable S>thenApply(
             writes -> {
-              pending = writes == null || isBlind ? null : within(parts.keySet(), writes);
+              pending = isBlind ? null : writes;
               return writes == null ? null : backend.at(key, writes.readTs());
             });
   }
 
-  private KeyWaitQueue.Pending within(Set<GroupWrites> groups, KeyWaitQueue.Pending all) {
-    return new KeyWaitQueue.Pending(
-        all.readTs(),
-        all.writes().stream()
-            .filter(write -> groups.contains(backend.groupOf(write.key())))
-            .toList());
+  /* The next scan would meet the pending writes, and its run would be in vain. */
+  private static boolean hasScanned(byte[] key, OpenTransaction last) {
+    return last.request().readRanges().stream().anyMatch(range -> range.contains(key))
+        || last.scans().stream().anyMatch(scan -> Arrays.equals(keyOf(scan), key));
   }
 
   /** Shows the pending writes, if any, to a run whose body is about to begin. */
   void prepare(V run) {
-    if (pending == null) {
-      return;
+    if (pending != null) {
+      run.runOn(pending);
     }
-
-    for (Mutation write : pending.writes()) {
-      if (write instanceof Mutation.Put put) {
-        run.put(put.key(), put.value(), put.expireAt());
-      } else {
-        run.delete(write.key());
-      }
-    }
-    inherited.clear();
-    backend.parts(run).values().forEach(part -> inherited.put(part, part.request().mutations()));
   }
 
   /**
    * The request that a run on top of pending writes submits for each part; null if the body must
-   * run again on committed state. A scan would be checked against the snapshot, and a read at its
-   * timestamp or through the store lacks those writes.
+   * run again on committed state.
    */
   @Nullable Function<OpenTransaction, TransactionRequest> assuming(V run) {
     Map<GroupWrites, OpenTransaction> parts = backend.parts(run);
     OpenTransaction inTurn = parts.get(Objects.requireNonNull(queued).group());
     if (inTurn == null
-        || inTurn.request().startTs() != Objects.requireNonNull(pending).readTs()
+        || inTurn.snapshotTs() != Objects.requireNonNull(pending).readTs()
         || !backend.canCommit(run)
         || !knowAssumedWrites(parts.keySet())) {
       return null;
     }
     IdentityHashMap<OpenTransaction, TransactionRequest> requests = new IdentityHashMap<>();
     for (OpenTransaction part : parts.values()) {
-      TransactionRequest all = part.request();
-      List<Mutation> assumed = inherited.getOrDefault(part, List.of());
-      if (!all.readRanges().isEmpty()
-          || part.hasExposedTimestamp()
-          || assumed.stream().anyMatch(write -> part.hasReadThroughStore(write.key()))
-          || !isSmall(all)) {
+      TransactionRequest request = part.requestOnPending();
+      if (request == null) {
         return null;
       }
-      requests.put(part, assuming(all, assumed));
+      requests.put(part, request);
     }
-    return requests.values().stream().allMatch(part -> part.mutations().isEmpty())
-        ? null
-        : part -> Objects.requireNonNull(requests.get(part));
-  }
-
-  private static TransactionRequest assuming(TransactionRequest all, List<Mutation> assumed) {
-    Set<Mutation> notOwn = Collections.newSetFromMap(new IdentityHashMap<>());
-    notOwn.addAll(assumed);
-    List<Mutation> own = all.mutations().stream().filter(m -> !notOwn.contains(m)).toList();
-    Set<byte[]> read = new TreeSet<>(Arrays::compareUnsigned);
-    read.addAll(all.readKeys());
-    assumed.forEach(write -> read.add(write.key()));
-    return all.assuming(assumed, own, List.copyOf(read));
+    return part -> Objects.requireNonNull(requests.get(part));
   }
 
   /** All further runs of this call read committed state only. */
@@ -262,38 +216,32 @@ final class CallTurns<S, V extends TransactionAttempt> {
     if (now == null) {
       return;
     }
-    KeyWaitQueue.Pending next = pendingUnlessClosed(run, now.group());
+    TurnWrites next = pendingUnlessClosed(run, now);
     CompletableFuture<Void> unused =
         sent.thenAccept(isSent -> now.place().leave(outcome, isSent ? next : null));
   }
 
-  private KeyWaitQueue.@Nullable Pending pendingUnlessClosed(V run, GroupWrites group) {
+  private @Nullable TurnWrites pendingUnlessClosed(V run, Queued turn) {
     try {
-      return pendingAfter(backend.parts(run), group);
+      return pendingAfter(backend.parts(run), turn);
     } catch (KvException | IllegalStateException closed) { // the submission tells how it has ended
       return null;
     }
   }
 
   /* Null if the next caller must wait for the outcome. */
-  private static KeyWaitQueue.@Nullable Pending pendingAfter(
-      Map<GroupWrites, OpenTransaction> parts, GroupWrites group) {
-    OpenTransaction inTurn = parts.get(group);
+  private @Nullable TurnWrites pendingAfter(Map<GroupWrites, OpenTransaction> parts, Queued turn) {
+    OpenTransaction inTurn = parts.get(turn.group());
     if (inTurn == null || !knowAssumedWrites(parts.keySet())) {
       return null;
     }
-    List<Mutation> writes = new ArrayList<>();
-    for (OpenTransaction part : parts.values()) {
-      TransactionRequest all = part.request();
-      if (!all.copies().isEmpty()
-          || !all.updates().isEmpty()
-          || !isSmall(all)
-          || !all.mutations().stream().allMatch(AssumedWrites::canBeAssumed)) {
-        return null;
-      }
-      writes.addAll(all.mutations());
-    }
-    return new KeyWaitQueue.Pending(inTurn.request().startTs(), writes);
+    TurnWrites all =
+        Objects.requireNonNullElse(pending, TurnWrites.NONE)
+            .and(
+                inTurn.snapshotTs(),
+                parts.values().stream().map(OpenTransaction::request).toList());
+    // Every caller of the queue needs this key.
+    return all != null && all.has(turn.key()) && all.assumable(turn.key()) == null ? null : all;
   }
 
   private static boolean knowAssumedWrites(Set<GroupWrites> groups) {
@@ -312,13 +260,5 @@ final class CallTurns<S, V extends TransactionAttempt> {
   void giveUp() {
     isGivenUp = true;
     leave();
-  }
-
-  private static boolean isSmall(TransactionRequest request) {
-    long bytes = request.readKeys().stream().mapToLong(key -> key.length).sum();
-    for (Mutation write : request.mutations()) {
-      bytes += write.key().length + (write instanceof Mutation.Put put ? put.value().length : 0L);
-    }
-    return bytes <= MAX_PENDING_BYTES && request.mutations().size() <= AssumedWrites.MOST;
   }
 }

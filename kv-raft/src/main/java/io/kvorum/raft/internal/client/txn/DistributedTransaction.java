@@ -13,6 +13,7 @@ import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
+import io.kvorum.raft.internal.group.write.TurnWrites;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -72,6 +73,7 @@ public final class DistributedTransaction extends TransactionAttempt {
 
   private final SortedMap<String, OpenTransaction> parts = new TreeMap<>(Comparator.reverseOrder());
   private Map<String, List<byte[]>> expected = Map.of();
+  private TurnWrites pending = TurnWrites.NONE;
   private boolean isMistaken;
 
   public DistributedTransaction(Routes routes, Snapshots snapshots, Ticker ticker) {
@@ -135,6 +137,7 @@ public final class DistributedTransaction extends TransactionAttempt {
             range -> routes.parts(range).stream().allMatch(piece -> piece.group().equals(name)),
             ticker);
     part.expect(expected.getOrDefault(name, List.of()));
+    part.runOn(pending);
     return part;
   }
 
@@ -202,6 +205,11 @@ public final class DistributedTransaction extends TransactionAttempt {
   @Override
   void expect(List<byte[]> keys) {
     expected = byGroup(keys);
+  }
+
+  @Override
+  void runOn(TurnWrites writesBefore) {
+    pending = writesBefore;
   }
 
   @Override

@@ -12,14 +12,17 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.api.internal.call.StaleSnapshotException;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.api.internal.text.KeyText;
+import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.group.write.TurnWrites;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
@@ -48,7 +51,8 @@ import org.jspecify.annotations.Nullable;
  * the key itself; (2) the limits of the state machine on keys and bytes hold after every call, and
  * {@link #fitReads} sees to the rest; (3) a call is carried out, or it throws, and a call of
  * another thread while the body runs is reported by {@link #checkUnspoilt}, too; (4) no key is in
- * both {@link #writes} and {@link #deferred}.
+ * both {@link #writes} and {@link #deferred}; (5) the body sees the snapshot with all {@link
+ * #pending} writes on top: a read that cannot show one of them throws.
  */
 public final class OpenTransaction extends TransactionAttempt {
 
@@ -90,6 +94,7 @@ public final class OpenTransaction extends TransactionAttempt {
   private final Set<byte[]> storeKeys = new TreeSet<>(Arrays::compareUnsigned);
 
   private final ReadRanges readRanges = new ReadRanges();
+  private TurnWrites pending = TurnWrites.NONE;
   private long bytes;
   private boolean hasExposedTimestamp;
   private boolean hasStoreScans;
@@ -151,6 +156,11 @@ public final class OpenTransaction extends TransactionAttempt {
   }
 
   @Override
+  void runOn(TurnWrites writesBefore) {
+    pending = writesBefore;
+  }
+
+  @Override
   List<byte[]> keysForNextRun() {
     return snapshot.isWorthPrefetching() ? List.copyOf(readKeys) : List.of();
   }
@@ -173,11 +183,6 @@ public final class OpenTransaction extends TransactionAttempt {
   void noteStoreRead(ReadRanges.Range range) {
     hasStoreScans = true;
     readRanges.add(range);
-  }
-
-  /** Whether the body has read this key through the store, which shows none of the run's writes. */
-  public boolean hasReadThroughStore(byte[] key) {
-    return storeKeys.contains(key);
   }
 
   /** The ranges that the body has scanned, before limits cut them. */
@@ -298,6 +303,42 @@ public final class OpenTransaction extends TransactionAttempt {
   }
 
   /**
+   * As {@link #request}, with the pending writes that the body has read or replaced as assumed
+   * writes. Null if the run depends on pending writes in a way that no request can assume.
+   */
+  @Nullable TransactionRequest requestOnPending() {
+    // The log compares an assumed key by value only, but these reads have not seen that value.
+    if (hasExposedTimestamp || storeKeys.stream().anyMatch(pending::has)) {
+      return null;
+    }
+    // The log would refuse these: it checks ranges, also merged ones, against the snapshot.
+    if (hasManyReads() || readRanges.keys().stream().anyMatch(pending::hasAnyIn)) {
+      return null;
+    }
+    Set<byte[]> touched = new TreeSet<>(Arrays::compareUnsigned);
+    Stream.concat(readKeys.stream(), writes.keySet().stream())
+        .filter(pending::has)
+        .forEach(touched::add);
+    TransactionRequest own = request();
+    List<byte[]> read = new ArrayList<>(own.readKeys());
+    List<Mutation> assumed = new ArrayList<>();
+    for (byte[] key : touched) {
+      Mutation write = pending.assumable(key);
+      if (write == null) {
+        return null;
+      }
+      assumed.add(write);
+      if (!readKeys.contains(key)) {
+        read.add(key);
+      }
+    }
+    boolean fits =
+        assumed.size() <= AssumedWrites.MOST
+            && assumed.stream().mapToLong(TurnWrites::size).sum() <= TurnWrites.MAX_ASSUMED_BYTES;
+    return fits ? own.assuming(assumed, own.mutations(), read) : null;
+  }
+
+  /**
    * The writes whose expiry the body has chosen. If a kept expiry is over, the log finds a
    * conflict.
    */
@@ -351,6 +392,8 @@ public final class OpenTransaction extends TransactionAttempt {
       throw new LargeValueException(key, copy.length());
     } else if (own != null) {
       return copy(MergedScan.visible(own, readTs));
+    } else if (pending.has(key)) {
+      return copy(MergedScan.visible(readPending(key), readTs));
     } else if (!isCovered) {
       read(key);
     }
@@ -361,8 +404,7 @@ public final class OpenTransaction extends TransactionAttempt {
   public void prefetch(Supplier<List<byte[]>> keys, List<byte[]> optional) {
     if (store.isRemote()) {
       thread.check();
-      snapshot.prefetch(
-          keys.get().stream().filter(key -> !writes.containsKey(key)).toList(), optional);
+      snapshot.prefetch(keys.get().stream().filter(this::isReadFromSnapshot).toList(), optional);
     }
   }
 
@@ -377,7 +419,11 @@ public final class OpenTransaction extends TransactionAttempt {
   @Override
   public boolean needsRequest(byte[] key) {
     thread.check();
-    return store.isRemote() && !writes.containsKey(key) && !snapshot.has(key);
+    return store.isRemote() && isReadFromSnapshot(key) && !snapshot.has(key);
+  }
+
+  private boolean isReadFromSnapshot(byte[] key) {
+    return !writes.containsKey(key) && !pending.has(key);
   }
 
   @Override
@@ -388,7 +434,7 @@ public final class OpenTransaction extends TransactionAttempt {
     keys.forEach(this::resolve);
     Set<byte[]> stored = new TreeSet<>(Arrays::compareUnsigned);
     List<byte[]> own = new ArrayList<>();
-    keys.forEach(key -> (writes.containsKey(key) ? own : stored).add(key));
+    keys.forEach(key -> (isReadFromSnapshot(key) ? stored : own).add(key));
     List<byte[]> unread = stored.stream().filter(key -> !readKeys.contains(key)).toList();
     checkRoom(unread.size(), unread.stream().mapToLong(key -> key.length).sum());
     unread.forEach(this::read);
@@ -402,9 +448,11 @@ public final class OpenTransaction extends TransactionAttempt {
     thread.check();
     ArgumentChecks.readKey(key);
     resolve(key);
-    Mutation own = writes.get(key);
-    if (own != null) {
-      return MergedScan.visible(own, readTs) == null ? 0 : ((Mutation.Put) own).expireAt(readTs);
+    Mutation write = lastWrite(key);
+    if (write != null) {
+      return MergedScan.visible(write, readTs) == null
+          ? 0
+          : ((Mutation.Put) write).expireAt(readTs);
     }
     read(key);
     return snapshot.expireAt(key);
@@ -416,7 +464,7 @@ public final class OpenTransaction extends TransactionAttempt {
     Preconditions.notNull(update, "update");
     byte[] key = update.key();
     checks.value(update.value());
-    if (update.kind().isNumeric() && !writes.containsKey(key) && !readKeys.contains(key)) {
+    if (update.kind().isNumeric() && !knows(key)) {
       checkRoom(1, key.length + Long.BYTES);
       deferred.computeIfAbsent(key, first -> new ArrayList<>()).add(update);
       deferredCount++;
@@ -432,9 +480,14 @@ public final class OpenTransaction extends TransactionAttempt {
     thread.check();
     byte[] key = updates.get(0).key();
     resolve(key);
-    met.put(key, writes.containsKey(key) || readKeys.contains(key) ? current(key) : null);
+    met.put(key, knows(key) ? current(key) : null);
     updates.forEach(this::update);
     return () -> Objects.requireNonNull(met.get(key));
+  }
+
+  /* An update of a pending value is computed here, so that the next caller can assume its result. */
+  private boolean knows(byte[] key) {
+    return writes.containsKey(key) || readKeys.contains(key) || pending.assumable(key) != null;
   }
 
   /** The keys of {@link #defer} whose updates are left to the log. */
@@ -472,7 +525,7 @@ public final class OpenTransaction extends TransactionAttempt {
       }
     }
     if (after != before) {
-      write(after, size(after));
+      write(after, TurnWrites.size(after));
       if (isExpiryKept) {
         keptExpiries.add(after.key());
       }
@@ -482,18 +535,39 @@ public final class OpenTransaction extends TransactionAttempt {
 
   /* For Update.applyTo. An own write keeps its time to live, which begins at the commit. */
   private Mutation current(byte[] key) {
-    Mutation own = writes.get(key);
+    Mutation write = lastWrite(key);
     Copy copy = copies.get(key);
     if (copy != null) {
       throw new LargeValueException(key, copy.length());
-    } else if (own != null) {
-      return MergedScan.visible(own, readTs) == null ? new Mutation.Delete(key) : own;
+    } else if (write != null) {
+      return MergedScan.visible(write, readTs) == null ? new Mutation.Delete(key) : write;
     }
     read(key);
     byte[] value = snapshot.get(key);
     return value == null
         ? new Mutation.Delete(key)
         : new Mutation.Put(key, value, snapshot.expireAt(key));
+  }
+
+  /* The own or pending write that a read of this key sees; null: it sees the snapshot. */
+  private @Nullable Mutation lastWrite(byte[] key) {
+    Mutation own = writes.get(key);
+    return own == null && pending.has(key) ? readPending(key) : own;
+  }
+
+  /* The read is noted first, so a body that catches the exception commits nothing. */
+  private Mutation readPending(byte[] key) {
+    read(key);
+    Mutation write = pending.assumable(key);
+    if (write == null) {
+      throw mustWait();
+    }
+    return write;
+  }
+
+  private static UnavailableException mustWait() {
+    return StaleSnapshotException.failure(
+        "this read needs the outcome of an earlier transaction, so the body will run again");
   }
 
   private void dropUpdates(byte[] key) {
@@ -538,7 +612,7 @@ public final class OpenTransaction extends TransactionAttempt {
    */
   private @Nullable LargeReference large(byte[] key) {
     resolve(key);
-    if (writes.containsKey(key)) {
+    if (lastWrite(key) != null) {
       Copy copy = copies.get(key);
       return copy == null ? null : copy.value();
     }
@@ -665,7 +739,7 @@ public final class OpenTransaction extends TransactionAttempt {
 
   private void write(Mutation mutation, long size) {
     Mutation earlier = writes.get(mutation.key());
-    long freed = earlier == null ? 0 : size(earlier);
+    long freed = earlier == null ? 0 : TurnWrites.size(earlier);
     checkRoom(earlier == null ? 1 : 0, size - freed);
     Mutation unused = writes.put(mutation.key(), mutation);
     copies.remove(mutation.key());
@@ -674,19 +748,16 @@ public final class OpenTransaction extends TransactionAttempt {
     bytes += size - freed;
   }
 
-  private static long size(Mutation mutation) {
-    return mutation.key().length
-        + (mutation instanceof Mutation.Put put ? (long) put.value().length : 0);
-  }
-
   private void remember(ReadRanges.Range range) {
-    if (readRanges.contains(range.keys())) {
-      return;
+    if (!readRanges.contains(range.keys())) {
+      long size = length(range.keys().start()) + length(range.keys().end());
+      checkRoom(0, size);
+      readRanges.add(range);
+      bytes += size;
     }
-    long size = length(range.keys().start()) + length(range.keys().end());
-    checkRoom(0, size);
-    readRanges.add(range);
-    bytes += size;
+    if (pending.hasAnyIn(range.keys())) {
+      throw mustWait();
+    }
   }
 
   private void checkRoom(int moreKeys, long moreBytes) {

@@ -173,6 +173,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
       if (requests != null) {
         return commit(run, requests);
       }
+      lastThrown = null;
       turns.refusePending();
       return runInTurn(turns.key(), transaction);
     } else if (!run.writes()) {

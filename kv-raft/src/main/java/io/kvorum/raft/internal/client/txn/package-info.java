@@ -10,6 +10,9 @@
  * timestamp, so it is as if it had run there, all at once, and that was between its begin and its
  * end: it is strict as well, however old the snapshot was.
  *
+ * <p>In a turn, a body may read pending writes instead of its snapshot. Its request names them, and
+ * the state machine compares these keys by value ({@code CallTurns}).
+ *
  * <p>An add, min or max of a key that the body has not read is no read. The log applies it to the
  * value at the commit, which is where the transaction counts as having run.
  *

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.write;
 
-import io.kvorum.api.Mutation;
+import io.kvorum.api.ConflictException;
+import io.kvorum.api.ConflictKind;
+import io.kvorum.api.WriteConflictException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Owner;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
@@ -11,7 +14,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,15 +31,21 @@ import org.jspecify.annotations.Nullable;
  * log, and fewer at a follower. So a caller may hand its submitted writes to the next caller, which
  * runs at once on top of these writes; the state machine checks that they came true. The commits of
  * a turn then share a few entries.
+ *
+ * Callers that leave a backlog only defeat each other and the turn. So a caller stays while the log
+ * answers the callers before it. Under overload the oldest caller is always near its deadline. It is
+ * refused early enough that the next one has time for its commit, and gets no unknown outcome.
  */
 
 /**
  * Lets the transactions of one group take turns on contended keys. Turns only avoid conflicts; no
  * result depends on them. Thread-safe; never blocks.
  *
- * <p>Invariants: (1) every place is reached, in a turn or out of it, by the end of its timeout; (2)
- * the oldest call of a queue is served first; (3) no turn holds up others for longer than {@link
- * #MAX_NANOS}; (4) nothing is kept of a key without callers.
+ * <p>Invariants: (1) every place is reached or refused by the end of its timeout; (2) the oldest
+ * call of a queue is served first; (3) no turn holds up others for longer than {@link #MAX_NANOS};
+ * (4) nothing is kept of a key without callers; (5) a caller goes on out of turn only if its queue
+ * has stood still for half of the time that the caller had left when it came; (6) no caller is
+ * refused in the first half of its call.
  */
 public final class KeyWaitQueue {
 
@@ -49,6 +57,9 @@ public final class KeyWaitQueue {
 
   private static final int MAX_CALLERS = 128;
 
+  /** A commit may take longer than the last: by one part in so many of a caller's time. */
+  private static final int SLACK_SHARE = 10;
+
   private static final Comparator<Place> OLDEST_FIRST =
       (a, b) ->
           a.since == b.since ? Long.compare(a.number, b.number) : Long.signum(a.since - b.since);
@@ -57,7 +68,7 @@ public final class KeyWaitQueue {
   private final KeyWaitCoordinator grants;
 
   /* Changed under the lock of this. A key is here while a turn on it is asked for or runs. */
-  private final Map<ByteString, NavigableSet<Place>> queues = new ConcurrentHashMap<>();
+  private final Map<ByteString, Queue> queues = new ConcurrentHashMap<>();
 
   // guarded by this
   private long places;
@@ -67,14 +78,6 @@ public final class KeyWaitQueue {
     this.scheduler = scheduler;
     this.grants = new KeyWaitCoordinator(route, hotKeys, scheduler);
   }
-
-  /**
-   * The state that the callers before a place leave behind if all of them commit.
-   *
-   * @param readTs the snapshot that they have read
-   * @param writes their submitted writes, one for each key
-   */
-  public record Pending(long readTs, List<Mutation> writes) {}
 
   /** Whether no key is contended. */
   public boolean isQuiet() {
@@ -107,31 +110,34 @@ public final class KeyWaitQueue {
    *
    * @param since when its call began, as System.nanoTime
    * @param takesPending whether it can run on top of writes that are not committed yet
-   * @param timeoutNanos after this time the caller goes on out of turn
+   * @param remainingNanos until the deadline of its call
    */
-  public Place join(byte[] key, long since, boolean takesPending, long timeoutNanos) {
+  public Place join(byte[] key, long since, boolean takesPending, long remainingNanos) {
     ByteString wanted = ByteString.copyFrom(key);
     Place place;
     boolean isFirst;
     synchronized (this) {
-      place = new Place(wanted, since, places++, takesPending);
+      Queue known = queues.get(wanted);
+      isFirst = known == null;
+      Queue queue = known == null ? new Queue(wanted, scheduler.nanos()) : known;
+      place = new Place(queue, since, takesPending, remainingNanos);
       if (stopped) {
         place.reached.complete(null);
         return place;
       }
-      isFirst = !queues.containsKey(wanted);
-      queues.computeIfAbsent(wanted, k -> new TreeSet<>(OLDEST_FIRST)).add(place);
-      place.timeout = scheduler.after(timeoutNanos, place::stepOut);
+      queues.put(wanted, queue);
+      queue.places.add(place);
     }
+    place.review();
     if (isFirst) {
-      askForTurn(wanted, since);
+      askForTurn(place.queue, since);
     }
     return place;
   }
 
-  private void askForTurn(ByteString key, long since) {
+  private void askForTurn(Queue queue, long since) {
     CompletableFuture<Void> unused =
-        grants.take(key, since).thenAccept(end -> new Turn(key, end).begin());
+        grants.take(queue.key, since).thenAccept(end -> new Turn(queue, end).begin());
   }
 
   /** Lets all callers go on, to find that the replica has stopped. */
@@ -139,7 +145,7 @@ public final class KeyWaitQueue {
     List<Place> waiting = new ArrayList<>();
     synchronized (this) {
       stopped = true;
-      queues.values().forEach(waiting::addAll);
+      queues.values().forEach(queue -> waiting.addAll(queue.places));
     }
     waiting.forEach(Place::stepOut);
   }
@@ -150,31 +156,51 @@ public final class KeyWaitQueue {
     }
   }
 
-  private record Submitted(CompletableFuture<?> outcome, @Nullable Pending pending) {}
+  private record Submitted(CompletableFuture<?> outcome, @Nullable TurnWrites pending) {}
+
+  /** The callers that wait for one key. Guarded by the lock of the outer object. */
+  private static final class Queue {
+    final ByteString key;
+    final NavigableSet<Place> places = new TreeSet<>(OLDEST_FIRST);
+
+    /** When the log last answered a caller of this queue, or else when the queue began. */
+    long advancedAt;
+
+    /** How long that caller took from its turn to that answer. */
+    long serviceNanos;
+
+    Queue(ByteString key, long now) {
+      this.key = key;
+      this.advancedAt = now;
+    }
+  }
 
   /** The place of one caller in the queue of a key. */
   public final class Place {
 
-    private final ByteString key;
+    private final Queue queue;
     private final long since;
-    private final long number;
+    private final long number = places++;
     private final boolean takesPending;
-    private final CompletableFuture<@Nullable Pending> reached = new CompletableFuture<>();
+    private final long joined = scheduler.nanos();
+    private final long timeNanos; // from then to its deadline
+    private final CompletableFuture<@Nullable TurnWrites> reached = new CompletableFuture<>();
     private final CompletableFuture<@Nullable Submitted> left = new CompletableFuture<>();
     private @Nullable Future<?> timeout; // guarded by KeyWaitQueue.this
 
-    private Place(ByteString key, long since, long number, boolean takesPending) {
-      this.key = key;
+    private Place(Queue queue, long since, boolean takesPending, long timeNanos) {
+      this.queue = queue;
       this.since = since;
-      this.number = number;
       this.takesPending = takesPending;
+      this.timeNanos = timeNanos;
     }
 
     /**
      * Completes when the caller is to run, on a thread that must not be held up: with the writes to
-     * run on top of, or with null for the newest snapshot.
+     * run on top of, or with null for the newest snapshot. Fails with {@link
+     * WriteConflictException} if the queue advances, but too slowly for the caller's deadline.
      */
-    public CompletableFuture<@Nullable Pending> reached() {
+    public CompletableFuture<@Nullable TurnWrites> reached() {
       return reached;
     }
 
@@ -192,8 +218,39 @@ public final class KeyWaitQueue {
      * @param pending the writes on top of which the next caller may run; null: that caller waits
      *     for the outcome
      */
-    public void leave(CompletableFuture<?> outcome, @Nullable Pending pending) {
+    public void leave(CompletableFuture<?> outcome, @Nullable TurnWrites pending) {
       left.complete(new Submitted(outcome, pending));
+    }
+
+    /* Lets the caller go on out of turn, refuses it, or comes back when either may be due. */
+    private void review() {
+      boolean standsStill;
+      synchronized (KeyWaitQueue.this) {
+        if (!queue.places.contains(this)) {
+          return;
+        }
+        long now = scheduler.nanos();
+        long untilStepOut = timeNanos / 2 - Math.min(now - joined, now - queue.advancedAt);
+        long wait = Math.min(untilStepOut, untilRefusal(now));
+        if (wait > 0) {
+          timeout = scheduler.after(wait, this::review);
+          return;
+        }
+        queue.places.remove(this);
+        standsStill = untilStepOut <= 0;
+      }
+      if (standsStill) {
+        reached.complete(null);
+      } else {
+        reached.completeExceptionally(
+            new WriteConflictException(ConflictKind.WRITE, queue.key.toByteArray()));
+      }
+    }
+
+    private long untilRefusal(long now) {
+      long deadline = joined + timeNanos;
+      long needed = queue.serviceNanos + Math.min(MAX_NANOS, timeNanos / SLACK_SHARE);
+      return deadline - now - Math.min(needed, (deadline - since) / 2);
     }
 
     private void stepOut() {
@@ -205,8 +262,7 @@ public final class KeyWaitQueue {
     private boolean dequeue() {
       synchronized (KeyWaitQueue.this) {
         cancel(timeout);
-        NavigableSet<Place> queue = queues.get(key);
-        return queue != null && queue.remove(this);
+        return queue.places.remove(this);
       }
     }
   }
@@ -214,7 +270,7 @@ public final class KeyWaitQueue {
   /** One turn of this node. Its steps follow each other; only its end may come at any time. */
   private final class Turn {
 
-    private final ByteString key;
+    private final Queue queue;
     private final Runnable giveBack;
     private CompletableFuture<?> outcomes = CompletableFuture.completedFuture(null);
 
@@ -225,23 +281,24 @@ public final class KeyWaitQueue {
     private boolean hasEnded;
     private @Nullable Future<?> lapse;
 
-    Turn(ByteString key, Runnable giveBack) {
-      this.key = key;
+    Turn(Queue queue, Runnable giveBack) {
+      this.queue = queue;
       this.giveBack = giveBack;
     }
 
     void begin() {
       synchronized (KeyWaitQueue.this) {
-        callers = Math.min(MAX_CALLERS, queue().size());
+        callers = Math.min(MAX_CALLERS, queue.places.size());
         lapse = scheduler.after(MAX_NANOS, this::end);
       }
       serve(null);
     }
 
-    private void serve(@Nullable Pending pending) {
+    private void serve(@Nullable TurnWrites pending) {
       Place place = next(pending != null);
       if (place != null) {
-        CompletableFuture<Void> unused = place.left.thenAccept(this::goOn);
+        long begun = scheduler.nanos();
+        CompletableFuture<Void> unused = place.left.thenAccept(submitted -> goOn(submitted, begun));
         place.reached.complete(pending);
       } else if (pending != null) {
         serveAfterOutcomes();
@@ -256,10 +313,10 @@ public final class KeyWaitQueue {
           openUntil = scheduler.nanos() + OPEN_NANOS;
         }
         boolean isOpen = served < callers && (served <= 1 || openUntil - scheduler.nanos() > 0);
-        if (hasEnded || !isOpen || queue().isEmpty()) {
+        if (hasEnded || !isOpen || queue.places.isEmpty()) {
           return null;
         }
-        Place first = queue().first();
+        Place first = queue.places.first();
         if (onPending && !first.takesPending) {
           return null;
         }
@@ -268,16 +325,27 @@ public final class KeyWaitQueue {
       }
     }
 
-    private void goOn(@Nullable Submitted submitted) {
+    private void goOn(@Nullable Submitted submitted, long begun) {
       if (submitted == null) { // perhaps from inside serve, which must not nest without a bound
         scheduler.later(0, this::serveAfterOutcomes);
         return;
       }
-      outcomes = CompletableFuture.allOf(outcomes, submitted.outcome());
+      outcomes =
+          CompletableFuture.allOf(
+              outcomes, submitted.outcome().whenComplete((done, error) -> ended(begun, error)));
       if (submitted.pending() == null) {
         serveAfterOutcomes();
       } else {
         serve(submitted.pending());
+      }
+    }
+
+    private void ended(long begun, @Nullable Throwable error) {
+      if (error == null || CompletionCause.of(error) instanceof ConflictException) {
+        synchronized (KeyWaitQueue.this) {
+          queue.advancedAt = scheduler.nanos();
+          queue.serviceNanos = queue.advancedAt - begun;
+        }
       }
     }
 
@@ -293,19 +361,15 @@ public final class KeyWaitQueue {
         }
         hasEnded = true;
         cancel(lapse);
-        oldest = queue().isEmpty() ? null : queue().first();
+        oldest = queue.places.isEmpty() ? null : queue.places.first();
         if (oldest == null) {
-          queues.remove(key);
+          queues.remove(queue.key);
         }
       }
       giveBack.run();
       if (oldest != null) {
-        askForTurn(key, oldest.since);
+        askForTurn(queue, oldest.since);
       }
-    }
-
-    private NavigableSet<Place> queue() {
-      return Objects.requireNonNull(queues.get(key));
     }
   }
 }

@@ -2,8 +2,9 @@
 package io.kvorum.raft.internal.group.write;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.api.Mutation;
+import io.kvorum.api.WriteConflictException;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
@@ -94,7 +95,7 @@ final class KeyWaitQueueTest {
     before.leave(DONE, null);
     assertThat(old.reached()).isCompletedWithValue(null);
     assertThat(young.reached()).isNotDone();
-    KeyWaitQueue.Pending pending = new KeyWaitQueue.Pending(7, List.of(Mutation.delete(KEY)));
+    TurnWrites pending = TurnWrites.NONE;
     old.leave(new CompletableFuture<>(), pending);
     assertThat(young.reached()).isCompletedWithValue(pending);
   }
@@ -107,7 +108,7 @@ final class KeyWaitQueueTest {
     KeyWaitQueue.Place careful = leader.join(KEY, 2, false, PATIENT);
     before.leave(DONE, null);
     CompletableFuture<String> outcome = new CompletableFuture<>();
-    writer.leave(outcome, new KeyWaitQueue.Pending(7, List.of(Mutation.delete(KEY))));
+    writer.leave(outcome, TurnWrites.NONE);
     assertThat(careful.reached()).isNotDone();
     outcome.completeExceptionally(new IllegalStateException("refused"));
     assertThat(careful.reached()).isCompletedWithValue(null);
@@ -182,6 +183,59 @@ final class KeyWaitQueueTest {
     assertThat(next.reached()).isNotDone();
     clock.advance(Duration.ofNanos(KeyWaitQueue.MAX_NANOS));
     assertThat(next.reached()).isDone();
+  }
+
+  @Test
+  void aBacklogIsServedOneByOneAndTheRestIsRefusedInTime() {
+    KeyWaitQueue leader = node("n1", running);
+    List<KeyWaitQueue.Place> places = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      places.add(leader.join(KEY, running.nanos(), true, TimeUnit.SECONDS.toNanos(10)));
+    }
+    int served = 0;
+    for (; !places.get(served).reached().isCompletedExceptionally(); served++) {
+      assertThat(places.get(served).reached()).isDone();
+      assertThat(places.get(served + 1).reached()).isNotDone();
+      CompletableFuture<String> outcome = new CompletableFuture<>();
+      places.get(served).leave(outcome, null);
+      clock.advance(Duration.ofMillis(400));
+      outcome.complete("");
+    }
+    assertThat(served).as("commits of 400 ms; the last ends after 8.8 s").isEqualTo(22);
+    for (KeyWaitQueue.Place late : places.subList(served, places.size())) {
+      assertThatThrownBy(() -> late.reached().getNow(null))
+          .hasCauseInstanceOf(WriteConflictException.class);
+    }
+    assertThat(leader.isQuiet()).isTrue();
+  }
+
+  @Test
+  void aQueueThatStandsStillIsLeftAfterHalfOfTheTime() {
+    KeyWaitQueue leader = node("n1", running);
+    KeyWaitQueue.Place first = join(leader, running.nanos());
+    assertThat(join(leader, running.nanos()).reached()).isNotDone(); // and will never leave
+    KeyWaitQueue.Place hasty =
+        leader.join(KEY, running.nanos(), true, TimeUnit.MILLISECONDS.toNanos(800));
+    clock.advance(Duration.ofMillis(100));
+    first.leave(DONE, null);
+    clock.advance(Duration.ofMillis(399));
+    assertThat(hasty.reached()).isNotDone();
+    clock.advance(Duration.ofMillis(1));
+    assertThat(hasty.reached()).isCompletedWithValue(null);
+  }
+
+  @Test
+  void oneSlowCommitRefusesNoCallInTheFirstHalfOfItsTime() {
+    KeyWaitQueue leader = node("n1", running);
+    KeyWaitQueue.Place slow = join(leader, running.nanos());
+    KeyWaitQueue.Place next = join(leader, running.nanos());
+    clock.advance(Duration.ofMillis(900));
+    slow.leave(DONE, null);
+    KeyWaitQueue.Place hasty =
+        leader.join(KEY, running.nanos(), true, TimeUnit.MILLISECONDS.toNanos(100));
+    clock.advance(Duration.ofMillis(49));
+    next.leave(DONE, null);
+    assertThat(hasty.reached()).isCompletedWithValue(null);
   }
 
   @Test

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.Update;
+import io.kvorum.api.internal.call.StaleSnapshotException;
+import io.kvorum.api.internal.range.KeyCount;
+import io.kvorum.fsm.interpret.AssumedWrites;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.group.write.TurnWrites;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.store.ArgumentChecks;
+import io.kvorum.store.memory.InMemoryMvccStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A run on top of the pending writes of a turn, and the request that it submits. */
+final class RunOnPendingTest {
+
+  private static final byte[] COUNTER = bytes("counter");
+
+  private final InMemoryMvccStore store = InMemoryMvccStore.create(StoreOptions.defaults());
+  private TurnWrites pending = TurnWrites.NONE;
+
+  @BeforeEach
+  void submitOneTransaction() {
+    for (String key : List.of("a1", "a3", "deleted", "large", "brief")) {
+      store.putAt(bytes(key), bytes("old"), 5, 0);
+    }
+    pending =
+        Objects.requireNonNull(
+            pendingAfter(
+                tx -> {
+                  tx.put(COUNTER, number(1), 99);
+                  tx.put(bytes("a2"), bytes("new"));
+                  tx.delete(bytes("deleted"));
+                  tx.put(bytes("large"), new byte[20_000]);
+                  tx.put(bytes("brief"), bytes("new"), Duration.ofSeconds(1));
+                  tx.update(Update.add(bytes("added"), 1));
+                }));
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  private OpenTransaction open() {
+    OpenTransaction run =
+        new OpenTransaction(store, new ArgumentChecks(1 << 20), 10, Scheduler.SYSTEM);
+    run.runOn(pending);
+    return run;
+  }
+
+  private @Nullable TurnWrites pendingAfter(Consumer<OpenTransaction> body) {
+    OpenTransaction run = open();
+    body.accept(run);
+    return pending.and(10, List.of(run.request()));
+  }
+
+  private @Nullable TransactionRequest requestOf(Consumer<OpenTransaction> body) {
+    OpenTransaction run = open();
+    body.accept(run);
+    return run.requestOnPending();
+  }
+
+  /* Also a body that catches the exception must not commit. */
+  private void assertStartsAgain(Consumer<OpenTransaction> read) {
+    OpenTransaction run = open();
+    assertThatThrownBy(() -> read.accept(run)).matches(StaleSnapshotException::isReasonOf);
+    run.put(bytes("other"), bytes(""));
+    assertThat(run.requestOnPending()).isNull();
+  }
+
+  @Test
+  void assumesThePendingWritesThatItHasReadOrReplacedAndNoOthers() {
+    OpenTransaction run = open();
+    assertThat(run.getAll(List.of(COUNTER, bytes("a1"))))
+        .containsExactly(new KeyValue(COUNTER, number(1)), new KeyValue(bytes("a1"), bytes("old")));
+    assertThat(run.expireAt(COUNTER)).isEqualTo(99);
+    run.put(bytes("deleted"), bytes("mine"));
+
+    TransactionRequest request = Objects.requireNonNull(run.requestOnPending());
+    assertThat(request.assumed())
+        .containsExactly(Mutation.put(COUNTER, number(1), 99), Mutation.delete(bytes("deleted")));
+    assertThat(request.readKeys())
+        .containsExactlyInAnyOrder(COUNTER, bytes("a1"), bytes("deleted"));
+    assertThat(request.mutations()).containsExactly(Mutation.put(bytes("deleted"), bytes("mine")));
+  }
+
+  @Test
+  void anAddToAKnownValueIsComputedAndAnyOtherIsLeftToTheLog() {
+    OpenTransaction run = open();
+    run.update(Update.add(COUNTER, 1));
+    run.update(Update.add(bytes("added"), 1));
+
+    TransactionRequest request = Objects.requireNonNull(run.requestOnPending());
+    assertThat(request.mutations()).containsExactly(Mutation.put(COUNTER, number(2), 99));
+    assertThat(request.assumed()).containsExactly(Mutation.put(COUNTER, number(1), 99));
+    assertThat(request.updates()).containsExactly(Update.add(bytes("added"), 1));
+  }
+
+  @Test
+  void aScanThatStopsBeforeAPendingWriteTravelsWithTheAssumedWrites() {
+    OpenTransaction run = open();
+    assertThat(run.get(bytes("deleted"))).isNull();
+    assertThat(run.reverseScan(digits(), 1)).hasSize(1);
+
+    TransactionRequest request = Objects.requireNonNull(run.requestOnPending());
+    assertThat(request.assumed()).hasSize(1);
+    assertThat(request.readRanges()).containsExactly(KeyRange.of(bytes("a3"), bytes("a9")));
+  }
+
+  @Test
+  void aScanOrCountOverAPendingWriteStartsAgain() {
+    assertStartsAgain(tx -> tx.scan(digits(), 2));
+    assertStartsAgain(tx -> tx.reverseScan(digits(), 2));
+    assertStartsAgain(tx -> tx.scan(KeyRange.prefix(bytes("deleted")), 1));
+    assertStartsAgain(tx -> tx.scan(KeyRange.prefix(bytes("added")), 1));
+    assertStartsAgain(tx -> tx.count(new KeyCount(List.of(digits()), false, 100)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"large", "brief", "added"})
+  void aRunThatTouchesAWriteWhichCannotBeAssumedStartsAgain(String name) {
+    byte[] key = bytes(name);
+    assertStartsAgain(tx -> tx.get(key));
+    assertStartsAgain(tx -> tx.getCovered(key));
+    assertStartsAgain(tx -> tx.getAll(List.of(key)));
+    assertStartsAgain(tx -> tx.expireAt(key));
+    assertStartsAgain(tx -> tx.copy(key, bytes("copy")));
+    assertStartsAgain(tx -> tx.update(Update.putIfAbsent(key, key)));
+    assertThat(requestOf(tx -> tx.delete(key))).isNull();
+  }
+
+  @Test
+  void aReadThroughTheStoreCannotBeAssumed() {
+    assertThat(requestOf(tx -> tx.noteStoreRead(bytes("a1")))).isNotNull();
+    assertThat(requestOf(tx -> tx.noteStoreRead(COUNTER))).isNull();
+    assertThat(requestOf(tx -> tx.noteStoreRead(new ReadRanges.Range(digits(), 2, digits()))))
+        .isNull();
+  }
+
+  @Test
+  void aRequestAssumesFewWritesOfALongTurn() {
+    pending = Objects.requireNonNull(pendingAfter(tx -> putAll(tx, 1_000, 0)));
+    assertThat(requestOf(tx -> putAll(tx, AssumedWrites.MOST, 0))).isNotNull();
+    assertThat(requestOf(tx -> putAll(tx, AssumedWrites.MOST + 1, 0))).isNull();
+
+    pending = Objects.requireNonNull(pendingAfter(tx -> putAll(tx, 2, 10_000)));
+    assertThat(requestOf(tx -> putAll(tx, 1, 0))).isNotNull();
+    assertThat(requestOf(tx -> putAll(tx, 2, 0))).isNull();
+  }
+
+  @Test
+  void aTurnHandsOnABoundedNumberOfKeysAndBytes() {
+    assertThat(pendingAfter(tx -> putAll(tx, 5_000, 0))).isNull();
+    assertThat(pendingAfter(tx -> putAll(tx, 1, 600_000))).isNull();
+    pending = Objects.requireNonNull(pendingAfter(tx -> putAll(tx, 50, 10_000)));
+    assertThat(pendingAfter(tx -> putAll(tx, 50, 10_000))).as("the same keys").isNotNull();
+    assertThat(
+            pendingAfter(
+                tx -> IntStream.range(50, 54).forEach(i -> tx.put(number(i), new byte[10_000]))))
+        .isNull();
+  }
+
+  private static void putAll(OpenTransaction tx, int keys, int length) {
+    IntStream.range(0, keys).forEach(i -> tx.put(number(i), new byte[length]));
+  }
+
+  private static KeyRange digits() {
+    return KeyRange.of(bytes("a0"), bytes("a9"));
+  }
+
+  private static byte[] number(long value) {
+    return Codec.int64().encode(value);
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+}
