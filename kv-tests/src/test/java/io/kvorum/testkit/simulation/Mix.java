@@ -26,6 +26,7 @@ final class Mix {
           new Kind(Rows.class, mix -> new Rows(mix.load), 0, 2, 8),
           new Kind(Documents.class, mix -> new Documents(mix.load), 0, 4, 12),
           new Kind(Skews.class, mix -> new Skews(mix.load), 0, 3, 8),
+          new Kind(Appends.class, mix -> new Appends(mix.load), 0, 3, 8),
           new Kind(Maps.class, mix -> new Maps(mix.load), 0, 1, 3),
           new Kind(Expiries.class, mix -> new Expiries(mix.load), 0, 1, 4),
           new Kind(Locks.class, mix -> new Locks(mix.load), 0, 2, 4),
