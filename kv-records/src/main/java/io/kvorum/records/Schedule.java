@@ -48,7 +48,7 @@ public final class Schedule {
    *
    * <p>If daylight saving time skips a matching time, it occurs at the moment of the change. If the
    * clocks repeat a matching time, only the first one counts. An expression that matches every hour
-   * keeps its rhythm through both changes.
+   * of that day keeps its rhythm through both changes.
    *
    * <p>Sunday is 0 or 7, and Monday is 1. Quartz numbers the days differently, so use their names.
    * A step starts again in each hour or day: a step of 90 minutes matches only minute 0.

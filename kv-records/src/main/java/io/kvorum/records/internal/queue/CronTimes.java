@@ -3,6 +3,7 @@ package io.kvorum.records.internal.queue;
 
 import io.kvorum.api.InvalidArgumentException;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -24,7 +25,6 @@ public final class CronTimes {
 
   private final List<CronPattern> patterns;
   private final ZoneRules rules;
-  private final boolean runsEveryHour;
 
   /** Takes an expression whose fields are separated by single spaces. */
   public CronTimes(String expression, ZoneId zone) {
@@ -48,11 +48,6 @@ public final class CronTimes {
       throw new InvalidArgumentException(
           "the cron expression \"" + expression + "\" matches no date");
     }
-    LocalDateTime first = nextLocal(ANY_TIME.minusSeconds(1));
-    runsEveryHour =
-        IntStream.range(0, 24)
-            .mapToObj(first::withHour)
-            .allMatch(time -> nextLocal(time.minusSeconds(1)).equals(time));
   }
 
   /** Splits {@code 0|30 9|17 * * *} into {@code 0 9 * * *} and {@code 30 17 * * *}. */
@@ -76,6 +71,12 @@ public final class CronTimes {
         patterns.stream().map(pattern -> pattern.next(after).orElseThrow()).toList());
   }
 
+  private boolean matchesEveryHourOf(LocalDate day) {
+    return IntStream.range(0, 24)
+        .mapToObj(hour -> day.atTime(hour, 0))
+        .allMatch(start -> nextLocal(start.minusSeconds(1)).isBefore(start.plusHours(1)));
+  }
+
   /* Walks through the periods in which the zone's offset is constant. */
   public Instant next(Instant after) {
     Instant start = after.truncatedTo(ChronoUnit.SECONDS);
@@ -86,10 +87,11 @@ public final class CronTimes {
       local = nextLocal(local);
       if (change == null || local.isBefore(change.getDateTimeBefore())) {
         boolean isRepetition = !rules.getOffset(local).equals(offset);
-        if (runsEveryHour || !isRepetition) {
+        if (!isRepetition || matchesEveryHourOf(local.toLocalDate())) {
           return local.toInstant(offset);
         }
-      } else if (!runsEveryHour && local.isBefore(change.getDateTimeAfter())) {
+      } else if (local.isBefore(change.getDateTimeAfter())
+          && !matchesEveryHourOf(local.toLocalDate())) {
         return change.getInstant(); // the clocks skip this time
       } else {
         local = change.getDateTimeAfter().minusSeconds(1);
