@@ -57,7 +57,7 @@ public final class Job<J> {
     claimed = attempt.job;
   }
 
-  /** See {@link Workers.Runner}. */
+  /** See {@link WorkerThreads.Runner}. */
   static <J> boolean run(
       QueueStore queue, Attempt attempt, PayloadReader<J> payloads, WorkQueue.Handler<J> handler)
       throws Throwable {

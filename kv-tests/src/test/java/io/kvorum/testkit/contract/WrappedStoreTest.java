@@ -18,10 +18,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -44,6 +48,7 @@ class WrappedStoreTest {
   @AfterEach
   void close() {
     group.close();
+    await(() -> threads("kvorum-resume-wrapped").isEmpty());
   }
 
   @TestFactory
@@ -119,6 +124,63 @@ class WrappedStoreTest {
   }
 
   @Test
+  void itsWorkersGoOnWithEachNextNodeAndKeepNoJvmAliveMeanwhile() throws Exception {
+    AtomicReference<ReplicatedKv> node = new AtomicReference<>(group.kv());
+    ReplicatedKv switching = forwardingTo(node::get);
+    BlockingQueue<Item> ran = new LinkedBlockingQueue<>();
+    try (Workers workers = queueOn(switching).work(1, job -> ran.add(job.payload()))) {
+      group.node().close();
+      for (int restart = 1; restart <= 2; restart++) {
+        await(() -> !hasWorkers());
+        assertThat(threads("kvorum-resume-wrapped")).singleElement().matches(Thread::isDaemon);
+        assertThat(workers.failure()).isPresent();
+
+        try (ThrowawayGroup next = ThrowawayGroup.start(1, StableLeader::patient)) {
+          WorkQueue<Item> queue = queueOn(next.kv());
+          queue.enqueue(new Item(restart, 1));
+          node.set(next.kv());
+          assertThat(ran.poll(1, TimeUnit.MINUTES)).isEqualTo(new Item(restart, 1));
+          await(() -> workers.failure().isEmpty() && queue.statistics().depth() == 0);
+        }
+      }
+      await(() -> !hasWorkers());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void newWorkersOfTheSameQueueReplaceThoseThatOutlivedTheirNode(boolean haveResumed) {
+    AtomicReference<ReplicatedKv> node = new AtomicReference<>(group.kv());
+    ReplicatedKv switching = forwardingTo(node::get);
+    try (ThrowawayGroup next = ThrowawayGroup.start(1, StableLeader::patient);
+        Workers unused = queueOn(switching).work(1, job -> {})) {
+      WorkQueue<Item> direct = queueOn(next.kv());
+      group.node().close();
+      await(() -> !hasWorkers());
+      node.set(next.kv());
+      if (haveResumed) {
+        // Workers of another queue or store replace none.
+        WorkQueue.builder("other", Item.class).open(switching).work(1, job -> {}).close();
+        direct.work(1, job -> {}).close();
+        direct.enqueue(new Item(1, 1));
+        await(() -> direct.statistics().depth() == 0);
+      }
+
+      queueOn(switching).work(1, job -> {}).close();
+      await(() -> threads("kvorum-resume-wrapped").isEmpty() && !hasWorkers());
+    }
+  }
+
+  @Test
+  void workersWithoutAWrapperWaitForNoOtherNode() {
+    try (Workers unused = queueOn(group.kv()).work(1, job -> {})) {
+      group.node().close();
+      await(() -> !hasWorkers());
+      assertThat(threads("kvorum-resume-wrapped")).isEmpty();
+    }
+  }
+
+  @Test
   void aBackgroundTaskGoesOnWithItsNextNode() {
     ReplicatedKv closed = group.kv();
     group.node().close();
@@ -154,8 +216,21 @@ class WrappedStoreTest {
     return (ReplicatedKv) Proxy.newProxyInstance(types[0].getClassLoader(), types, forward);
   }
 
+  private static WorkQueue<Item> queueOn(ReplicatedKv kv) {
+    return WorkQueue.builder("wrapped", Item.class).open(kv);
+  }
+
+  private static void await(Callable<Boolean> condition) {
+    Awaitility.await().atMost(Duration.ofMinutes(1)).until(condition);
+  }
+
   private static boolean hasWorkers() {
+    return !threads("kvorum-queue-wrapped").isEmpty();
+  }
+
+  private static List<Thread> threads(String prefix) {
     return Thread.getAllStackTraces().keySet().stream()
-        .anyMatch(thread -> thread.getName().startsWith("kvorum-queue-wrapped"));
+        .filter(thread -> thread.getName().startsWith(prefix))
+        .toList();
   }
 }

@@ -1,0 +1,414 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.time.HostTime;
+import io.kvorum.records.internal.queue.Attempt;
+import io.kvorum.records.internal.queue.Backlog;
+import io.kvorum.records.internal.queue.DetailsSweep;
+import io.kvorum.records.internal.queue.ErrorText;
+import io.kvorum.records.internal.queue.LostThreads;
+import io.kvorum.records.internal.queue.PayloadReader;
+import io.kvorum.records.internal.queue.ProcessWorkers;
+import io.kvorum.records.internal.queue.QueueStore;
+import io.kvorum.records.internal.queue.QueueStore.Claim;
+import io.kvorum.records.internal.queue.QueueStore.Outcome;
+import io.kvorum.records.internal.queue.QueueStore.Settlement;
+import io.kvorum.records.internal.queue.WorkPlan;
+import io.kvorum.records.internal.queue.WorkPlan.Answer;
+import io.kvorum.records.internal.queue.WorkPlan.Round;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The threads of {@link Workers}, from their start until they are stopped or their node is closed.
+ * They have one id in the store. Thread-safe.
+ */
+final class WorkerThreads {
+
+  /* One thread, the dispatcher, talks to the store. WorkPlan decides what it and the others do. */
+
+  private static final Logger LOG = LoggerFactory.getLogger(Workers.class);
+
+  /** How often deadlines and the clock are checked. A check reads only memory. */
+  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /** Runs a job. Returns whether it has committed its own settlement. */
+  interface Runner {
+    boolean run(Attempt attempt) throws Throwable;
+  }
+
+  // Immutable after construction.
+  private final QueueStore queue;
+  private final Runner runner;
+  private final Runnable onNodeEnd;
+  private final String id = UUID.randomUUID().toString();
+  private final Backlog backlog;
+  private final Thread dispatcher;
+  private final DetailsSweep sweep;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition changed = lock.newCondition();
+  private final Condition jobArrived = lock.newCondition();
+
+  // Guarded by lock.
+  private final WorkPlan plan;
+  private final Set<Thread> threads = new HashSet<>();
+  private final Map<Attempt, Thread> handlers = new HashMap<>();
+  private final LostThreads lost = new LostThreads();
+  private int startedThreads;
+  private boolean hasChanged;
+
+  private final AtomicBoolean hasLoggedDeferral = new AtomicBoolean();
+  private volatile @Nullable Throwable failure;
+
+  /** The store, or the one behind its wrapper. Of the dispatcher. */
+  private @Nullable StoreInternals target;
+
+  private WorkerThreads(QueueStore queue, int count, Runner runner, Runnable onNodeEnd) {
+    this.queue = queue;
+    this.runner = runner;
+    this.onNodeEnd = onNodeEnd;
+    plan = new WorkPlan(id, count, queue.settings, this::interrupt, HostTime.now());
+    backlog = new Backlog(queue, id, () -> locked(this::wakeDispatcher));
+    dispatcher = new Thread(this::dispatch, "kvorum-queue-" + queue.name);
+    dispatcher.setDaemon(false);
+    sweep = new DetailsSweep(queue);
+  }
+
+  /**
+   * @param onNodeEnd called by the dispatcher before the threads stop because their node is closed
+   */
+  static WorkerThreads start(QueueStore queue, int count, Runner runner, Runnable onNodeEnd) {
+    WorkerThreads workers = new WorkerThreads(queue, count, runner, onNodeEnd);
+    try {
+      for (int i = 0; i < count; i++) {
+        workers.locked(workers::startThread);
+      }
+      workers.dispatcher.start();
+    } catch (OutOfMemoryError noThread) {
+      workers.stop(Duration.ZERO);
+      throw noThread;
+    }
+    return workers;
+  }
+
+  Optional<Throwable> failure() {
+    Throwable ofStore = failure;
+    int hanging = lostThreads();
+    if (ofStore == null && hanging > LostThreads.LIMIT) {
+      return Optional.of(
+          new IllegalStateException(
+              "queue "
+                  + queue.name
+                  + ": "
+                  + hanging
+                  + " handlers ignore interrupts and are stuck. The limit on replacement threads"
+                  + " has been reached. Add timeouts to the blocking calls in the handler, and"
+                  + " restart the process"));
+    }
+    return Optional.ofNullable(ofStore);
+  }
+
+  int lostThreads() {
+    return locked(() -> lost.count(System.nanoTime()));
+  }
+
+  void stop(Duration grace) {
+    locked(() -> beginStop(grace));
+  }
+
+  /** Whether the dispatcher has ended. Lost threads may still run. */
+  boolean hasEnded() {
+    return !dispatcher.isAlive();
+  }
+
+  boolean runsHandlers() {
+    return locked(() -> !handlers.isEmpty());
+  }
+
+  /** Waits after a {@link #stop}, as {@link Workers#close(Duration)} describes. */
+  void awaitEnd() {
+    if (!locked(() -> threads.contains(Thread.currentThread()))) {
+      try {
+        while (dispatcher.isAlive() && locked(this::keepsClosing)) {
+          dispatcher.join(TimeUnit.NANOSECONDS.toMillis(TICK_NANOS));
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /* The dispatcher may be waiting for the store when the grace period ends. */
+  private boolean keepsClosing() {
+    long now = System.nanoTime();
+    plan.abandonOverdue(now);
+    return plan.isWorthAwaiting(now);
+  }
+
+  private void beginStop(Duration grace) {
+    plan.stop(System.nanoTime(), grace);
+    jobArrived.signalAll();
+    wakeDispatcher();
+  }
+
+  // The threads of the handlers
+
+  private void startThread() {
+    Thread thread = new Thread(this::work, dispatcher.getName() + "-" + ++startedThreads);
+    thread.setDaemon(true); // a handler may ignore its interrupt
+    thread.start();
+    threads.add(thread);
+  }
+
+  private void work() {
+    while (true) {
+      Attempt attempt = locked(this::awaitJob);
+      if (attempt == null) {
+        return;
+      }
+      Settlement settlement = run(attempt);
+      locked(() -> finish(attempt, settlement));
+    }
+  }
+
+  private @Nullable Attempt awaitJob() {
+    while (!plan.isStopping() && threads.contains(Thread.currentThread())) {
+      Attempt attempt = plan.start(HostTime.now(), lost::isAtLimit);
+      if (attempt != null) {
+        Thread.interrupted(); // it was meant for the previous job
+        handlers.put(attempt, Thread.currentThread());
+        return attempt;
+      }
+      jobArrived.awaitUninterruptibly();
+    }
+    return null;
+  }
+
+  private @Nullable Settlement run(Attempt attempt) {
+    Claim claim = attempt.job.claim();
+    try {
+      return runner.run(attempt) ? null : new Settlement(claim, Outcome.DONE, "");
+    } catch (PayloadReader.DeferredException e) {
+      String reason = String.valueOf(e.getMessage());
+      if (!hasLoggedDeferral.getAndSet(true)) {
+        LOG.warn(
+            "queue {}: leaving job {} to other instances, because this instance cannot"
+                + " read its payload (logged only once): {}",
+            queue.name,
+            attempt.job.ticket().id(),
+            reason);
+      }
+      return new Settlement(claim, Outcome.DEFERRED, reason);
+    } catch (Throwable e) { // an Error, too, must neither end the thread nor keep the job
+      attempt.log(queue.name, e);
+      return attempt.isExcused()
+          ? Settlement.interrupt(claim)
+          : new Settlement(claim, Outcome.FAILED, ErrorText.of(e), ErrorText.frameOf(e));
+    }
+  }
+
+  private void finish(Attempt attempt, @Nullable Settlement settlement) {
+    handlers.remove(attempt);
+    if (lost.returned(Thread.currentThread())) {
+      threads.remove(Thread.currentThread());
+    } else {
+      plan.freeThread();
+    }
+    plan.finish(attempt, settlement, System.nanoTime());
+    wakeDispatcher();
+  }
+
+  private void interrupt(Attempt attempt, long now) {
+    lost.interrupt(requireNonNull(handlers.get(attempt)), attempt.job.ticket().id(), now);
+  }
+
+  // The dispatcher
+
+  private void dispatch() {
+    ProcessWorkers process = ProcessWorkers.join(queue.kv, id);
+    try {
+      while (!locked(plan::hasStopped)) {
+        // It calls the queue's clock.
+        Throwable thrown = ApplicationCode.failureOf(() -> step(process));
+        if (thrown != null) {
+          backOff(thrown);
+        }
+      }
+    } catch (Error e) {
+      failure = e;
+      throw e;
+    } finally {
+      process.leave(id);
+      sweep.close();
+      backlog.close();
+    }
+  }
+
+  private void step(ProcessWorkers process) {
+    if (!locked(plan::isStopping) && hasNodeEnded()) {
+      onNodeEnd.run();
+      stop(Workers.DEFAULT_GRACE);
+    }
+    Round round = locked(this::planRound);
+    if (round != null) {
+      commit(round, process);
+    }
+    if (!locked(plan::holdsSuspect)) {
+      process.releaseSuspect(id);
+    }
+    boolean isStopping = locked(plan::isStopping);
+    if (!isStopping) {
+      backlog.refresh();
+      backlog.reclaimLostJobs();
+      backlog.enqueueOccurrences();
+      auditIfDue();
+      locked(this::replaceLostThreads);
+      sweep.startIfDue(round != null);
+    }
+    boolean hasRecovered = isStopping || backlog.isSteady();
+    locked(() -> plan.succeeded(System.nanoTime(), hasRecovered));
+    if (hasRecovered) {
+      failure = null;
+    }
+    if (round == null) {
+      locked(this::awaitChange);
+    }
+  }
+
+  /* Idle workers make no calls, so a wrapper is asked again only if it may have changed its node. */
+  private boolean hasNodeEnded() {
+    if (target == null || failure != null || target.isClosedForGood()) {
+      target = StoreInternals.of(queue.kv).target();
+    }
+    return target.isClosedForGood();
+  }
+
+  private @Nullable Round planRound() {
+    hasChanged = false;
+    return plan.nextRound(HostTime.now(), backlog::take, backlog.showsOwnRecord());
+  }
+
+  private void commit(Round round, ProcessWorkers process) {
+    Answer answer;
+    try {
+      answer = queue.commit(round, process);
+    } catch (Throwable e) {
+      locked(() -> plan.failed(round));
+      backlog.putBack(round.claims().keySet());
+      throw e;
+    }
+    boolean isContinuous =
+        locked(
+            () -> {
+              answer.claimed().forEach(job -> jobArrived.signal());
+              return plan.committed(round, answer, System.nanoTime());
+            });
+    if (!isContinuous) {
+      backlog.close(); // the view may lack jobs that have come back, so the refresh loads it again
+    }
+  }
+
+  private void auditIfDue() {
+    if (locked(() -> plan.isAuditDue(System.nanoTime()))) {
+      List<Claim> stored = queue.claimsOf(id);
+      locked(() -> plan.audit(stored, System.nanoTime()));
+    }
+  }
+
+  private void replaceLostThreads() {
+    for (LostThreads.Hanging handler : lost.toReplace(System.nanoTime())) {
+      startThread();
+      lost.replaced(handler);
+      plan.freeThread();
+      hasChanged = true;
+      Exception where =
+          new Exception("stack trace of the stuck worker thread " + handler.thread().getName());
+      where.setStackTrace(handler.thread().getStackTrace());
+      LOG.warn(
+          "queue {}: the handler of job {} did not stop when interrupted, so a new"
+              + " worker thread was started; add timeouts to the blocking calls in the"
+              + " handler",
+          queue.name,
+          handler.job(),
+          where);
+    }
+  }
+
+  private void awaitChange() {
+    if (!hasChanged && !plan.hasStopped()) {
+      await(Math.min(TICK_NANOS, plan.wantedJobs() > 0 ? backlog.nanosUntilNextJob() : TICK_NANOS));
+    }
+  }
+
+  private void backOff(Throwable why) {
+    failure = why;
+    if (locked(plan::isFailing)) {
+      LOG.debug(
+          "queue {}: the workers still cannot use the store: {}",
+          queue.name,
+          ApplicationCode.describe(why));
+    } else {
+      ApplicationCode.warn(
+          LOG,
+          "queue " + queue.name + ": the workers cannot use the store, and will try again",
+          why);
+    }
+    locked(
+        () -> {
+          long end = System.nanoTime() + plan.backOff();
+          while (end - System.nanoTime() > 0 && !plan.hasStopped()) {
+            await(end - System.nanoTime());
+          }
+        });
+  }
+
+  @SuppressWarnings("WaitNotInLoop") // the callers loop
+  private void await(long nanos) {
+    try {
+      changed.awaitNanos(nanos);
+    } catch (InterruptedException e) {
+      hasChanged = true; // only close stops the workers
+    }
+  }
+
+  private void wakeDispatcher() {
+    hasChanged = true;
+    changed.signal();
+  }
+
+  private void locked(Runnable action) {
+    lock.lock();
+    try {
+      action.run();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private <T extends @Nullable Object> T locked(Supplier<T> action) {
+    lock.lock();
+    try {
+      return action.get();
+    } finally {
+      lock.unlock();
+    }
+  }
+}
