@@ -48,12 +48,11 @@ final class KvorumRecordsAutoConfiguration {
       ConfigurableApplicationContext context,
       RecordBeans beans,
       HandlerBeans handlers,
-      LazyQueues lazyQueues,
       ObjectProvider<JobObservations> observations,
       KvorumBinding binding,
       KvorumProperties bound) {
     return new WorkerLifecycle(
-        context, beans, handlers, lazyQueues, observations.getIfAvailable(), binding.values());
+        context, beans, handlers, observations.getIfAvailable(), binding.values());
   }
 
   @Bean(BeanNames.PREFIX + "kvorumRecordsStatus")

@@ -40,6 +40,9 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
    * A lifecycle phase alone would be too late for the shutdown. Spring's executors reject tasks from
    * the ContextClosedEvent on, and the highest phase is the default of all other beans. The phase
    * serves a context that is stopped and started again, as in tests or around a checkpoint.
+   *
+   * The context's isRunning() tells when all beans have started, except in restart(): there it stays
+   * true while Spring stops and starts them. Then the workers wait for the event that follows.
    */
 
   static final String ENABLED = "jobs.enabled";
@@ -51,7 +54,6 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   private final ConfigurableApplicationContext context;
   private final RecordBeans beans;
   private final HandlerBeans handlerBeans;
-  private final LazyQueues lazyQueues;
   private final @Nullable JobObservations observations;
   private final boolean isEnabled;
   private final Duration grace;
@@ -65,18 +67,18 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   private final List<String> refusals = new ArrayList<>();
   private boolean isReady;
   private boolean isRunning;
+  private boolean wasStoppedBySpring;
+  private boolean awaitsEndOfRestart;
 
   WorkerLifecycle(
       ConfigurableApplicationContext context,
       RecordBeans beans,
       HandlerBeans handlerBeans,
-      LazyQueues lazyQueues,
       @Nullable JobObservations observations,
       PropertyValues values) {
     this.context = context;
     this.beans = beans;
     this.handlerBeans = handlerBeans;
-    this.lazyQueues = lazyQueues;
     this.observations = observations;
     isEnabled =
         Objects.requireNonNullElse(values.of(ENABLED, Boolean.class, "true and false"), true);
@@ -93,7 +95,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
         name -> add(handlerBeans.handlersOf(name)),
         name -> inBackground(() -> addWhenCreated(name)));
     if (hasHandlers()) {
-      lazyQueues.create(context);
+      LazyQueues.create(context.getBeanFactory());
     }
   }
 
@@ -163,6 +165,9 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   @EventListener
   void onRestarted(ContextStartedEvent event) {
     if (isOwn(event)) {
+      synchronized (this) {
+        awaitsEndOfRestart = false;
+      }
       startInBackground();
     }
   }
@@ -183,7 +188,19 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   @Override
   public synchronized void start() {
     isRunning = true;
+    awaitsEndOfRestart = wasStoppedBySpring && context.isRunning();
+    wasStoppedBySpring = false;
     startInBackground();
+  }
+
+  /* Spring calls this form. No event follows a plain stop() and start() by the service's code. */
+  @Override
+  public void stop(Runnable callback) {
+    synchronized (this) {
+      wasStoppedBySpring = true;
+    }
+    stop();
+    callback.run();
   }
 
   @Override
@@ -262,7 +279,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
    */
   private synchronized boolean tryToStart() {
     if (isRunning) {
-      if (!context.isRunning() || !beans.unopened().isEmpty()) {
+      if (awaitsEndOfRestart || !context.isRunning() || !beans.unopened().isEmpty()) {
         return false;
       }
       handlers.forEach(handler -> started.computeIfAbsent(handler, this::work));

@@ -4,6 +4,7 @@ package io.kvorum.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -26,6 +27,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -46,6 +48,7 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
@@ -57,6 +60,7 @@ import org.springframework.samples.Reminders;
 import org.springframework.samples.lazy.LazyBeans;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.test.util.ReflectionTestUtils;
+import org.springframework.util.ClassUtils;
 
 /** When the handlers of a service run, and which handlers are refused. */
 @Timeout(180)
@@ -191,6 +195,59 @@ class JobHandlerTest {
       workers.start();
       assertThat(hasWorkers(mails)).as("while the other beans are stopped").isFalse();
     }
+  }
+
+  /** Has the workers' phase, and starts after them. It calls itself running before it is. */
+  static class Connection implements SmartLifecycle {
+    final List<Boolean> metWorkers = new CopyOnWriteArrayList<>();
+    private final BooleanSupplier hasWorkers;
+    private volatile boolean isRunning;
+
+    Connection(BooleanSupplier hasWorkers) {
+      this.hasWorkers = hasWorkers;
+    }
+
+    @Override
+    public void start() {
+      isRunning = true;
+      metWorkers.add(hasWorkers.getAsBoolean());
+    }
+
+    @Override
+    public void stop() {
+      isRunning = false;
+    }
+
+    @Override
+    public boolean isRunning() {
+      return isRunning;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"stop start", "restart", "pause restart", "stopForRestart restartAfterStop"})
+  void workersStartAfterALaterBeanOfTheirPhase(String calls) {
+    assumeTrue(
+        !calls.endsWith("restart")
+            || ClassUtils.hasMethod(ConfigurableApplicationContext.class, "restart"),
+        "Spring 6 has no restart()");
+    Connection connection = new Connection(() -> hasWorkers(mails));
+    try (var service = new AnnotationConfigApplicationContext()) {
+      addBeans(service);
+      service.register(Relay.class, Starter.class);
+      service.addBeanFactoryPostProcessor(beans -> beans.registerSingleton("last", connection));
+      service.refresh();
+      Object callee =
+          calls.contains("ForRestart") ? service.getBean("lifecycleProcessor") : service;
+      for (int round = 0; round < 2; round++) {
+        for (String call : calls.split(" ", -1)) {
+          ReflectionTestUtils.invokeMethod(callee, call);
+        }
+        await().atMost(PATIENCE).until(() -> hasWorkers(mails));
+      }
+    }
+    assertThat(connection.metWorkers).containsExactly(false, false, false);
   }
 
   static class Scheduling {
