@@ -63,8 +63,12 @@ public final class Worker implements AutoCloseable {
       try {
         task.run();
       } catch (RuntimeException | Error e) {
-        Thread thread = Thread.currentThread();
-        thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+        if (e instanceof NoClassDefFoundError && isStopping()) {
+          scheduler.report(e); // silent after a close, when the class loader may be closed too
+        } else {
+          Thread thread = Thread.currentThread();
+          thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+        }
       }
     }
   }

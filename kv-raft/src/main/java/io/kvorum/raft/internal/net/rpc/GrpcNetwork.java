@@ -39,6 +39,7 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
    */
   public static ManagedChannel channel(
       String address, int longestMessage, @Nullable SslContext tls) {
+    EventLoopShutdown.prepare();
     return Dialling.begin(NettyChannelBuilder.forTarget(HostNames.target(address)), tls)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
         .proxyDetector(target -> null) // no web proxy of the environment

@@ -99,6 +99,7 @@ public final class RpcServer {
    * @param quick full names of other services' methods that the network's own thread calls
    */
   public NettyServerBuilder addTo(NettyServerBuilder builder, String... quick) {
+    EventLoopShutdown.prepare();
     return builder
         .keepAliveTime(SILENCE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(SILENCE_SECONDS, TimeUnit.SECONDS)
