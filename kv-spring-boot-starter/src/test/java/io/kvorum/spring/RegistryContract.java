@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.rules.ShortTimeout;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.UUID;
@@ -236,7 +238,6 @@ abstract class RegistryContract {
   @Test
   @DisabledIfSystemProperty(named = BOOT, matches = BOOT_3)
   void entriesAndRenewalsSetTheTimeAnew() throws Exception {
-    Duration first = Duration.ofSeconds(1);
     List<Consumer<String>> extensions =
         List.of(
             name -> ((DistributedLock) registry.obtain(name)).lock(LONG),
@@ -247,21 +248,40 @@ abstract class RegistryContract {
             },
             name -> registry.renewLock(name, LONG),
             registry::renewLock);
-    for (int i = 0; i < extensions.size(); i++) {
-      ((DistributedLock) registry.obtain(key + i)).lock(first);
-      extensions.get(i).accept(key + i);
+    List<String> extended = new ArrayList<>();
+    List<Duration> firstTimes = new ArrayList<>();
+    for (Consumer<String> extension : extensions) {
+      ShortTimeout.untilEnough(
+          first -> {
+            String name = UUID.randomUUID().toString();
+            return extendsInTime(name, first, extension)
+                && extended.add(name)
+                && firstTimes.add(first);
+          });
     }
     ((DistributedLock) lock).lock(LONG);
     ((DistributedLock) lock).lock(BRIEF);
     registry.obtain(key + "untimed").lock();
     ((DistributedLock) registry.obtain(key + "untimed")).lock(BRIEF);
-    outlast(first);
+    outlast(Collections.max(firstTimes));
 
     for (int i = 0; i < extensions.size(); i++) {
-      assertThat(isFree(other, key + i)).as("extension %d", i).isFalse();
+      assertThat(isFree(other, extended.get(i))).as("extension %d", i).isFalse();
     }
     assertThat(isFree(other, key)).as("a shorter time").isTrue();
     assertThat(isFree(other, key + "untimed")).isEqualTo(store.differs(false, true));
+  }
+
+  /** False if the machine was so slow that the lock may have expired before its extension. */
+  private boolean extendsInTime(String name, Duration first, Consumer<String> extension) {
+    long begin = System.nanoTime();
+    ((DistributedLock) registry.obtain(name)).lock(first);
+    String outcome = Outcome.of(() -> extension.accept(name));
+    if (System.nanoTime() - begin > first.toNanos() / 2) {
+      return false;
+    }
+    assertThat(outcome).isEqualTo(Outcome.DONE);
+    return true;
   }
 
   @Test

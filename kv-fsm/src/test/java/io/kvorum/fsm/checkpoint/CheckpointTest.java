@@ -16,6 +16,7 @@ import io.kvorum.fsm.FailingStore;
 import io.kvorum.fsm.Replica;
 import io.kvorum.fsm.StoreKind;
 import io.kvorum.fsm.wire.Commands;
+import io.kvorum.rules.ShortTimeout;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -226,12 +227,12 @@ final class CheckpointTest {
       assertThat(replica.machine.takeSnapshot()).isEqualTo(1);
       replica.machine.pause();
       apply(replica, 2, 5);
-      CompletableFuture<LogPosition> early = replica.machine.checkpoint(Duration.ofMillis(200));
       CompletableFuture<LogPosition> late = replica.machine.checkpoint(Duration.ofSeconds(30));
-      assertThatThrownBy(early::join)
+      String reason = "ms: cannot take a checkpoint while one is being installed";
+      assertThat(
+              ShortTimeout.failure(timeout -> replica.machine.checkpoint(timeout).join(), reason))
           .hasCauseInstanceOf(UnavailableException.class)
-          .hasMessageContaining("within 200 ms")
-          .hasMessageContaining("while one is being installed");
+          .hasMessageContainingAll("no checkpoint was taken within", reason);
       assertThat(late).isNotDone();
       replica.machine.reinitialize(); // nothing newer came
       apply(replica, 2, 5); // Ratis reads the log again from the newest checkpoint on

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,32 +37,44 @@ class UserThreadsTest {
 
   @Test
   void theyGrowWhileTasksWaitAndShrinkThoughTasksGoOnComing() {
-    try (Scheduler scheduler = Scheduler.SYSTEM.open("test")) {
+    ManualClock clock = new ManualClock();
+    try (Scheduler scheduler = clock.scheduler()) {
       UserThreads threads = new UserThreads("test", FEW, 100, scheduler);
       for (int round = 0; round < 2; round++) {
         CountDownLatch all = new CountDownLatch(WAITING);
+        CountDownLatch mayEnd = new CountDownLatch(1);
         for (int i = 0; i < WAITING; i++) {
           threads.execute(
               () -> {
                 all.countDown();
-                Waits.forever(all);
+                Waits.forever(mayEnd);
               });
         }
-        Waits.forever(all);
+        pollUntil(clock, () -> all.getCount() == 0);
         assertThat(threads.getPoolSize()).isGreaterThanOrEqualTo(WAITING);
-        Awaitility.await()
-            .pollInterval(Duration.ofMillis(1))
-            .atMost(Duration.ofSeconds(60))
-            .until(
-                () -> {
-                  for (int i = 0; i < 2 * FEW; i++) {
-                    threads.execute(() -> {});
-                  }
-                  return threads.getPoolSize() <= 2 * FEW;
-                });
+        mayEnd.countDown();
+        pollUntil(
+            clock,
+            () -> {
+              for (int i = 0; i < 2 * FEW; i++) {
+                threads.execute(() -> {});
+              }
+              return threads.getPoolSize() <= 2 * FEW;
+            });
       }
       threads.shutdown();
     }
+  }
+
+  private static void pollUntil(ManualClock clock, BooleanSupplier condition) {
+    Awaitility.await()
+        .pollInterval(Duration.ofMillis(1))
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () -> {
+              clock.advance(Duration.ofMillis(10));
+              return condition.getAsBoolean();
+            });
   }
 
   private static final class Waits {

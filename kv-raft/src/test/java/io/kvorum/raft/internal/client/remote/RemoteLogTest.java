@@ -11,7 +11,6 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.runtime.ManualClock;
-import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +41,7 @@ final class RemoteLogTest {
 
   @Test
   void aHoldThatRestsStaysWhereItIsUntilItIsClosed() {
-    RemoteLog log = new RemoteLog("n1", () -> replica, () -> false, Scheduler.SYSTEM);
+    RemoteLog log = new RemoteLog("n1", () -> replica, () -> false, clock.scheduler());
 
     try (LogSource.Hold hold = Objects.requireNonNull(log.hold())) {
       hold.reached(42);

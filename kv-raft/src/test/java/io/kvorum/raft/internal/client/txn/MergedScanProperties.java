@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.StoreOptions;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.util.List;
@@ -35,7 +35,7 @@ class MergedScanProperties {
         expected.put(key, bytes("stored"));
       }
       OpenTransaction open =
-          new OpenTransaction(store, new ArgumentChecks(100), 10, Scheduler.SYSTEM);
+          new OpenTransaction(store, new ArgumentChecks(100), 10, new ManualClock());
       for (int write : written) {
         int key = write / 3;
         expected.remove(key);

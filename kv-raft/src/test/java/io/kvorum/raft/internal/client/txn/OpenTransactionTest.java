@@ -15,7 +15,7 @@ import io.kvorum.api.Update;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.time.Duration;
@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 
 class OpenTransactionTest {
 
+  private final ManualClock clock = new ManualClock();
   private InMemoryMvccStore store;
   private OpenTransaction transaction;
 
@@ -38,7 +39,7 @@ class OpenTransactionTest {
       store.putAt(bytes(key), bytes("old " + key), 5, 0);
     }
     store.putAt(bytes("b"), bytes("too new"), 20, 0);
-    transaction = new OpenTransaction(store, new ArgumentChecks(100), 10, Scheduler.SYSTEM);
+    transaction = new OpenTransaction(store, new ArgumentChecks(100), 10, clock);
   }
 
   @AfterEach
@@ -105,7 +106,7 @@ class OpenTransactionTest {
     for (String prefix : List.of("d2", "a1", "a2", "a3", "d1", "a21")) {
       assertThat(transaction.scan(KeyRange.prefix(bytes(prefix)), 1)).isEmpty();
     }
-    Deadline deadline = Scheduler.SYSTEM.deadline(Duration.ofMinutes(1));
+    Deadline deadline = clock.deadline(Duration.ofMinutes(1));
     transaction.fitReads(2, deadline);
     assertThat(transaction.request().readRanges())
         .containsExactly(
@@ -141,8 +142,7 @@ class OpenTransactionTest {
     keys.forEach(transaction::noteStoreRead);
     transaction.delete(bytes("a"));
     assertThat(transaction.hasManyReads()).isTrue();
-    transaction.fitReads(
-        InterpreterLimits.READ_RANGES, Scheduler.SYSTEM.deadline(Duration.ofMinutes(1)));
+    transaction.fitReads(InterpreterLimits.READ_RANGES, clock.deadline(Duration.ofMinutes(1)));
     TransactionRequest request = transaction.request();
     InterpreterLimits.check(request);
     assertThat(keys)
@@ -181,8 +181,7 @@ class OpenTransactionTest {
 
   @Test
   void bytesCountWhatIsKeptOnce() {
-    OpenTransaction large =
-        new OpenTransaction(store, new ArgumentChecks(40 << 20), 10, Scheduler.SYSTEM);
+    OpenTransaction large = new OpenTransaction(store, new ArgumentChecks(40 << 20), 10, clock);
     large.put(bytes("k"), new byte[20 << 20]);
     large.put(bytes("k"), new byte[20 << 20]);
     assertThatThrownBy(() -> large.put(bytes("l"), new byte[20 << 20]))

@@ -93,7 +93,7 @@ class RetriesTest {
 
   @Test
   void aTransactionRunsAgainUntilItsDeadlineAndThenTellsTheConflict() {
-    ConflictRetries retries = new ConflictRetries(deadline, new Counts(), Scheduler.SYSTEM);
+    ConflictRetries retries = new ConflictRetries(deadline, new Counts(), scheduler);
     WriteConflictException conflict = new WriteConflictException(ConflictKind.READ, KEY);
 
     assertThatThrownBy(

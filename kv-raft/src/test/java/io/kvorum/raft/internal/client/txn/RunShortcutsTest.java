@@ -15,7 +15,7 @@ import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.group.ReadAhead;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.lang.reflect.Proxy;
@@ -126,7 +126,7 @@ final class RunShortcutsTest {
 
   private static OpenTransaction open(StoreReader reader, long ts, long cacheBytes) {
     OpenTransaction run =
-        new OpenTransaction(reader, new ArgumentChecks(999), ts, Scheduler.SYSTEM);
+        new OpenTransaction(reader, new ArgumentChecks(999), ts, new ManualClock());
     run.cache().limit(cacheBytes);
     return run;
   }

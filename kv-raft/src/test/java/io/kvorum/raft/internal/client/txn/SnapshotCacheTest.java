@@ -7,7 +7,7 @@ import com.sun.management.ThreadMXBean;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.StoreOptions;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.lang.management.ManagementFactory;
@@ -28,7 +28,7 @@ final class SnapshotCacheTest {
 
   private final InMemoryMvccStore store = InMemoryMvccStore.create(StoreOptions.defaults());
   private final OpenTransaction run =
-      new OpenTransaction(store, new ArgumentChecks(100), 10, Scheduler.SYSTEM);
+      new OpenTransaction(store, new ArgumentChecks(100), 10, new ManualClock());
 
   @BeforeEach
   void fill() {

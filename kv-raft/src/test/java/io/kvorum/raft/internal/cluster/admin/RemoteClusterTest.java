@@ -19,6 +19,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
@@ -64,7 +65,8 @@ class RemoteClusterTest {
         RemoteCluster cluster = connect(addressOf(node))) {
       ReplicatedKv remote = cluster.kv(null);
       RemoteReplica replica = cluster.replica(null);
-      node.awaitLeader(Duration.ofSeconds(30));
+      // The rise of the level is a commit, and would pass for the last one.
+      await().until(() -> node.featureLevel() == FeatureLevel.NEWEST);
       List<Mutation> puts = new ArrayList<>();
       for (int i = 1000; i < 1100; i++) {
         puts.add(Mutation.put(key("k" + i), new byte[50_000]));

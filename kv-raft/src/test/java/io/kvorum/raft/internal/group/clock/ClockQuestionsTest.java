@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.Refusal;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +29,8 @@ final class ClockQuestionsTest {
   @Test
   void asksAgainOnlyThoseThatHaveNotAnswered() {
     List<String> asked = new ArrayList<>();
-    GroupClock clock = new GroupClock("n1", () -> HOUR, System::nanoTime, new SkippedTime());
+    ManualClock time = new ManualClock();
+    GroupClock clock = new GroupClock("n1", () -> HOUR, time::nanos, new SkippedTime());
     ClockQuestions questions =
         new ClockQuestions(
             clock,
@@ -38,7 +39,7 @@ final class ClockQuestionsTest {
               asked.add(replica);
               return Objects.requireNonNull(answers.get(replica));
             },
-            Scheduler.SYSTEM);
+            time);
     questions.turn(true);
     assertThat(asked).containsExactlyInAnyOrder("n2", "n3", "n4");
     questions.turn(true);

@@ -8,7 +8,7 @@ import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.group.write.DiskReserve;
 import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -36,7 +36,7 @@ final class DiskHealthTest {
   private DiskHealth fitness = withReserve(0);
 
   private DiskHealth withReserve(long bytes) {
-    DiskReserve reserve = new DiskReserve("n1", bytes, () -> 1, Scheduler.SYSTEM);
+    DiskReserve reserve = new DiskReserve("n1", bytes, () -> 1, new ManualClock());
     return new DiskHealth(new Three(), 1_000, reserve, () -> damage, List.of(() -> write));
   }
 

@@ -10,7 +10,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ final class IdleWatchesTest {
   private final WatchedStore store = new WatchedStore();
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final IdleWatches idle =
-      new IdleWatches(store.store, store.waiters, tasks::add, Scheduler.SYSTEM);
+      new IdleWatches(store.store, store.waiters, tasks::add, new ManualClock());
 
   @AfterEach
   void close() {

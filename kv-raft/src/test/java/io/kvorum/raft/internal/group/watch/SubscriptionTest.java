@@ -8,7 +8,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -63,7 +63,7 @@ final class SubscriptionTest {
             store.waiters::awaitTimestamp,
             turns::add,
             one -> ended.incrementAndGet(),
-            Scheduler.SYSTEM);
+            new ManualClock());
     subscription.start();
     return subscription;
   }

@@ -9,7 +9,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -94,7 +94,7 @@ class WatchProperties {
             store.waiters::awaitTimestamp,
             turns::add,
             ended -> {},
-            Scheduler.SYSTEM)
+            new ManualClock())
         .start();
   }
 

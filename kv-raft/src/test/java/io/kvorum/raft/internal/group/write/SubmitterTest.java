@@ -20,6 +20,7 @@ import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
@@ -36,7 +37,7 @@ final class SubmitterTest {
 
   private static final ByteString URGENT = Commands.of(new Request.Clock(7));
 
-  private final Scheduler scheduler = Scheduler.SYSTEM.open("n1");
+  private final Scheduler scheduler = new ManualClock().scheduler();
   private final List<String> asked = new ArrayList<>();
   private final CompletableFuture<PeerAnswer> answer = new CompletableFuture<>();
   private final Submitter submitter = withFreeBytes(1);
@@ -47,7 +48,7 @@ final class SubmitterTest {
     return new Submitter(
         new Following(),
         scheduler,
-        new ReserveGate(new DiskReserve("n1", 2, () -> free, Scheduler.SYSTEM), keys -> 0),
+        new ReserveGate(new DiskReserve("n1", 2, () -> free, scheduler), keys -> 0),
         new WriteBudget(10, 1_000),
         1_000,
         Duration.ofMinutes(1),
@@ -121,8 +122,8 @@ final class SubmitterTest {
     assertThat(roomy.inFlight()).isEqualTo(new NodeStatistics.InFlight(0, 10, 0, 1_000));
   }
 
-  private static Deadline deadline() {
-    return Scheduler.SYSTEM.deadline(Duration.ofMinutes(1));
+  private Deadline deadline() {
+    return scheduler.deadline(Duration.ofMinutes(1));
   }
 
   private final class Following implements LeaderRoute {

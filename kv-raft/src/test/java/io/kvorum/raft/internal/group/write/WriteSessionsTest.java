@@ -13,6 +13,7 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ class WriteSessionsTest {
 
   private static final Duration HOUR = Duration.ofHours(1);
 
-  private final Scheduler scheduler = Scheduler.SYSTEM.open("test");
+  private final Scheduler scheduler = new ManualClock().scheduler();
   private final AtomicLong ts = new AtomicLong(100);
   private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // it runs over
   private final Queue<Request> log = new ConcurrentLinkedQueue<>();

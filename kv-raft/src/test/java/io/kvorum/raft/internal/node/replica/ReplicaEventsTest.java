@@ -12,6 +12,7 @@ import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Lifecycle;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.util.List;
@@ -20,7 +21,8 @@ import org.junit.jupiter.api.Test;
 /** Large values rest while others are served, and must not take themselves for others. */
 class ReplicaEventsTest {
 
-  private final Activity activity = new Activity(Scheduler.SYSTEM);
+  private final Scheduler scheduler = new ManualClock().scheduler();
+  private final Activity activity = new Activity(scheduler);
   private final ReplicaEvents events =
       new ReplicaEvents(
           InMemoryMvccStore.create(StoreOptions.defaults()),
@@ -28,8 +30,8 @@ class ReplicaEventsTest {
           new Lifecycle("n1", activity),
           () -> {},
           () -> {},
-          new Observation("n1", Scheduler.SYSTEM),
-          Scheduler.SYSTEM.leaderNews());
+          new Observation("n1", scheduler),
+          scheduler.leaderNews());
 
   @Test
   void aNodeIsBusyWithTheWritesOfUsersAndNotWithLargeValues() {
