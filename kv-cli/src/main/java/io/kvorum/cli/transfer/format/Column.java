@@ -66,7 +66,16 @@ public record Column(List<Description.Field> path) {
 
   /** Whether its cells are {@code TextCell}s. */
   public boolean isVerbatim() {
-    return isText() || field().type().equals("byte[]");
+    return isText() || isBytes();
+  }
+
+  public boolean isBytes() {
+    return field().type().equals("byte[]");
+  }
+
+  /** Whether it holds a list or a set. */
+  public boolean isCollection() {
+    return field().type().startsWith("List<") || field().type().startsWith("Set<");
   }
 
   public boolean isWhole() {

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Splits text into rows and cells, as RFC 4180 says. A line may end with CR, LF or both. Spaces
- * around a cell do not count, unless tabs are the separators. One thread.
+ * around a cell do not count, unless tabs are the separators. The file of a database has its own
+ * {@link Syntax}. One thread.
  */
 public final class CsvRows implements CsvFile.Rows {
 
@@ -42,7 +43,23 @@ public final class CsvRows implements CsvFile.Rows {
    */
   public record Limit(int characters, String why) {}
 
+  /**
+   * How a file sets its cells apart.
+   *
+   * @param isExact whether spaces count, only LF ends a line, and an empty line is a row
+   * @param hasQuotes false if a quote is a character like any other
+   * @param hasEscapes whether a backslash disarms the next character; both stay in the cell
+   * @param keepsReturn whether a CR before the end of a line belongs to the last cell
+   */
+  public record Syntax(
+      char separator,
+      boolean isExact,
+      boolean hasQuotes,
+      boolean hasEscapes,
+      boolean keepsReturn) {}
+
   private final Reader in;
+  private final Syntax syntax;
   private final char separator;
   private final Limit limit;
   private final char[] buffer = new char[1 << 13];
@@ -50,6 +67,7 @@ public final class CsvRows implements CsvFile.Rows {
   private int filled;
   private long line;
   private boolean followsReturn;
+  private boolean hasLineEnd = true;
   private Place row;
   private int room; // characters that the row may still have
 
@@ -59,21 +77,26 @@ public final class CsvRows implements CsvFile.Rows {
    * @param first the line with which the text begins
    */
   public CsvRows(Reader in, char separator, Place first, Limit limit) {
+    this(in, new Syntax(separator, false, true, false, false), first, limit);
+  }
+
+  public CsvRows(Reader in, Syntax syntax, Place first, Limit limit) {
     this.in = in;
-    this.separator = separator;
+    this.syntax = syntax;
+    this.separator = syntax.separator();
     this.limit = limit;
     this.row = first;
     this.line = first.line();
   }
 
   /**
-   * The next row that is not an empty line; null at the end.
+   * The next row; null at the end.
    *
    * @throws InvalidInputException naming the line where the row begins
    */
   @Override
   public @Nullable Row next() throws IOException {
-    while (isLineEnd(peek())) {
+    while (!syntax.isExact() && isLineEnd(peek())) {
       skip();
     }
     if (peek() == END) {
@@ -90,18 +113,30 @@ public final class CsvRows implements CsvFile.Rows {
       skip();
       cells.add(cell());
     }
+    hasLineEnd = peek() != END;
+    if (hasLineEnd) {
+      skip();
+    }
     return new Row(row, cells);
   }
 
+  /** False if the text has ended within the last row's line. */
+  public boolean hasLineEnd() {
+    return hasLineEnd;
+  }
+
   private Cell cell() throws IOException {
-    boolean trims = separator != '\t';
+    boolean trims = separator != '\t' && !syntax.isExact();
     boolean indented = trims && skipSpaces();
-    if (peek() == QUOTE) {
+    if (syntax.hasQuotes() && peek() == QUOTE) {
       return quoted();
     }
     StringBuilder text = new StringBuilder();
     while (!isCellEnd(peek())) {
       take(text, "");
+    }
+    if (followsReturn && !text.isEmpty() && peek() != separator && !syntax.keepsReturn()) {
+      text.setLength(text.length() - 1);
     }
     String kept = trims ? text.toString().stripTrailing() : text.toString();
     return new Cell(kept, false, indented || kept.length() < text.length());
@@ -141,8 +176,8 @@ public final class CsvRows implements CsvFile.Rows {
     return next == separator || next == END || isLineEnd(next);
   }
 
-  private static boolean isLineEnd(int next) {
-    return next == '\n' || next == '\r';
+  private boolean isLineEnd(int next) {
+    return next == '\n' || (next == '\r' && !syntax.isExact());
   }
 
   private int peek() throws IOException {
@@ -154,7 +189,15 @@ public final class CsvRows implements CsvFile.Rows {
   }
 
   /* Like skip, it follows a peek that has found a character. */
-  private void take(StringBuilder text, String hint) {
+  private void take(StringBuilder text, String hint) throws IOException {
+    boolean isEscape = buffer[at] == '\\' && syntax.hasEscapes();
+    takeOne(text, hint);
+    if (isEscape && peek() != END) {
+      takeOne(text, hint);
+    }
+  }
+
+  private void takeOne(StringBuilder text, String hint) {
     if (room-- == 0) {
       throw row.refused("the row is too long: " + limit.why() + hint);
     }
@@ -164,7 +207,7 @@ public final class CsvRows implements CsvFile.Rows {
 
   private void skip() {
     char passed = buffer[at++];
-    if (passed == '\r' || (passed == '\n' && !followsReturn)) {
+    if (isLineEnd(passed) && !(passed == '\n' && followsReturn && !syntax.isExact())) {
       line++;
     }
     followsReturn = passed == '\r';

@@ -16,6 +16,8 @@ import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.HexFormat;
+import java.util.Map;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 public final class Source implements AutoCloseable {
 
   private static final int LOOK_CHARS = 1 << 14;
+
+  /** By the first bytes of a compressed file. */
+  private static final Map<String, String> UNPACKERS =
+      Map.of("1f8b08", "gunzip", "28b52ffd", "unzstd", "fd377a585a00", "unxz");
 
   /** Reads a file in the format that was found. */
   public interface Content {
@@ -127,6 +133,16 @@ public final class Source implements AutoCloseable {
     return name;
   }
 
+  /** The format that the user has named; null if the content decides. */
+  public @Nullable FileFormat format() {
+    return format;
+  }
+
+  /** The text from its start, beside any reading that is under way. */
+  public BufferedReader text() throws IOException {
+    return InputText.open(new FromStart(count -> {}), charset);
+  }
+
   /** False for standard input and pipes. */
   public boolean isFile() {
     return isFile;
@@ -163,6 +179,7 @@ public final class Source implements AutoCloseable {
   }
 
   private void readText(String task, Content reading) throws IOException {
+    checkNotCompressed();
     try (Progress progress = new Progress(task, "bytes", content.size())) {
       BufferedReader text = text(progress);
       if (isJson(text)) {
@@ -171,6 +188,22 @@ public final class Source implements AutoCloseable {
         reading.readCsv(text);
       }
     }
+  }
+
+  private void checkNotCompressed() throws IOException {
+    String start = HexFormat.of().formatHex(new FromStart(count -> {}).readNBytes(8));
+    UNPACKERS.forEach(
+        (magic, program) -> {
+          if (start.startsWith(magic)) {
+            throw new InvalidInputException(
+                name
+                    + " is compressed; unpack it with "
+                    + program
+                    + ", or pipe the output of "
+                    + program
+                    + " -c into this command, with - as the file");
+          }
+        });
   }
 
   private BufferedReader text(Progress progress) throws IOException {

@@ -7,7 +7,6 @@ import io.kvorum.records.internal.Json;
 import java.math.BigDecimal;
 import java.time.LocalDate;
 import java.util.List;
-import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -16,10 +15,6 @@ import org.jspecify.annotations.Nullable;
  * A value in doubt causes an {@link IllegalArgumentException} with the reason. One thread.
  */
 record CellValues(String key, NumberText numbers, TimeText times) {
-
-  private static final Set<String> TIMES =
-      Set.of(
-          "LocalDate", "LocalTime", "LocalDateTime", "Instant", "OffsetDateTime", "ZonedDateTime");
 
   // Spreadsheets translate TRUE and FALSE.
   private static final Pattern TRUE =
@@ -47,11 +42,16 @@ record CellValues(String key, NumberText numbers, TimeText times) {
       return numbers.readWhole(text);
     } else if (column.isFractional()) {
       return numbers.read(text);
-    } else if (TIMES.contains(type)) {
+    } else if (TimeText.TYPES.contains(type)) {
       return times.read(text, type);
     } else if (type.equalsIgnoreCase("boolean")) {
       return TRUE.matcher(text).matches() ? "true" : FALSE.matcher(text).matches() ? "false" : text;
     }
+    return constant(column, text);
+  }
+
+  /** The constant of an enum that differs from the text at most in letter case; else the text. */
+  static String constant(Column column, String text) {
     List<String> constants =
         column.field().constants().stream().filter(text::equalsIgnoreCase).toList();
     return constants.size() == 1 ? constants.get(0) : text;
@@ -67,7 +67,7 @@ record CellValues(String key, NumberText numbers, TimeText times) {
         || kind == SheetRows.Kind.WHOLE_NUMBER
         || (kind == SheetRows.Kind.BOOLEAN && type.equalsIgnoreCase("boolean"))) {
       return ofText(column, cell.text());
-    } else if (kind == SheetRows.Kind.DATE && TIMES.contains(type)) {
+    } else if (kind == SheetRows.Kind.DATE && TimeText.TYPES.contains(type)) {
       return times.read(TimeText.ofSerial(cell.text(), epoch), type);
     } else if (kind == SheetRows.Kind.NUMBER && (column.isWhole() || column.isFractional())) {
       return ofNumber(column, cell.text());
@@ -81,6 +81,10 @@ record CellValues(String key, NumberText numbers, TimeText times) {
   @Nullable Object ofJson(Column column, @Nullable Object value) {
     if (value instanceof Json.Numeral number && column.isWhole()) {
       return NumberText.withoutZeroFraction(number.text());
+    } else if (value instanceof Json.Numeral number
+        && (column.field().type().equalsIgnoreCase("boolean")
+            || TimeText.TYPES.contains(column.field().type()))) {
+      return ofText(column, number.text());
     }
     return value instanceof String text && !text.isEmpty() && !column.isText()
         ? ofText(column, text)

@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Each column is a field. An empty cell is null, and a field without a column keeps its"
-          + " value. No row is deleted.",
+          + " value. No row is deleted. For the export of a database, add --from.",
       "All types and unique values are checked before the first write. After an interruption,"
           + " run the command again.",
       "Exit code: 0 done, 1 it failed, 2 the file has errors and nothing was written."
@@ -66,6 +66,10 @@ public final class ImportRowsCommand implements Callable<Integer> {
   public Integer call() {
     errors = 0;
     newRows = 0;
+    if (options.from != null && options.decimal != null) {
+      throw new InvalidInputException(
+          "--decimal cannot be used with --from, because a database writes a decimal point");
+    }
     return common.run(this::load);
   }
 
@@ -82,12 +86,7 @@ public final class ImportRowsCommand implements Callable<Integer> {
         source.read(
             "checking",
             new RowReader(
-                table.description(),
-                source.name(),
-                options,
-                to.maxValueBytes(),
-                notices,
-                plan::add));
+                table.description(), source, options, to.maxValueBytes(), notices, plan::add));
         plan.finish();
         notices.sentences(source.name(), "the table's fields").forEach(this::say);
         if (errors == 0) {
@@ -151,7 +150,7 @@ public final class ImportRowsCommand implements Callable<Integer> {
       RowLoading loading = new RowLoading(to.kv(), table, source, progress);
       try {
         plan.forEach(loading::add);
-        loading.flush();
+        loading.finish();
       } catch (KvException e) {
         throw new KvException(
             e.getMessage()

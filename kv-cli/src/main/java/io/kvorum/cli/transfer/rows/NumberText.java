@@ -112,7 +112,7 @@ final class NumberText {
   }
 
   static String withoutZeroFraction(String number) {
-    return ZERO_FRACTION.matcher(number).replaceFirst("");
+    return number.indexOf('.') < 0 ? number : ZERO_FRACTION.matcher(number).replaceFirst("");
   }
 
   /** Whether this is how a spreadsheet shows a long number, such as 1.23457E+15. */

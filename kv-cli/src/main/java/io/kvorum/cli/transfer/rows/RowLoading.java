@@ -5,6 +5,7 @@ import io.kvorum.api.ConflictException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.StepLoop;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Place;
@@ -13,7 +14,6 @@ import io.kvorum.records.internal.tools.FieldException;
 import io.kvorum.records.internal.tools.Rows;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /** Writes rows in their order, many in each transaction. One thread. */
 final class RowLoading {
@@ -25,7 +25,7 @@ final class RowLoading {
   private static final int MAX_OPERATIONS = 20_000;
   private static final int MAX_BYTES = 1 << 20;
 
-  private final ReplicatedKv kv;
+  private final StepLoop loop;
   private final Rows table;
   private final String file;
   private final Progress progress;
@@ -34,7 +34,13 @@ final class RowLoading {
   private long written;
 
   RowLoading(ReplicatedKv kv, Rows table, String file, Progress progress) {
-    this.kv = kv;
+    this.loop =
+        new StepLoop(kv, "the import into " + table.description(), BATCH_ROWS, BATCH_BYTES)
+            .halvingAfter(
+                e ->
+                    e instanceof ConflictException
+                        || e instanceof DuplicateKeyException
+                        || e instanceof FieldException);
     this.table = table;
     this.file = file;
     this.progress = progress;
@@ -53,42 +59,54 @@ final class RowLoading {
   /** Adds rows that are written together. */
   void add(List<RowSpool.Change> group) {
     batch.add(group);
-    batchBytes += group.stream().mapToLong(RowSpool.Change::bytes).sum();
+    batchBytes += bytesOf(group);
     if (batch.size() == BATCH_ROWS || batchBytes > BATCH_BYTES) {
       flush();
     }
   }
 
-  void flush() {
-    if (!batch.isEmpty()) {
-      write(batch);
+  /** Follows the last row. */
+  void finish() {
+    flush();
+    loop.finished();
+  }
+
+  private void flush() {
+    for (int done = 0; done < batch.size(); ) {
+      done += write(batch.subList(done, batch.size()));
     }
     batch.clear();
     batchBytes = 0;
   }
 
-  /* Halving gets past the service's writes and the store's limits, or finds the line at fault. */
-  private void write(List<List<RowSpool.Change>> groups) {
-    List<Map<String, Object>> rows =
-        groups.stream().flatMap(List::stream).map(RowSpool.Change::fields).toList();
+  /* The loop halves a step that one of its rows has failed, which finds the line at fault. */
+  private int write(List<List<RowSpool.Change>> groups) {
     try {
-      kv.transact(tx -> table.putAll(tx, rows));
-      written += rows.size();
+      List<List<RowSpool.Change>> done =
+          loop.commit(
+              (tx, step) -> {
+                List<List<RowSpool.Change>> part = step.admit(groups, RowLoading::bytesOf);
+                table.putAll(
+                    tx, part.stream().flatMap(List::stream).map(RowSpool.Change::fields).toList());
+                return part;
+              });
+      written += done.stream().mapToInt(List::size).sum();
       progress.reached(written);
+      return done.size();
     } catch (ConflictException
         | InvalidArgumentException
         | DuplicateKeyException
         | FieldException e) {
-      if (groups.size() == 1) {
-        throw new KvException(
-            Shown.sentence(
-                new Place(file, groups.get(0).get(0).line())
-                    .describe(String.valueOf(e.getMessage()))),
-            e);
-      }
-      write(groups.subList(0, groups.size() / 2));
-      write(groups.subList(groups.size() / 2, groups.size()));
+      throw new KvException(
+          Shown.sentence(
+              new Place(file, groups.get(0).get(0).line())
+                  .describe(String.valueOf(e.getMessage()))),
+          e);
     }
+  }
+
+  private static long bytesOf(List<RowSpool.Change> group) {
+    return group.stream().mapToLong(RowSpool.Change::bytes).sum();
   }
 
   /** How many rows are known to be durable. */

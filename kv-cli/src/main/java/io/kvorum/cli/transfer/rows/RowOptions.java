@@ -9,6 +9,13 @@ import picocli.CommandLine.Option;
 final class RowOptions {
 
   @Option(
+      names = "--from",
+      paramLabel = "DATABASE",
+      description =
+          "postgres, mysql or sqlite: read nulls, escapes, bytes and arrays as it writes them")
+  @Nullable Database from;
+
+  @Option(
       names = "--decimal",
       paramLabel = "MARK",
       description = "point or comma, for numbers such as 1,234")

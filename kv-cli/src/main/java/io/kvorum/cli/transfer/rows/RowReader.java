@@ -50,6 +50,7 @@ final class RowReader implements Source.Content {
   private static final int ROOM_BESIDE = 1 << 20;
 
   private final Description table;
+  private final Source source;
   private final String file;
   private final RowOptions options;
   private final int maxValueBytes;
@@ -63,13 +64,14 @@ final class RowReader implements Source.Content {
 
   RowReader(
       Description table,
-      String file,
+      Source source,
       RowOptions options,
       int maxValueBytes,
       Notices notices,
       Consumer<InputRow> visitor) {
     this.table = table;
-    this.file = file;
+    this.source = source;
+    this.file = source.name();
     this.options = options;
     this.maxValueBytes = maxValueBytes;
     this.notices = notices;
@@ -81,14 +83,64 @@ final class RowReader implements Source.Content {
     CsvHeader.Line header =
         CsvHeader.locate(text, file, notices, this::isHeader).orElseThrow(this::noHeader);
     useHeader(header.place(), header.names());
+    Place first = new Place(file, header.place().line() + 1);
+    CsvRows.Limit limit =
+        new CsvRows.Limit(2 * maxValueBytes + ROOM_BESIDE, Reading.limit(maxValueBytes));
+    Database from = options.from;
+    if (from == null) {
+      readTyped(header, new CsvRows(text, header.separator(), first, limit));
+    } else {
+      DatabaseCells cells = new DatabaseCells(from, source, header, limit, notices);
+      readExported(cells.rows(text, first), cells, values(from));
+    }
+  }
+
+  /* A database writes nothing but rows, each with all its cells. */
+  private void readExported(CsvRows rows, DatabaseCells spelling, DatabaseValues values)
+      throws IOException {
+    IntStream.range(0, names.size())
+        .filter(i -> names.get(i).isBlank())
+        .forEach(i -> notices.drop("column " + (i + 1)));
+    for (CsvRows.Row line = rows.next(); line != null; line = rows.next()) {
+      List<CsvRows.Cell> cells = line.cells();
+      Place place = line.place();
+      if (cells.size() != names.size()) {
+        if (cells.size() == 1 && cells.get(0).text().isEmpty()) {
+          continue;
+        }
+        throw place.refused(
+            "the line has "
+                + Shown.count(cells.size(), "cell")
+                + ", but the header has "
+                + names.size()
+                + "; check that the file is complete, and that "
+                + options.from
+                + " wrote it in a form that keeps separators and line breaks within texts");
+      } else if (!rows.hasLineEnd()) {
+        notices.add(place, "the last line has no line end; check that the file is complete");
+      }
+      if (cells.get(0).text().equals(names.get(0)) && CsvFile.names(line).equals(names)) {
+        notices.add(place, "looks like the header, and is taken as a row");
+      }
+      InputRow row = new InputRow(place, columns.values());
+      for (Map.Entry<Integer, Column> each : columns.entrySet()) {
+        Column column = each.getValue();
+        CsvRows.Cell cell = cells.get(each.getKey());
+        try {
+          String text = spelling.text(place, column, cell);
+          set(row, column, text, () -> values.read(place, column, text));
+        } catch (IllegalArgumentException e) {
+          row.refuse(column, cell.text(), e.getMessage());
+        }
+      }
+      end(row);
+    }
+  }
+
+  private void readTyped(CsvHeader.Line header, CsvRows rows) throws IOException {
+    OtherReadings others = new OtherReadings(header, notices);
     CellValues values =
         values(header.separator() == ',' || (header.separator() == '\t' && header.isQuoted()));
-    CsvRows rows =
-        new CsvRows(
-            text,
-            header.separator(),
-            new Place(file, header.place().line() + 1),
-            new CsvRows.Limit(2 * maxValueBytes + ROOM_BESIDE, Reading.limit(maxValueBytes)));
     int needed = Collections.max(columns.keySet()) + 1;
     for (CsvRows.Row line = rows.next(); line != null; line = rows.next()) {
       List<CsvRows.Cell> cells = line.cells();
@@ -107,22 +159,32 @@ final class RowReader implements Source.Content {
                     ? "; complete or delete the line"
                     : "; put a cell that contains the separator in double quotes"));
       }
-      columns.forEach(
-          (index, column) -> setText(row, column, cells.get(index), header.separator(), values));
+      for (int i = 0; i < cells.size(); i++) {
+        Column column = columns.get(i);
+        others.check(row.place, column, cells.get(i));
+        if (column != null) {
+          setText(row, column, cells.get(i), others, values);
+        }
+      }
       end(row);
     }
   }
 
   private void setText(
-      InputRow row, Column column, CsvRows.Cell cell, char separator, CellValues values) {
+      InputRow row, Column column, CsvRows.Cell cell, OtherReadings others, CellValues values) {
     if (cell.isTrimmed() && column.isText()) {
       notices.add(row.place, "trimmed the spaces around a cell; between double quotes they stay");
     }
     String text = SpreadsheetCell.unguarded(cell.text());
     boolean isGuarded = text.length() < cell.text().length();
     row.cells.put(
-        column, new InputRow.Cell(text, cell.isQuoted(), isGuarded, confirmation(cell, separator)));
+        column,
+        new InputRow.Cell(
+            text, cell.isQuoted(), isGuarded, confirmation(cell, others.header().separator())));
     set(row, column, text, () -> values.ofText(column, text));
+    if (text.startsWith("\"") && column.isText() && !text.equals(column.get(row.fields))) {
+      others.unquoted(row.place);
+    }
   }
 
   /* A spreadsheet also quotes the number 1,25 if commas separate the cells. */
@@ -135,7 +197,10 @@ final class RowReader implements Source.Content {
 
   @Override
   public void readWorkbook(XlsxArchive archive, Progress progress) throws IOException {
-    if (!SheetBody.find(
+    if (options.from != null) {
+      throw new InvalidInputException(
+          file + " is a workbook, which " + options.from + " does not write; leave out --from");
+    } else if (!SheetBody.find(
         archive,
         notices,
         this::isHeader,
@@ -179,7 +244,7 @@ final class RowReader implements Source.Content {
         maxValueBytes,
         parser -> {
           parser.enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
-          CellValues values = values(true);
+          JsonValues values = jsonValues();
           for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
             Place place = JsonLines.place(file, parser);
             if (token == JsonToken.START_OBJECT) {
@@ -191,7 +256,25 @@ final class RowReader implements Source.Content {
         });
   }
 
-  private void readObject(Place place, Map<String, Object> object, CellValues values) {
+  /** Spells a value of JSON as its field expects it. */
+  private interface JsonValues {
+    @Nullable Object read(Place place, Column column, @Nullable Object value);
+  }
+
+  private JsonValues jsonValues() {
+    if (options.from != null) {
+      return values(options.from)::read;
+    }
+    CellValues values = values(true);
+    return (place, column, value) -> {
+      if (column.isBytes() && value instanceof String text) {
+        OtherReadings.checkBytes(place, text, notices);
+      }
+      return values.ofJson(column, value);
+    };
+  }
+
+  private void readObject(Place place, Map<String, Object> object, JsonValues values) {
     List<String> given = List.copyOf(object.keySet());
     if (!given.equals(names)) {
       useNames(place, given);
@@ -200,9 +283,13 @@ final class RowReader implements Source.Content {
     columns.forEach(
         (index, column) -> {
           Object value = object.get(given.get(index));
-          set(row, column, String.valueOf(value), () -> values.ofJson(column, value));
+          set(row, column, String.valueOf(value), () -> values.read(place, column, value));
         });
     end(row);
+  }
+
+  private DatabaseValues values(Database from) {
+    return new DatabaseValues(from, new TimeText(options.dateOrder, options.zone), notices);
   }
 
   private CellValues values(boolean expectsPoint) {
@@ -311,15 +398,18 @@ final class RowReader implements Source.Content {
     return new InputRow(place, columns.values());
   }
 
-  private static void set(
-      InputRow row, Column column, String cell, Supplier<@Nullable Object> value) {
-    if (InputText.isUndecoded(cell)) {
+  private void set(
+      InputRow row, Column column, @Nullable String cell, Supplier<@Nullable Object> value) {
+    // A database's raw bytes get the advice to export hex.
+    if (cell != null
+        && InputText.isUndecoded(cell)
+        && !(column.isBytes() && options.from != null)) {
       row.refuse(new FieldException(column.toString(), Place.UNDECODED));
     }
     try {
       column.set(row.fields, value.get());
     } catch (IllegalArgumentException e) {
-      row.refuse(column, cell, e.getMessage());
+      row.refuse(column, String.valueOf(cell), e.getMessage());
     }
   }
 

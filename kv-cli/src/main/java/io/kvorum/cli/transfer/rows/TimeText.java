@@ -14,6 +14,7 @@ import java.time.format.ResolverStyle;
 import java.time.temporal.ChronoField;
 import java.time.temporal.Temporal;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,16 @@ final class TimeText {
     MDY
   }
 
+  /** The types of the fields that it reads. */
+  static final Set<String> TYPES =
+      Set.of(
+          "LocalDate", "LocalTime", "LocalDateTime", "Instant", "OffsetDateTime", "ZonedDateTime");
+
+  private static final Pattern SQL =
+      Pattern.compile(
+          "(\\d{4,9})-(\\d\\d)-(\\d\\d)(?:[ T](\\d\\d):(\\d\\d):(\\d\\d)(?:\\.(\\d{1,9}))?"
+              + "([-+]\\d\\d(?::\\d\\d){0,2})?)?( BC)?");
+  private static final Pattern EPOCH = Pattern.compile("-?\\d+(\\.\\d+)?");
   private static final Pattern SERIAL = Pattern.compile("-?\\d{1,7}(\\.\\d+)?([eE]-\\d+)?");
   private static final Pattern FRACTION = Pattern.compile(":\\d\\d[.,](\\d+)");
   private static final Pattern PARTS =
@@ -105,6 +116,16 @@ final class TimeText {
   String read(String text, String type) {
     Matcher parts = PARTS.matcher(text);
     boolean hasTime = parts.matches();
+    if (!hasTime && EPOCH.matcher(text).matches()) {
+      throw new IllegalArgumentException(
+          "is a number, whose unit and start are unknown; write it like "
+              + switch (type) {
+                case "LocalDate" -> "2030-01-31";
+                case "LocalTime" -> "12:00:00";
+                case "LocalDateTime" -> "2030-01-31 12:00:00";
+                default -> "2030-01-31 12:00:00Z";
+              });
+    }
     try {
       String day = hasTime ? parts.group(1) : text;
       LocalTime time = hasTime ? time(parts) : LocalTime.MIDNIGHT;
@@ -112,21 +133,53 @@ final class TimeText {
       if (day == null) {
         return type.equals("LocalTime") && offset == null ? time.toString() : text;
       }
-      LocalDateTime local = date(day).atTime(time);
-      return switch (type) {
-        case "LocalDate" ->
-            offset == null && time.equals(LocalTime.MIDNIGHT)
-                ? local.toLocalDate().toString()
-                : text;
-        case "LocalDateTime" -> offset == null ? local.toString() : text;
-        case "Instant" -> zoned(local, offset).toInstant().toString();
-        case "OffsetDateTime" -> zoned(local, offset).toOffsetDateTime().toString();
-        case "ZonedDateTime" -> zoned(local, offset).toString();
-        default -> text;
-      };
+      return typed(date(day).atTime(time), offset, type, text);
     } catch (DateTimeException e) {
       return text; // the field's own parser accepts or refuses it
     }
+  }
+
+  /** As {@link #read}, also for the years before 1 and after 9999, and offsets with seconds. */
+  String readSql(String text, String type) {
+    Matcher parts = SQL.matcher(text);
+    if (!parts.matches()) {
+      return read(text, type);
+    }
+    int year = number(parts, 1);
+    try {
+      LocalDateTime local =
+          LocalDateTime.of(
+              parts.group(9) == null ? year : 1 - year,
+              number(parts, 2),
+              number(parts, 3),
+              number(parts, 4),
+              number(parts, 5),
+              number(parts, 6),
+              parts.group(7) == null ? 0 : Integer.parseInt(parts.group(7) + "00000000", 0, 9, 10));
+      return typed(local, parts.group(8), type, text);
+    } catch (DateTimeException e) {
+      return text;
+    }
+  }
+
+  private static int number(Matcher parts, int group) {
+    String digits = parts.group(group);
+    return digits == null ? 0 : Integer.parseInt(digits);
+  }
+
+  /* The original text if the type would lose a part of it. */
+  private String typed(LocalDateTime local, @Nullable String offset, String type, String text) {
+    return switch (type) {
+      case "LocalDate" ->
+          offset == null && local.toLocalTime().equals(LocalTime.MIDNIGHT)
+              ? local.toLocalDate().toString()
+              : text;
+      case "LocalDateTime" -> offset == null ? local.toString() : text;
+      case "Instant" -> zoned(local, offset).toInstant().toString();
+      case "OffsetDateTime" -> zoned(local, offset).toOffsetDateTime().toString();
+      case "ZonedDateTime" -> zoned(local, offset).toString();
+      default -> text;
+    };
   }
 
   private static LocalTime time(Matcher parts) {

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.KvEntry;
+import io.kvorum.records.Table;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Files as databases write them, with and without {@code --from}, and files that they do not. */
+@Tag("slow")
+@SuppressWarnings("NullAway.Init")
+final class DatabaseRowFilesTest extends OneNodeFixture {
+
+  record Note(
+      long id,
+      @Nullable String text,
+      byte @Nullable [] hash,
+      @Nullable Boolean done,
+      @Nullable Instant at,
+      @Nullable Duration pause,
+      @Nullable List<String> tags) {}
+
+  private Path dir;
+  private Table<Long, Note> notes;
+
+  @BeforeEach
+  void open(@TempDir Path files) {
+    dir = files;
+    kv.deletePrefix("notes/".getBytes(UTF_8));
+    notes = Table.builder("notes", Note.class, "id", Long.class).open(kv);
+  }
+
+  private Run load(int code, String options, String content) throws IOException {
+    return run(
+        code,
+        ("tables import notes " + Files.writeString(dir.resolve("rows"), content) + " " + options)
+            .strip());
+  }
+
+  /* The file, its database, the notice without --from, and the text without and with --from. */
+  static Stream<Arguments> twoReadings() {
+    return Stream.of(
+        Arguments.of("id,text\n1,\"\"\n", "postgres", "may be the empty text", null, ""),
+        Arguments.of("id,text\n1,'+47\n", "postgres", "apostrophe", "+47", "'+47"),
+        Arguments.of("id,text\n1,\"\"\"\"\"\"\n", "sqlite", "string of JSON", "", "\"\""),
+        Arguments.of("id\ttext\n1\t\\N\n", "postgres", "for null", "\\N", null),
+        Arguments.of("id\ttext\n1\t\n", "mysql", "may be the empty text", null, ""),
+        Arguments.of("id\ttext\n1\tNULL\n", "mysql", "for null", "NULL", null),
+        Arguments.of("id\ttext\n1\ta\\nC:\\\\t\n", "mysql", "escapes", "a\\nC:\\\\t", "a\nC:\\t"),
+        Arguments.of("\"id\",\"text\"\n\"1\",\\N\n", "mysql", "for null", "\\N", null),
+        Arguments.of("\"id\",\"text\"\n\"1\",\"a\\\\b\"\n", "mysql", "escapes", "a\\\\b", "a\\b"),
+        Arguments.of("id|text\n1|\"a\"\n", "sqlite", "double quotes", "a", "\"a\""),
+        Arguments.of("id\ttext\n1\t\"a\n2\tb\"\n", "sqlite", "look like rows", "a\n2\tb", "\"a"));
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void twoReadings(
+      String file, String from, String notice, @Nullable String plain, @Nullable String meant)
+      throws IOException {
+    assertThat(load(0, "", file).err().lines().filter(line -> line.contains(notice)))
+        .singleElement()
+        .asString()
+        .contains("line 2: ", "--from");
+    assertThat(notes.get(1L)).extracting(Note::text).isEqualTo(plain);
+    assertThat(load(0, "--from " + from, file).err()).doesNotContain("--from");
+    assertThat(notes.get(1L)).extracting(Note::text).isEqualTo(meant);
+  }
+
+  @Test
+  void hexIsNoticedWithoutTheFlagAndReadWithIt() throws IOException {
+    for (String file : List.of("id,hash\n1,0CC175B9\n", "[{\"id\":1,\"hash\":\"0CC175B9\"}]")) {
+      assertThat(load(0, "", file).err()).contains("look like hex");
+      assertThat(notes.get(1L))
+          .extracting(Note::hash)
+          .isEqualTo(Base64.getDecoder().decode("0CC175B9"));
+      load(0, "--from sqlite", file);
+      assertThat(notes.get(1L))
+          .extracting(Note::hash)
+          .isEqualTo(HexFormat.of().parseHex("0CC175B9"));
+    }
+    assertThat(load(0, "--from sqlite", "id,hash\n1,\"\"\n").err())
+        .contains("line 2: stored empty bytes");
+    assertThat(load(0, "--from mysql", "id\thash\n1\t0x\n2\t0x0C\n").err())
+        .contains("line 2: stored empty bytes");
+    assertThat(notes.get(2L)).extracting(Note::hash).isEqualTo(new byte[] {12});
+  }
+
+  @Test
+  void ourOwnExportsAndOrdinaryFilesGetNoSuchNotice() throws IOException {
+    List<String> texts = List.of("", "NULL", "\\N", "+47", "\"a\"", "C:\\new", "a\tb\n2\tc");
+    for (int id = 0; id < texts.size(); id++) {
+      notes.put(new Note(id, texts.get(id), new byte[] {-1, 1, 2}, null, null, null, texts));
+    }
+    notes.put(new Note(-1, null, null, null, null, null, null));
+    for (String format : List.of("csv", "tsv", "jsonl")) {
+      Path file = dir.resolve("export." + format);
+      run(0, "tables export notes " + file);
+      assertThat(run(0, "tables import notes " + file).err())
+          .contains("8 unchanged")
+          .doesNotContain("--from");
+    }
+    assertThat(load(0, "", "id,text\n1,\n2,\"a, b\"\n3,C:\\new\n").err()).doesNotContain("--from");
+    assertThat(load(0, "", "id\ttext\n1\tC:\\data\\new\n").err()).doesNotContain("--from");
+  }
+
+  @Test
+  void theNumbersZeroAndOneOfJsonAreBooleans() throws IOException {
+    load(0, "", "[{\"id\":1,\"done\":1},\n{\"id\":2,\"done\":0}]");
+    assertThat(Stream.of(notes.get(1L), notes.get(2L)))
+        .extracting(Note::done)
+        .containsExactly(true, false);
+    assertThat(load(2, "", "{\"id\":1,\"done\":2}").err()).contains("line 1: field done");
+  }
+
+  @Test
+  void noRuleForSpreadsheetsApplies() throws IOException {
+    load(0, "--from postgres", "id,text\n1,007\n1234567890123456789,a\n");
+    assertThat(load(0, "--from postgres", "id,text\n1,7\n2,#N/A\n1234567890123460000, a \n").err())
+        .contains("2 new, 1 changed", "1 stored text of field text");
+    assertThat(Stream.of(1L, 2L, 1234567890123460000L).map(notes::get))
+        .extracting(Note::text)
+        .containsExactly("7", "#N/A", " a ");
+  }
+
+  static Stream<Arguments> aBadFileChangesNothing() {
+    return Stream.of(
+        Arguments.of("postgres", "id,tags\n1,{}\n2,{a\n", "line 3: field tags", "not an array"),
+        Arguments.of("postgres", "id,tags\n1,{}\n2,{{a}}\n", "line 3: field tags", "not a valid"),
+        Arguments.of("postgres", "id,hash\n1,\\x\n2,ab\n", "line 3: field hash", "bytea_output"),
+        Arguments.of("postgres", "id,pause\n1,1 day\n2,1 mon\n", "line 3: field pause", "months"),
+        Arguments.of("postgres", "id,at\n1,\n2,infinity\n", "line 3: field at", "not a valid"),
+        Arguments.of(
+            "postgres", "id\ttext\n1\ta\n2\tC:\\data\n", "line 3: field text", "--format csv"),
+        Arguments.of("postgres", "id,text\n1,a\n(1 row)\n", "line 3", "1 cell,"),
+        Arguments.of("postgres", "id,text\n1,a\n2,\"b", "line 3", "malformed"),
+        Arguments.of("mysql", "id\ttext\n1\ta\rb\n2\tb\\", "line 3: field text", "backslash"),
+        Arguments.of("mysql", "id\thash\n1\t0x\n2\t\u00e9\n", "line 3: field hash", "with hex()"),
+        Arguments.of(
+            "mysql", "id\tat\n1\tNULL\n2\t2030-01-31 12:00:00\n", "line 3: field at", "--zone"),
+        Arguments.of(
+            "mysql --zone UTC",
+            "id\tat\n2\t0000-00-00 00:00:00\n",
+            "line 2: field at",
+            "not a valid"),
+        Arguments.of("mysql", "1\ta\n", "rows", "header is missing"),
+        Arguments.of("sqlite", "id|text\n1|a|b\n", "line 2", "3 cells"),
+        Arguments.of("sqlite", "id,at\n1,1714564800\n", "line 2: field at", "2030-01-31 12:00:00Z"),
+        Arguments.of(
+            "sqlite", "[{\"id\":1,\"at\":1714564800}]", "line 1: field at", "2030-01-31 12:00:00Z"),
+        Arguments.of("sqlite --decimal comma", "id,text\n1,a\n", "--decimal", "--from"));
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void aBadFileChangesNothing(String from, String file, String place, String cause)
+      throws IOException {
+    assertThat(load(2, "--from " + from, file).err()).contains(place, cause);
+    assertThat(notes.entries().count()).isZero();
+  }
+
+  @Test
+  void refusalsWithoutTheFlagShowTheWay() throws IOException {
+    assertThat(load(2, "", "id,tags,hash,at\n1,{a},\\x00,1714564800\n").err())
+        .contains("not for an array", "look like hex", "--from postgres", "2030-01-31 12:00:00Z");
+    Path packed = dir.resolve("rows.csv.gz");
+    try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(packed))) {
+      out.write("id,text\n1,a\n".getBytes(UTF_8));
+    }
+    assertThat(run(2, "tables import notes " + packed).err())
+        .contains("is compressed", "gunzip -c");
+  }
+
+  @Test
+  void whatADatabaseLeavesInDoubtGetsANotice() throws IOException {
+    assertThat(load(0, "--from mysql", "id\ttext\n1\tNULL\n2\tcut").err())
+        .contains("line 2: took NULL for null", "line 3: the last line has no line end");
+    assertThat(load(0, "--from mysql", "id\ttext\n1\tNULL\n2\t\\N\n").err())
+        .doesNotContain("took NULL", "line end");
+    assertThat(notes.get(1L)).extracting(Note::text).isEqualTo("NULL");
+    assertThat(load(0, "--from sqlite", "id\ttext\n1\t\n").err())
+        .contains("line 2: took an empty cell for null");
+    assertThat(load(0, "--from postgres", "id\ttext\n1\t\"a\"\n").err())
+        .contains("line 2: kept the double quotes");
+  }
+
+  record Word(String text) {}
+
+  @Test
+  void aFileOfOneColumnKeepsItsCommasAndEmptyLines() throws IOException {
+    var words = Table.builder("words", Word.class, "text", String.class).open(kv);
+    run(
+        0,
+        "tables import words --from mysql "
+            + Files.writeString(dir.resolve("words"), "text\na,b\n\ntext\n"));
+    assertThat(words.entries().map(KvEntry::getKey).stream()).containsExactly("", "a,b", "text");
+  }
+}
