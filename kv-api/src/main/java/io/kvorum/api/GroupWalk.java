@@ -28,7 +28,7 @@ final class GroupWalk {
   private GroupWalk(ListingWalk walk, @Nullable Predicate<Hits.Hit> filter, int batch) {
     this.walk = walk;
     this.filter = filter;
-    runs = filter == null ? walk.runs(batch) : walk.all().filter(filter, walk.time());
+    runs = ListingPlan.runs(walk, filter, batch);
     next = runs.next();
   }
 
@@ -44,7 +44,10 @@ final class GroupWalk {
       int batch) {
     Position after = position == null ? null : Position.of(position);
     ListingWalk rest = after == null ? walk : walk.over(from(walk, after.suffix()));
-    return Hits.ofBatches(new GroupWalk(rest.pinned(), filter, batch)::nextGroups)
+    // Only a map reads twice, for its nulls.
+    return Hits.ofBatches(
+            new GroupWalk(rest.keys().index() == null ? rest.pinned() : rest, filter, batch)
+                ::nextGroups)
         .filter(group -> Position.of(group.position()).follows(after, walk.reverse()), walk.time());
   }
 
@@ -100,9 +103,6 @@ final class GroupWalk {
   }
 
   private long countNulls(byte[] component) {
-    ListingWalk nulls = walk.over(walk.keys().underNull(component));
-    return filter == null
-        ? nulls.count()
-        : nulls.all().filter(filter, walk.time()).count(walk.time());
+    return ListingPlan.count(walk.over(walk.keys().underNull(component)), filter);
   }
 }

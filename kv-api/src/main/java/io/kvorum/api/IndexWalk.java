@@ -22,9 +22,6 @@ final class IndexWalk implements Hits {
   private final @Nullable ListingIndex index;
   private ListingWalk walk;
 
-  /** While set, the reader's state is confirmed only for the index entries and the first batch. */
-  private ListingReads.@Nullable Narrow narrow;
-
   private final int batch;
 
   /** A stream holds about a MiB of values. The caller of a page holds all of them anyway. */
@@ -43,22 +40,11 @@ final class IndexWalk implements Hits {
   private final Set<ByteBuffer> seenInTransaction = new HashSet<>();
 
   IndexWalk(ListingWalk start, int batch, boolean isStream) {
-    KeySelection keys = start.keys();
-    index = keys.index();
-    narrow =
-        index == null
-            ? null
-            : start
-                .reader()
-                .narrowSnapshotOf(
-                    keys.readScope(), List.of(keys.range(), KeyRange.only(index.stateKey())));
-    walk = narrow == null ? start.pinned() : start.at(narrow.timestamp());
-    if (narrow != null && narrow.covers(List.of(keys.readScope()))) {
-      narrow = null;
-    }
+    index = start.keys().index();
+    walk = start.pinnedToKeys();
     this.batch = batch;
     this.isStream = isStream;
-    rest = keys;
+    rest = start.keys();
   }
 
   @Override
@@ -73,8 +59,10 @@ final class IndexWalk implements Hits {
     findKeys(from);
     List<byte[]> keys = new ArrayList<>();
     unresolved.forEach(hit -> keys.add(targetOf(hit)));
+    // A narrow snapshot serves only the first batch.
+    ListingReads.Narrow narrow = walk.narrow() == null ? null : walk.narrow().snapshot();
     if (narrow != null && !narrow.covers(keys.stream().map(KeyRange::only).toList())) {
-      beginAgain(narrow);
+      beginAgain();
       return;
     }
     if (index != null && counts == null) {
@@ -98,7 +86,7 @@ final class IndexWalk implements Hits {
       }
     }
     if (unconfirmed != null) {
-      walk.reportUnconfirmed(unconfirmed);
+      ListingPlan.reportUnconfirmed(walk, unconfirmed);
     }
     if (resolved == unresolved.size() && resolved < batch) {
       rest = null;
@@ -107,9 +95,10 @@ final class IndexWalk implements Hits {
     }
     unresolved.subList(0, resolved).clear();
     if (narrow != null && rest != null && (isStream || fetched.size() < batch)) {
-      beginAgain(narrow);
+      beginAgain();
+    } else if (narrow != null) {
+      walk = walk.through(walk.reader());
     }
-    narrow = null;
   }
 
   private void findKeys(KeySelection from) {
@@ -134,9 +123,8 @@ final class IndexWalk implements Hits {
                 MapFormat.concat(walk.keys().elementAt(hit.position()), hit.entry().value())));
   }
 
-  private void beginAgain(ListingReads.Narrow tooNarrow) {
-    walk = walk.at(tooNarrow.widened());
-    narrow = null;
+  private void beginAgain() {
+    walk = walk.widened();
     counts = null;
     merge = null;
     unresolved.clear();

@@ -46,6 +46,9 @@ record KeySelection(
 
   private static final int PREFIX_OVERHEAD = 8;
 
+  /** A replica compares each awaited range with each unapplied entry. More become one range. */
+  private static final int MAX_AWAITED_RANGES = 1_000;
+
   /** The prefix of the map or index with the given components, and the selected keys under it. */
   record Branch(byte[] prefix, KeyRange range) {}
 
@@ -262,6 +265,18 @@ record KeySelection(
   /** All that a listing reads, with the targets and the state of its index. */
   KeyRange readScope() {
     return index == null ? range() : index.scope();
+  }
+
+  /** The ranges whose newest state a read of the keys needs, with the state of their index. */
+  List<KeyRange> awaited() {
+    List<KeyRange> awaited = branches.size() > MAX_AWAITED_RANGES ? new ArrayList<>() : ranges();
+    if (awaited.isEmpty()) {
+      awaited.add(range());
+    }
+    if (index != null) {
+      awaited.add(KeyRange.only(index.stateKey()));
+    }
+    return awaited;
   }
 
   /** The ranges that are not empty. */

@@ -89,11 +89,11 @@ record ListingItems<T>(
 
   long count(ListingWalk walk) {
     long all =
-        isFiltered || isGrouped
-            ? hits(walk, null, STREAMED_GROUPS, ListingWalk::all)
+        isGrouped
+            ? GroupWalk.of(walk, beforeGroups, null, STREAMED_GROUPS)
                 .filter(this::passes, walk.time())
                 .count(walk.time())
-            : walk.count();
+            : ListingPlan.count(walk, isFiltered ? this::passes : null);
     return Math.max(0, all - Math.max(0, skip));
   }
 
@@ -124,7 +124,7 @@ record ListingItems<T>(
       ListingWalk walk, byte @Nullable [] after, int groups, Function<ListingWalk, Hits> read) {
     long skipped = after == null ? skip : 0;
     boolean skipsKeys = skipped > 0 && !isFiltered && !isGrouped;
-    Hits hits = hits(skipsKeys ? walk.skip(skipped) : walk, after, groups, read);
+    Hits hits = hits(skipsKeys ? ListingPlan.skip(walk, skipped) : walk, after, groups, read);
     for (long left = skipsKeys ? 0 : skipped; left > 0 && next(hits, walk.time()) != null; left--) {
       walk.time().checkAtEntry();
     }

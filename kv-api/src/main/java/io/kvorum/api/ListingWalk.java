@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.ListingIndex;
+import static java.util.Objects.requireNonNullElseGet;
+
 import io.kvorum.api.internal.ListingReads;
-import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyGroups;
 import io.kvorum.api.internal.range.KeyMerge;
 import io.kvorum.api.internal.range.KeyQuery;
@@ -13,55 +13,100 @@ import io.kvorum.api.internal.range.Ranges;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Spliterators;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/*
- * Implementation notes. Counts, offsets and groups are questions about keys, which the store answers
- * next to the data. Each has one fallback, a walk over the entries: for a wrapped store, a member of
- * an earlier release, and index entries that need their rows.
+/**
+ * Reads a selection of keys in one direction, for one call of a listing. {@link ListingPlan} counts
+ * and skips them.
  *
- * An index entry stands for its row, because one commit writes both with one expiry. Groups of a
- * sharded store break that in two ways. Each computes an expiry from its own clock, and the two stay
- * apart if a move brings entry and row together again. And each commits at its own timestamp, between
- * which the application may read.
+ * @param narrow if set, the reader shows the newest state of the selected index entries, but maybe
+ *     not of their rows
  */
-
-/** Reads a selection of keys in one direction, for one call of a listing. */
-record ListingWalk(KeySelection keys, boolean reverse, RangeReader reader, ListingTime time) {
+record ListingWalk(
+    KeySelection keys,
+    boolean reverse,
+    RangeReader reader,
+    ListingTime time,
+    @Nullable Narrowed narrow) {
   /** Small, because a stream scans the entries again whose large values it has not yet read. */
   static final int BATCH = 64;
 
   private static final int MAX_BATCH = 4_096;
   private static final int BATCH_BYTES = 1 << 20;
 
-  /** A transaction that must confirm more index entries depends on all rows instead of on each. */
-  private static final int MAX_SINGLE_ROWS = 32_768;
-
   /**
-   * The keys that a count has passed.
+   * A narrow snapshot.
    *
-   * @param pinned the whole walk, at the state of the count
-   * @param stop null if no key is left
-   * @param isExact whether each key is known to be an entry, without a look at its row
+   * @param again begins the walk again at a later timestamp; null if it needs only another reader
    */
-  private record Passed(
-      ListingWalk pinned, long count, byte @Nullable [] stop, boolean isExact, boolean isSharded) {}
+  record Narrowed(ListingReads.Narrow snapshot, @Nullable LongFunction<ListingWalk> again) {}
+
+  ListingWalk(KeySelection keys, boolean reverse, RangeReader reader, ListingTime time) {
+    this(keys, reverse, reader, time, null);
+  }
 
   ListingWalk over(KeySelection other) {
-    return new ListingWalk(other, reverse, reader, time);
+    return new ListingWalk(other, reverse, reader, time, narrow);
   }
 
   ListingWalk through(RangeReader other) {
     return new ListingWalk(keys, reverse, other, time);
   }
 
+  /** At a timestamp that the reader has reported. */
   ListingWalk at(long timestamp) {
-    return through(reader.at(timestamp));
+    return new ListingWalk(keys, reverse, reader.at(timestamp), time, narrow);
   }
 
+  /** At one state, which is right for all that the walk reads. */
   ListingWalk pinned() {
+    return keys.index() == null ? pinnedToKeys() : narrow == null ? pinnedToScope() : widened();
+  }
+
+  /** At one state, which may be {@link #narrow}. */
+  ListingWalk pinnedToKeys() {
+    return narrow != null ? this : requireNonNullElseGet(narrowed(), this::pinnedToScope);
+  }
+
+  private ListingWalk pinnedToScope() {
     return through(reader.pinned(keys.readScope()));
+  }
+
+  /**
+   * At a state for which only writes of the selected keys were awaited. Null if the reader has no
+   * such states, or if these keys are the whole scope anyway.
+   */
+  @Nullable ListingWalk narrowed() {
+    ListingReads.Narrow snapshot =
+        isOneRangeOfMap() ? null : reader.narrowSnapshotOf(keys.readScope(), keys.awaited());
+    if (snapshot == null) {
+      return null;
+    }
+    boolean isWide = keys.index() == null || snapshot.covers(List.of(keys.readScope()));
+    return new ListingWalk(
+        keys,
+        reverse,
+        reader.at(snapshot.timestamp()),
+        time,
+        isWide ? null : new Narrowed(snapshot, null));
+  }
+
+  /** At a state that is right for the rows too. */
+  ListingWalk widened() {
+    if (narrow == null) {
+      return this;
+    }
+    long timestamp = narrow.snapshot.widened();
+    return narrow.again == null ? through(reader.at(timestamp)) : narrow.again.apply(timestamp);
+  }
+
+  /** For a walk whose selection depends on its state. */
+  ListingWalk widenedBy(LongFunction<ListingWalk> again) {
+    return narrow == null
+        ? this
+        : new ListingWalk(keys, reverse, reader, time, new Narrowed(narrow.snapshot, again));
   }
 
   ListingWalk behind(byte @Nullable [] position) {
@@ -139,61 +184,13 @@ record ListingWalk(KeySelection keys, boolean reverse, RangeReader reader, Listi
 
   // ---- keys alone ----------------------------------------------------------------------------
 
-  long count() {
-    if (keys.hasWholeRanges()) {
-      Passed all = pass(Long.MAX_VALUE);
-      if (all != null) {
-        return all.isExact ? all.count : confirmed(all).count(time);
-      } else if (keys.index() != null) {
-        return all().count(time);
-      }
-    }
-    if (!isOneRangeOfMap()) {
-      return pinned().positions().count(time);
-    }
-    return reader.count(
-        keys.range(),
-        key -> {
-          time.checkAtEntry();
-          return keys.includes(key);
-        });
+  /** All entries, without the rows of an index. The reader is pinned. */
+  Hits positions() {
+    return keys.isMerged() ? mergedKeys(BATCH) : all();
   }
 
-  /** The rest of the walk, at the state in which so many entries were passed. */
-  ListingWalk skip(long entries) {
-    Passed passed = keys.hasWholeRanges() && !keys.isMerged() ? pass(entries) : null;
-    if (passed != null && passed.isExact) {
-      return passed.pinned.over(
-          passed.stop == null ? keys.nothing() : keys.beyond(passed.stop, reverse));
-    }
-    ListingWalk pinned = passed == null ? pinned() : passed.pinned;
-    Hits positions = passed == null ? pinned.positions() : confirmed(passed);
-    Hits.Hit last = positions.next();
-    for (long i = 1; i < entries && last != null; i++) {
-      time.checkAtEntry();
-      last = positions.next();
-    }
-    return last == null ? pinned.over(keys.nothing()) : pinned.behind(last.position());
-  }
-
-  /** All entries, of which only the positions are needed. The reader is pinned. */
-  private Hits positions() {
-    if (keys.index() == null) {
-      return keys.isMerged() ? mergedKeys(BATCH) : all();
-    }
-    Passed probe = probe();
-    if (probe == null) {
-      return all();
-    }
-    return probe.isExact && keys.isMerged() ? mergedKeys(BATCH) : confirmed(probe);
-  }
-
-  /** Runs of entries that share the next component, see {@link KeyGroups}. The reader is pinned. */
+  /** Runs of keys that share the next component, see {@link KeyGroups}. The reader is pinned. */
   Hits runs(int batch) {
-    Passed probe = keys.hasWholeRanges() && !keys.isMerged() ? probe() : null;
-    if (probe == null || !probe.isExact) {
-      return positions();
-    }
     return Hits.ofBatches(
         new Supplier<>() {
           private KeyRange rest = keys.range();
@@ -269,88 +266,5 @@ record ListingWalk(KeySelection keys, boolean reverse, RangeReader reader, Listi
 
   private KeySource source() {
     return reader.asSource(keys.readScope(), time);
-  }
-
-  /**
-   * Tells the index of an entry without its row, if a count would trust it. The reader is pinned.
-   */
-  void reportUnconfirmed(KeyValue entry) {
-    ListingIndex index = keys.index();
-    if (index == null || index.hasStaleEntries()) {
-      return;
-    }
-    Passed one = over(keys.only(entry.key())).pass(Long.MAX_VALUE);
-    // A body may have rewritten the entry since the walk read it.
-    if (one != null
-        && one.isExact
-        && one.count == 1
-        && reader.getAll(List.of(entry.key())).contains(entry)) {
-      index.foundStaleEntry();
-    }
-  }
-
-  /* Tells whether the keys are exact. In a sharded store that takes a count of all index entries. */
-  private @Nullable Passed probe() {
-    Passed one = pass(1);
-    return one != null && one.isSharded && keys.index() != null ? pass(Long.MAX_VALUE) : one;
-  }
-
-  /* Null if the store does not count. */
-  private @Nullable Passed pass(long limit) {
-    ListingIndex index = keys.index();
-    Passed passed = null;
-    for (List<KeyRange> rest = keys.ranges(); !rest.isEmpty(); time.check()) {
-      long before = passed == null ? 0 : passed.count;
-      KeyCount query = new KeyCount(rest, reverse, limit - before);
-      ListingReads.Step step = passed == null ? firstStep(query) : passed.pinned.laterStep(query);
-      if (step == null) {
-        return null;
-      }
-      boolean isSharded = step.spread() != ListingReads.Spread.UNSHARDED;
-      boolean needsRows =
-          (index != null && index.hasStaleEntries())
-              || (isSharded && step.answer().firstExpiry() != KeySource.NEVER)
-              || (step.spread() == ListingReads.Spread.SPLIT && reader.mayBeTorn());
-      boolean isExact = (passed == null || passed.isExact) && (index == null || !needsRows);
-      byte[] stop = step.answer().stop();
-      passed =
-          new Passed(
-              at(step.timestamp()), before + step.answer().total(), stop, isExact, isSharded);
-      if (stop == null || passed.count == limit) {
-        break;
-      }
-      rest = Ranges.beyond(rest, stop, reverse);
-    }
-    return passed;
-  }
-
-  private ListingReads.@Nullable Step firstStep(KeyCount query) {
-    ListingIndex index = keys.index();
-    ListingReads.Step step =
-        reader.query(query, keys.readScope(), index == null ? null : index.stateKey());
-    if (step != null && index != null) {
-      var unused = index.confirmation(step.state()); // refuses an index that was dropped
-    }
-    return step;
-  }
-
-  /* A first count may outlast the retention. The fallback's cursor keeps its state alive. */
-  private ListingReads.@Nullable Step laterStep(KeyCount query) {
-    try {
-      return reader.query(query, keys.readScope(), null);
-    } catch (ReadTimestampCompactedException e) {
-      return null;
-    }
-  }
-
-  /* The entries whose rows confirm them. */
-  private static Hits confirmed(Passed entries) {
-    ListingWalk walk = entries.pinned;
-    if (walk.reader instanceof RangeReader.OfTransaction in && entries.count > MAX_SINGLE_ROWS) {
-      long unused =
-          walk.over(KeySelection.of(walk.keys.format(), walk.keys.format().range())).count();
-      return walk.through(new RangeReader.OfTransaction(in.transaction(), true)).all();
-    }
-    return walk.all();
   }
 }

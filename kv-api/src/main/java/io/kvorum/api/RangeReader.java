@@ -5,7 +5,6 @@ import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.TransactionInternals;
-import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.KeySource;
@@ -16,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Spliterator;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The state that a {@link KvListing} reads: that of a store, or of a transaction. */
@@ -27,9 +25,6 @@ sealed interface RangeReader {
 
   /** All entries of one snapshot. */
   Spliterator<KeyValue> walk(KeyRange range, boolean reverse);
-
-  /** The number of keys that pass the filter. */
-  long count(KeyRange range, Predicate<byte[]> filter);
 
   List<KeyValue> getAll(List<byte[]> keys);
 
@@ -148,17 +143,6 @@ sealed interface RangeReader {
     public Spliterator<KeyValue> walk(KeyRange range, boolean reverse) {
       return new EntryPages(kv, range, reverse, options);
     }
-
-    @Override
-    public long count(KeyRange range, Predicate<byte[]> filter) {
-      long count = 0;
-      try (MvccCursor cursor = CallCursor.of(kv.openCursor(range, options))) {
-        while (cursor.next()) {
-          count += filter.test(cursor.key()) ? 1 : 0;
-        }
-      }
-      return count;
-    }
   }
 
   /**
@@ -207,11 +191,6 @@ sealed interface RangeReader {
     public Spliterator<KeyValue> walk(KeyRange range, boolean reverse) {
       // A later batch would show the writes that the body has made for an earlier one.
       return scan(range, reverse, Integer.MAX_VALUE).spliterator();
-    }
-
-    @Override
-    public long count(KeyRange range, Predicate<byte[]> filter) {
-      return TransactionInternals.of(transaction).count(range, filter);
     }
   }
 }

@@ -18,11 +18,12 @@ class RangeReaderTest {
 
   @Test
   void aCountHoldsOneBatch() {
-    assertThat(batchesOfACount(600)).containsExactly(256, 256, 88);
-    assertThat(batchesOfACount(256)).containsExactly(256, 0);
+    assertThat(batchesOfACount(900, 1)).endsWith(128, 256, 256, 133);
+    assertThat(batchesOfACount(511, 1)).endsWith(256, 0);
+    assertThat(batchesOfACount(9, 400_000)).containsExactly(1, 2, 3, 3, 0);
   }
 
-  private static List<Integer> batchesOfACount(int entries) {
+  private static List<Integer> batchesOfACount(int entries, int valueBytes) {
     List<Integer> batches = new ArrayList<>();
     Transaction tx =
         proxy(
@@ -33,13 +34,18 @@ class RangeReaderTest {
                       .mapToObj(FORMAT::key)
                       .filter(((KeyRange) arguments[0])::contains)
                       .limit((int) arguments[1])
-                      .map(key -> new KeyValue(key, new byte[1]))
+                      .map(key -> new KeyValue(key, new byte[valueBytes]))
                       .toList();
               batches.add(found.size());
               return found;
             });
-    assertThat(new RangeReader.OfTransaction(tx, false).count(FORMAT.range(), any -> true))
-        .isEqualTo(entries);
+    ListingWalk walk =
+        new ListingWalk(
+            KeySelection.of(FORMAT, FORMAT.range()),
+            false,
+            new RangeReader.OfTransaction(tx, false),
+            ListingTime.unlimited());
+    assertThat(ListingPlan.count(walk, null)).isEqualTo(entries);
     return batches;
   }
 

@@ -77,7 +77,7 @@ public interface ListingReads {
    */
   record Step(KeyQuery.Answer answer, long timestamp, byte @Nullable [] state, Spread spread) {}
 
-  /** Where the scope of a listing lies. */
+  /** Where the scope of a listing lies, from the narrowest to the widest. */
   enum Spread {
     UNSHARDED,
     /** It may have been split before. */

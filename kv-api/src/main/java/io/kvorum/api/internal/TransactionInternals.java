@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal;
 
-import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,9 +41,6 @@ public interface TransactionInternals {
 
   /** Reads a key of a range that the transaction depends on already. Takes no room in it. */
   byte @Nullable [] getCovered(byte[] key);
-
-  /** Counts the keys that a scan would return and that pass the filter. Holds one page at most. */
-  long count(KeyRange range, Predicate<byte[]> filter);
 
   /**
    * Takes one step of a count, with the body's writes. The commit checks the keys that it has

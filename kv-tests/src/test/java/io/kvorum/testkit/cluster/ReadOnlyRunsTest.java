@@ -10,6 +10,8 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.range.KeyCount;
+import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.client.txn.TransactionAttempt;
@@ -17,6 +19,7 @@ import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.ThrowawayGroup;
 import io.kvorum.testkit.simulation.Simulated;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -81,15 +84,9 @@ class ReadOnlyRunsTest {
   }
 
   private static void failedCount(Transaction tx) {
-    var unused =
-        catchThrowable(
-            () ->
-                ((TransactionAttempt) tx)
-                    .count(
-                        KeyRange.prefix(b("z")),
-                        key -> {
-                          throw new IllegalStateException("a bad key");
-                        }));
+    byte[] tooLong = Arrays.copyOf(b("z"), (int) InterpreterLimits.TRANSACTION_BYTES);
+    KeyCount query = new KeyCount(List.of(KeyRange.of(b("z"), tooLong)), false, 9);
+    assertThat(catchThrowable(() -> ((TransactionAttempt) tx).count(query))).isNotNull();
   }
 
   private static int runs(ReplicatedKv kv, Consumer<Transaction> reads, Runnable meanwhile) {

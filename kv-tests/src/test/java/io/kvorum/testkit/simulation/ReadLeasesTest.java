@@ -119,6 +119,8 @@ final class ReadLeasesTest {
                       })
                   .join();
       write.accept(new Row(-1, "quiet", 0));
+      write.accept(new Row(-2, "idle", 0));
+      write.accept(new Row(-3, "still", 0));
       IntStream.range(0, ROWS).forEach(id -> write.accept(new Row(id, "busy", 0)));
       nodes.isOver = true;
       nodes.sleep(100);
@@ -134,6 +136,35 @@ final class ReadLeasesTest {
         assertThat(follower.call(node -> all.under("busy").page(null, 5).items()).join())
             .as(STALE)
             .startsWith(first);
+
+        write.accept(new Row(ROWS, "new" + value, 0)); // its entry lies between the merged ones
+        KvListing<Row> quiet = all.under("quiet");
+        KvListing<Row> merged = all.underAny(List.of("idle", "quiet"));
+        asked = nodes.reads(follower, ReadCounts.Way.ASKED);
+        assertThat(
+                follower
+                    .call(
+                        node ->
+                            List.of(
+                                quiet.count(),
+                                merged.count(),
+                                all.from("idle").to("j").counts().count(),
+                                (long) all.from("p").skip(1).page(null, 5).items().size(),
+                                (long) merged.page(null, 5).items().size(),
+                                (long) merged.skip(1).page(null, 5).items().size()))
+                    .join())
+            .containsExactly(1L, 2L, 1L, 1L, 2L, 1L);
+        assertThat(nodes.reads(follower, ReadCounts.Way.ASKED)).isEqualTo(asked);
+
+        Row second = new Row(1, "busy", value);
+        write.accept(second);
+        assertThat(follower.call(node -> all.under("busy").skip(1).first()).join())
+            .as(STALE)
+            .isEqualTo(second);
+        write.accept(new Row(ROWS + value, "more", 0));
+        assertThat(follower.call(node -> all.under("more").count()).join())
+            .as(STALE)
+            .isEqualTo(value);
 
         Row last = new Row(ROWS - 1, "busy", value);
         write.accept(last);

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -63,15 +64,22 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
               KvClient.await(
                   pieces.get(0).target().confirm(scope, keys, options, deadline), deadline);
           return new NarrowSnapshot(
-              confirmed, () -> router.find(ReadKeys.of(scope), options, deadline), deadline);
+              confirmed,
+              () -> router.find(ReadKeys.of(scope), options, deadline),
+              () -> snapshotOf(scope, options),
+              deadline);
         });
   }
 
   /**
    * @param anew finds a timestamp of the scope once some of its keys have moved
+   * @param asNextStep finds one with a new timeout, after a long walk over the keys
    */
   private record NarrowSnapshot(
-      NarrowTimestamp confirmed, Supplier<CompletableFuture<Long>> anew, Deadline deadline)
+      NarrowTimestamp confirmed,
+      Supplier<CompletableFuture<Long>> anew,
+      LongSupplier asNextStep,
+      Deadline deadline)
       implements Narrow {
     @Override
     public long timestamp() {
@@ -85,6 +93,9 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
 
     @Override
     public long widened() {
+      if (deadline.remainingNanos() < deadline.timeoutNanos() / 2) {
+        return asNextStep.getAsLong();
+      }
       return KvClient.await(
           confirmed
               .widened()

@@ -689,30 +689,6 @@ public final class OpenTransaction extends TransactionAttempt {
     return new KeyQuery.Answer(List.of(), new long[] {found.size()}, stop, snapshot.firstExpiry());
   }
 
-  /** See {@link #count(KeyRange, Predicate)}. */
-  long countInGroup(KeyRange range, Predicate<byte[]> filter) {
-    if (range.isEmpty()) {
-      return 0;
-    }
-    unfinishedScans.add(range);
-    List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
-    ScanProgress progress = new ScanProgress(range, false);
-    long count =
-        snapshot.count(
-            range,
-            key -> {
-              progress.pass(key);
-              return !writes.containsKey(key) && filter.test(key);
-            });
-    for (Mutation own : Ranges.within(writes, range).values()) {
-      count += MergedScan.visible(own, readTs) != null && filter.test(own.key()) ? 1 : 0;
-    }
-    progress.complete();
-    progress.passed().forEach(this::remember);
-    unfinishedScans.remove(range);
-    return count;
-  }
-
   @Override
   public void put(byte[] key, byte[] value, long expireAt) {
     thread.check();

@@ -3,10 +3,8 @@ package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
-import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.StoredEntry;
-import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.raft.internal.client.group.ReadAhead;
@@ -20,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -134,19 +131,6 @@ final class SnapshotCache {
         .entriesAt(range, reverse, limit, readTs)
         .forEach(stored -> found.add(result.take(stored)));
     return found;
-  }
-
-  /** Shows the filter all keys of a range, in order, and keeps no entry. */
-  long count(KeyRange range, Predicate<byte[]> filter) {
-    long count = 0;
-    try (MvccCursor cursor = CallCursor.of(store.openCursor(range, readTs, false))) {
-      while (cursor.next()) {
-        store.checkDeadline();
-        noteExpiry(cursor.commitTs(), cursor.expireAt());
-        count += filter.test(cursor.key()) ? 1 : 0;
-      }
-    }
-    return count;
   }
 
   /** See {@link StoreReader#queryAt}. */
@@ -273,12 +257,8 @@ final class SnapshotCache {
   }
 
   private void noteExpiry(StoredEntry stored) {
-    noteExpiry(stored.commitTs(), stored.expireAt());
-  }
-
-  private void noteExpiry(long commitTs, long expireAt) {
-    if (expireAt != 0 || commitTs == 0) {
-      firstExpiry = Math.min(firstExpiry, expireAt);
+    if (stored.expireAt() != 0 || stored.commitTs() == 0) {
+      firstExpiry = Math.min(firstExpiry, stored.expireAt());
     }
   }
 

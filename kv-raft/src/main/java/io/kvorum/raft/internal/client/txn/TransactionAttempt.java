@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,16 +95,6 @@ public abstract sealed class TransactionAttempt implements Transaction, Transact
   }
 
   abstract List<KeyValue> scan(KeyRange range, int limit, boolean reverse);
-
-  @Override
-  public final long count(KeyRange range, Predicate<byte[]> filter) {
-    thread.check();
-    long count = 0;
-    for (Map.Entry<KeyRange, OpenTransaction> piece : partsFor(range).entrySet()) {
-      count += piece.getValue().countInGroup(piece.getKey(), filter);
-    }
-    return count;
-  }
 
   @Override
   public final boolean belongTo(Transaction tx) {

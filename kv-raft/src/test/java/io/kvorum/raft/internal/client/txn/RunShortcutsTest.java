@@ -4,13 +4,18 @@ package io.kvorum.raft.internal.client.txn;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.range.KeyCount;
+import io.kvorum.api.internal.range.KeyQuery;
+import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.fsm.interpret.Interpreter;
+import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
@@ -22,6 +27,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -113,15 +119,56 @@ final class RunShortcutsTest {
       assertThat(play(counting, seed, seed % 8, true))
           .isEqualTo(play(scanning, seed, seed % 8, true));
 
-      assertThat(counting.count(range, key -> key[1] != 2))
-          .isEqualTo(
-              scanning.scan(range, KEYS + 1).stream().filter(one -> one.key()[1] != 2).count());
-      assertThat(Commands.of(new Request.OnePhase(counting.request())))
-          .isEqualTo(Commands.of(new Request.OnePhase(scanning.request())));
-      if (seed % 8 == 0) {
-        assertThat(counting.canAdvanceTo(ts + 2)).isEqualTo(scanning.canAdvanceTo(ts + 2));
+      if (seed % 5 == 0) { // left to the log, unless the run has touched the key
+        Update add = Update.add(new byte[] {3, 9}, 1);
+        assertThat(counting.update(add)).isEqualTo(scanning.update(add));
+      }
+      boolean reverse = seed % 2 == 0;
+      int limit = 1 + seed % KEYS;
+
+      List<KeyValue> found = scanning.scan(range, limit, reverse);
+      long counted = 0;
+      List<KeyRange> rest = List.of(range);
+      while (!rest.isEmpty() && counted < limit) {
+        KeyQuery.Answer step =
+            Objects.requireNonNull(counting.count(new KeyCount(rest, reverse, limit - counted)));
+        counted += step.total();
+        rest = step.stop() == null ? List.of() : Ranges.beyond(rest, step.stop(), reverse);
+      }
+
+      assertThat(counted).as("seed %d", seed).isEqualTo(found.size());
+      ReadKeys checked = new ReadKeys.Ranges(counting.readSet());
+      ReadKeys left = new ReadKeys.Ranges(rest);
+      for (int number = 0; number < KEYS; number++) {
+        byte[] key = key(number);
+        if (new ReadKeys.Ranges(scanning.readSet()).contain(key)) {
+          assertThat(checked.contain(key)).as("seed %d, key %d", seed, number).isTrue();
+        }
+        if (range.contains(key) && !counting.getAll(List.of(key)).isEmpty()) {
+          assertThat(left.contain(key))
+              .as("seed %d, key %d", seed, number)
+              .isEqualTo(found.stream().noneMatch(entry -> Arrays.equals(entry.key(), key)));
+        }
       }
     }
+  }
+
+  @Test
+  void aCountThatIsNotRepeatedWouldHaveBeenTheSame() {
+    int skipped = 0;
+    for (int seed = 0; seed < RUNS; seed++) {
+      long from = 1L + seed % (COMMITS - 5);
+      long to = from + 1 + seed % 4;
+      KeyRange range = KeyRange.prefix(new byte[] {(byte) (seed % 7)});
+      OpenTransaction run = open(store, from, 0);
+      long count =
+          Objects.requireNonNull(run.count(new KeyCount(List.of(range), false, KEYS))).total();
+      if (run.canAdvanceTo(to) && KeySet.of(run.readSet()).isUnwritten(store, from, to)) {
+        assertThat(store.scanAt(range, KEYS, to)).as("seed %d", seed).hasSize((int) count);
+        skipped++;
+      }
+    }
+    assertThat(skipped).isGreaterThan(RUNS / 4);
   }
 
   private static OpenTransaction open(StoreReader reader, long ts, long cacheBytes) {
@@ -186,7 +233,10 @@ final class RunShortcutsTest {
   }
 
   private static byte[] key(Random random) {
-    int number = random.nextInt(KEYS);
+    return key(random.nextInt(KEYS));
+  }
+
+  private static byte[] key(int number) {
     return new byte[] {(byte) (number / 5), (byte) (number % 5)};
   }
 
