@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
@@ -105,6 +106,11 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInt
   @Override
   public long reads(Way way) {
     return StoreInternals.of(kv).reads(way);
+  }
+
+  @Override
+  public DiskReads diskReads() {
+    return StoreInternals.of(kv).diskReads();
   }
 
   @Override

@@ -2,6 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.api.internal.Prefetching;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.api.internal.range.KeyQuery;
@@ -29,6 +30,15 @@ public interface StoreReader {
    */
   default StoreReader cached() {
     return new CachedReader();
+  }
+
+  /**
+   * Returns the way to have keys read from the disk before they are looked up.
+   *
+   * @hidden
+   */
+  default Prefetching prefetching() {
+    return Prefetching.NONE;
   }
 
   /**

@@ -10,6 +10,7 @@ import io.kvorum.fsm.apply.ApplyItem;
 import io.kvorum.fsm.apply.ApplyLimits;
 import io.kvorum.fsm.apply.ApplyLoop;
 import io.kvorum.fsm.apply.Backlog;
+import io.kvorum.fsm.apply.ComingKeys;
 import io.kvorum.fsm.apply.NamedHolders;
 import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.apply.UnappliedEntries;
@@ -103,6 +104,7 @@ public final class KvStateMachine extends BaseStateMachine {
   private final ApplyLoop loop;
   private final Backlog backlog;
   private final UnappliedEntries unapplied;
+  private final ComingKeys coming;
   private final NamedHolders holders;
   private final LogFsyncs fsyncs;
   private final Checkpointer checkpointer;
@@ -156,6 +158,7 @@ public final class KvStateMachine extends BaseStateMachine {
     this.listener = listener;
     this.clock = new LeaderClock(epochMillis);
     this.unapplied = new UnappliedEntries(store);
+    this.coming = new ComingKeys(store.prefetching());
     this.holders = holders;
     this.loop =
         new ApplyLoop(store, new AppliedObserver(), limits, this::committed, "kvorum-apply");
@@ -247,6 +250,7 @@ public final class KvStateMachine extends BaseStateMachine {
   private void note(LogPosition position, ByteString logData) {
     unapplied.note(position, logData);
     holders.note(position.index(), logData);
+    coming.appended(position.index() - unapplied.appliedIndex(), logData);
   }
 
   private void restartNotes() {

@@ -198,6 +198,16 @@ final class NodeGauges {
         "Free space below which writes are refused",
         Tags.empty(),
         s -> s.disk().reserve());
+    meters.counter(
+        "kvorum.cache.misses",
+        "Lookups of keys that have missed the block cache",
+        readings,
+        r -> r.diskReads().cacheMisses());
+    meters.counter(
+        "kvorum.apply.read.wait.seconds",
+        "Time for which applying the log has waited for reads of the disk",
+        readings,
+        r -> r.diskReads().applyWaitNanos() / 1e9);
   }
 
   private void number(

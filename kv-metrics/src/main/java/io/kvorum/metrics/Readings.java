@@ -2,6 +2,7 @@
 package io.kvorum.metrics;
 
 import io.kvorum.api.KvException;
+import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.raft.ClusterStatus;
@@ -33,6 +34,7 @@ final class Readings {
   private Map<String, Long> lostLeases;
   private Map<ReadCounts.Way, Long> reads = Map.of();
   private long delayedNanos;
+  private DiskReads diskReads = DiskReads.NONE;
   private long readAt;
   private boolean closed;
 
@@ -70,9 +72,16 @@ final class Readings {
   }
 
   private synchronized void countReads() {
-    ReadCounts counts = StoreInternals.of(replica.kv());
+    StoreInternals counts = StoreInternals.of(replica.kv());
     reads = Stream.of(ReadCounts.Way.values()).collect(Collectors.toMap(way -> way, counts::reads));
     delayedNanos = counts.delayedByHoldersNanos();
+    diskReads = counts.diskReads();
+  }
+
+  /** As recent as {@link #newest}. */
+  synchronized DiskReads diskReads() {
+    NodeStatistics unused = newest();
+    return diskReads;
   }
 
   /** The reads that were confirmed in one way, as recent as {@link #newest}. */

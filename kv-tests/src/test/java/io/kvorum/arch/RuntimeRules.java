@@ -104,6 +104,8 @@ final class RuntimeRules {
           Map.entry("store.rocks.TombstoneWriter", EnumSet.of(Use.THREAD, Use.CLOCK, Use.SLEEP)),
           Map.entry("store.rocks.db.BackgroundWork", THREAD),
           Map.entry("store.rocks.db.BoundedOpen", BOTH),
+          Map.entry("store.rocks.db.LookupCosts", CLOCK),
+          Map.entry("store.rocks.db.Prefetcher", THREAD),
           Map.entry("store.rocks.db.RocksLibrary", CLOCK),
           Map.entry("store.rocks.db.SharedMemtables", THREAD),
           // The state machine runs in any Ratis server, and these wait for the disk.

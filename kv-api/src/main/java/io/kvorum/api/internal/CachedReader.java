@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,9 +25,26 @@ public class CachedReader implements StoreReader {
   public static final class Miss extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Without a stack trace, which would cost more than the read. */
+    private final transient @Nullable Supplier<CompletableFuture<?>> prefetch;
+
     public Miss() {
+      this(null);
+    }
+
+    /** Without a stack trace, which would cost more than the read. */
+    public Miss(@Nullable Supplier<CompletableFuture<?>> prefetch) {
       super(null, null, false, false);
+      this.prefetch = prefetch;
+    }
+
+    /**
+     * Has a cold store fetch the keys that have missed, so that a second attempt may succeed. Many
+     * calls can wait for the disk that way, on no thread of their own.
+     *
+     * @return completes on a thread that must not wait; null if the store is not cold
+     */
+    public @Nullable CompletableFuture<?> prefetch() {
+      return prefetch == null ? null : prefetch.get();
     }
   }
 
@@ -38,11 +56,19 @@ public class CachedReader implements StoreReader {
    */
   public static <T extends @Nullable Object> CompletableFuture<T> read(
       StoreReader store, Executor readers, Function<StoreReader, T> reading) {
+    return read(store, readers, reading, true);
+  }
+
+  private static <T extends @Nullable Object> CompletableFuture<T> read(
+      StoreReader store, Executor readers, Function<StoreReader, T> reading, boolean prefetches) {
     try {
       try {
         return CompletableFuture.completedFuture(reading.apply(store.cached()));
       } catch (Miss miss) {
-        return CompletableFuture.supplyAsync(() -> reading.apply(store), readers);
+        CompletableFuture<?> fetched = prefetches ? miss.prefetch() : null;
+        return fetched == null
+            ? CompletableFuture.supplyAsync(() -> reading.apply(store), readers)
+            : fetched.thenCompose(done -> read(store, readers, reading, false));
       }
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);

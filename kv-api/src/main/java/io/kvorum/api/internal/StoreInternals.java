@@ -41,6 +41,9 @@ public interface StoreInternals extends ReadCounts {
   /** Asks all nodes, and returns those whose release lacks this format of a table's schema. */
   List<String> nodesWithoutTableFormat(int format);
 
+  /** The reads of the disk by this node's replica of the first or only group. */
+  DiskReads diskReads();
+
   /** A view of the store whose calls all end within one timeout from now. */
   ReplicatedKv withOneDeadline();
 

@@ -27,7 +27,8 @@ public interface TransactionInternals {
 
   /**
    * Fetches keys that the body is about to read, if they are on other nodes. They do not join the
-   * read set. Each group is asked once, for as many of the leading keys as fit into about a MiB.
+   * read set. Each group is asked once, for as many of the leading keys as fit into about a MiB. A
+   * cold store on this node begins to read them from its disk.
    *
    * @param optional fetched only if they need no request of their own
    */

@@ -117,6 +117,11 @@ public final class WrappedStore implements StoreInternals {
   }
 
   @Override
+  public DiskReads diskReads() {
+    return wrapped().map(StoreInternals::diskReads).orElse(DiskReads.NONE);
+  }
+
+  @Override
   public long delayedByHoldersNanos() {
     return wrapped().map(StoreInternals::delayedByHoldersNanos).orElse(0L);
   }

@@ -79,6 +79,7 @@ public final class ApplyLoop {
 
   // Immutable after construction.
   private final CheckpointableStore store;
+  private final ComingKeys coming;
   private final Observer observer;
   private final ApplyQueue queue;
   private final LongSupplier committed;
@@ -100,6 +101,7 @@ public final class ApplyLoop {
       LongSupplier committed,
       String name) {
     this.store = store;
+    this.coming = new ComingKeys(store.prefetching());
     this.observer = observer;
     this.committed = committed;
     this.name = name;
@@ -282,7 +284,11 @@ public final class ApplyLoop {
     LogPosition last = held;
     while (replies.size() < fresh.size()) {
       try (EntryBatch batch = new EntryBatch(store)) {
+        int prefetched = replies.size();
         do {
+          if (prefetched == replies.size()) {
+            prefetched = coming.prefetch(batch, commands, prefetched);
+          }
           ApplyItem item = fresh.get(replies.size());
           Command command = commands.get(replies.size());
           checkNext(last, item.position());

@@ -44,6 +44,11 @@ final class EntryBatch implements AutoCloseable {
     }
   }
 
+  /** See {@link RaftBatch#prefetch}. */
+  void prefetch(List<byte[]> keys) {
+    batch.prefetch(keys);
+  }
+
   /** Carries out an entry; null stands for an entry of Raft itself. */
   List<Outcome> carryOut(
       LogPosition position, @Nullable ByteString logData, @Nullable Command command) {

@@ -125,6 +125,11 @@ public final class UnappliedEntries {
     return Objects.requireNonNull(newest.get());
   }
 
+  /** The index of the applied state. */
+  public long appliedIndex() {
+    return applied.position().index();
+  }
+
   /**
    * The entries between the applied state and an index; null if some of them are not known.
    *

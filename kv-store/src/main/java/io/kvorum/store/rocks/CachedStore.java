@@ -48,13 +48,21 @@ final class CachedStore extends CachedReader {
 
   @Override
   public byte @Nullable [] getAt(byte[] key, long ts) {
-    byte[] version = liveAt(key, ts, false);
-    return version == null ? null : VersionBytes.value(key, version);
+    try {
+      byte[] version = liveAt(key, ts, false);
+      return version == null ? null : VersionBytes.value(key, version);
+    } catch (Miss miss) {
+      throw live.coldKeys().miss(List.of(key));
+    }
   }
 
   @Override
   public List<StoredEntry> entriesAt(List<byte[]> keys, long ts) {
-    return RocksMvccStore.entries(keys, (key, fillsCache) -> liveAt(key, ts, fillsCache));
+    try {
+      return RocksMvccStore.entries(keys, (key, fillsCache) -> liveAt(key, ts, fillsCache));
+    } catch (Miss miss) {
+      throw live.coldKeys().miss(keys);
+    }
   }
 
   @Override

@@ -46,6 +46,17 @@ final class DatabaseUsers {
     return lock.readLock().tryLock();
   }
 
+  /** Becomes a user, unless the database is closed or a thread waits to close or replace it. */
+  boolean tryEnterLast() {
+    if (lock.hasQueuedThreads() || !tryEnter()) {
+      return false;
+    } else if (closed) {
+      exit();
+      return false;
+    }
+    return true;
+  }
+
   /**
    * Becomes a user again after a break, also when the database was closed or replaced meanwhile:
    * the caller checks its object before touching it.

@@ -286,6 +286,11 @@ final class Engine implements AutoCloseable {
     return ts <= timestamps.lastCommitTs() ? newest.get(key) : null;
   }
 
+  /** Whether the key's newest version needs no lookup in the database. */
+  boolean holdsNewest(byte[] key) {
+    return newest.get(new HashedKey(key)) != null;
+  }
+
   private byte[] newestFor(RecordReader from, byte[] key, long ts, boolean fillsCache) {
     HashedKey hashed = new HashedKey(key);
     byte[] cached = cachedFor(hashed, ts);

@@ -12,6 +12,7 @@ import io.kvorum.store.rocks.db.BlockCache;
 import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.Durability;
 import io.kvorum.store.rocks.db.FailStop;
+import io.kvorum.store.rocks.db.Prefetcher;
 import io.kvorum.store.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,6 +39,7 @@ final class Generations implements AutoCloseable {
   private final @Nullable BlockCache cache;
   private final CacheLimits limits;
   private final Durability durability;
+  private final Prefetcher prefetcher;
 
   private Generations(
       StoreDirectory directory,
@@ -50,6 +52,11 @@ final class Generations implements AutoCloseable {
     this.options = options;
     this.cache = cache;
     this.durability = durability;
+    this.prefetcher = cache == null ? new Prefetcher() : cache.prefetcher();
+  }
+
+  Prefetcher prefetcher() {
+    return prefetcher;
   }
 
   /** Locks the directory. */
@@ -208,6 +215,9 @@ final class Generations implements AutoCloseable {
 
   @Override
   public void close() {
+    if (cache == null) {
+      prefetcher.close();
+    }
     directory.close();
   }
 }

@@ -2,6 +2,7 @@
 package io.kvorum.store.rocks;
 
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.store.rocks.db.LookupCosts;
 import java.nio.file.Path;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -20,6 +21,7 @@ final class LiveEngine implements AutoCloseable {
   private final DatabaseUsers users;
   private final WriteMutex mutex;
   private final TombstoneWriter tombstones;
+  private final ColdKeys coldKeys;
 
   /** Held while the content is being replaced: a close waits for that. */
   private final ReentrantLock replacement = new ReentrantLock();
@@ -40,6 +42,8 @@ final class LiveEngine implements AutoCloseable {
     this.users = new DatabaseUsers("the store in " + directory);
     this.mutex = new WriteMutex(users);
     this.tombstones = new TombstoneWriter(this, String.valueOf(directory.getFileName()), pace);
+    this.coldKeys = new ColdKeys(this, new LookupCosts(), generations.prefetcher());
+    engine.database().reportTo(coldKeys.costs());
   }
 
   /** Only for a user of the database. */
@@ -49,6 +53,10 @@ final class LiveEngine implements AutoCloseable {
 
   TombstoneWriter tombstones() {
     return tombstones;
+  }
+
+  ColdKeys coldKeys() {
+    return coldKeys;
   }
 
   DatabaseUsers users() {
@@ -160,6 +168,7 @@ final class LiveEngine implements AutoCloseable {
       }
       engine.checkWorking();
       Engine next = build.get();
+      next.database().reportTo(coldKeys.costs());
       engine.database().closing();
       users.exclusively(
           () -> {

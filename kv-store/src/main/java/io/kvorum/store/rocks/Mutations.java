@@ -23,9 +23,10 @@ final class Mutations {
       List<byte[]> readKeys,
       long startTs,
       long commitTs,
-      ConflictCounters conflicts) {
-    Conflict conflict =
-        firstConflict(batch, mutations, readKeys, startTs, startTs, conflicts); // nothing expires
+      ConflictCounters conflicts,
+      ColdKeys cold) {
+    Conflict conflict = // nothing expires
+        firstConflict(batch, mutations, readKeys, startTs, startTs, conflicts, cold);
     if (conflict != null) {
       long latest = VersionBytes.commitTs(Objects.requireNonNull(batch.newest(conflict.key())));
       throw new WriteConflictException(conflict.kind(), conflict.key(), startTs, latest);
@@ -45,13 +46,21 @@ final class Mutations {
       List<byte[]> readKeys,
       long startTs,
       long until,
-      ConflictCounters conflicts) {
+      ConflictCounters conflicts,
+      ColdKeys cold) {
+    int written = mutations.size();
+    ColdKeys.Lookahead ahead =
+        cold.lookahead(
+            written + readKeys.size(),
+            i -> i < written ? mutations.get(i).key() : readKeys.get(i - written));
     for (Mutation mutation : mutations) {
+      ahead.next();
       if (hasChanged(batch, mutation.key(), startTs, startTs)) { // an overwritten value may expire
         return counted(ConflictKind.WRITE, mutation.key(), conflicts);
       }
     }
     for (byte[] key : readKeys) {
+      ahead.next();
       if (hasChanged(batch, key, startTs, until)) {
         return counted(ConflictKind.READ, key, conflicts);
       }

@@ -18,6 +18,7 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.Prefetching;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.api.internal.call.Preconditions;
@@ -228,6 +229,16 @@ public final class RocksMvccStore implements CheckpointableStore {
     return cached;
   }
 
+  /**
+   * Public for the replica; not part of the API.
+   *
+   * @hidden
+   */
+  @Override
+  public Prefetching prefetching() {
+    return live.coldKeys();
+  }
+
   @Override
   public @Nullable LargeReference largeAt(byte[] key, long ts) {
     byte[] version = liveAt(key, ts);
@@ -283,7 +294,13 @@ public final class RocksMvccStore implements CheckpointableStore {
    */
   @Override
   public List<StoredEntry> entriesAt(List<byte[]> keys, long ts) {
-    return entries(keys, (key, fillsCache) -> liveAt(key, ts, fillsCache));
+    ColdKeys.Lookahead ahead = live.coldKeys().lookahead(keys);
+    return entries(
+        keys,
+        (key, fillsCache) -> {
+          ahead.next();
+          return liveAt(key, ts, fillsCache);
+        });
   }
 
   /**
@@ -524,7 +541,8 @@ public final class RocksMvccStore implements CheckpointableStore {
     writeDirect(
         commitTs,
         batch -> {
-          Mutations.apply(batch, mutations, readKeys, startTs, commitTs, conflicts);
+          Mutations.apply(
+              batch, mutations, readKeys, startTs, commitTs, conflicts, live.coldKeys());
           return !mutations.isEmpty();
         });
   }

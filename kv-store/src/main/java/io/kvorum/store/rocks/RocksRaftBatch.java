@@ -35,6 +35,7 @@ final class RocksRaftBatch implements RaftBatch {
     this.engine = live.get();
     this.conflicts = conflicts;
     this.pending = engine.begin();
+    live.coldKeys().costs().setApplier(Thread.currentThread());
   }
 
   @Override
@@ -107,8 +108,10 @@ final class RocksRaftBatch implements RaftBatch {
     run(
         () -> {
           long full = pending.approximateBytes() + PREFETCH_BYTES;
+          ColdKeys.Lookahead ahead = live.coldKeys().lookahead(keys);
           for (byte[] key : keys) {
             if (pending.approximateBytes() < full) {
+              ahead.next();
               pending.newest(key);
             }
           }
@@ -122,7 +125,8 @@ final class RocksRaftBatch implements RaftBatch {
     run(
         () -> {
           ArgumentChecks.aboveWatermark(commitTs, pending.minRetainedTs());
-          Mutations.apply(pending, mutations, readKeys, startTs, commitTs, conflicts);
+          Mutations.apply(
+              pending, mutations, readKeys, startTs, commitTs, conflicts, live.coldKeys());
         });
   }
 
@@ -157,7 +161,7 @@ final class RocksRaftBatch implements RaftBatch {
           ArgumentChecks.aboveWatermark(commitTs, pending.minRetainedTs());
           checkReadable(startTs);
           return Mutations.firstConflict(
-              pending, mutations, readKeys, startTs, commitTs, conflicts);
+              pending, mutations, readKeys, startTs, commitTs, conflicts, live.coldKeys());
         });
   }
 
@@ -295,6 +299,7 @@ final class RocksRaftBatch implements RaftBatch {
     if (!ended) {
       checkThread();
       ended = true;
+      live.coldKeys().costs().setApplier(null);
       live.endWriting();
     }
   }

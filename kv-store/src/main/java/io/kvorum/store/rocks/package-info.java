@@ -14,6 +14,7 @@
  * - DeadRanges: where nothing is live, so that walks do not step over deleted keys;
  * - PrefixDeletes and Collector: the two writers that need more than one batch; TombstoneWriter:
  *   the thread of the first; Overlay: how reads see its work done;
+ * - ColdKeys, Prefetcher: read keys from a slow disk in parallel; LookupCosts: tells when;
  * - Flusher, FlushAlarms: bring memory to disk in nowal mode;
  * - BackgroundWork: the threads on which all databases of the process flush and merge;
  * - Database, RecordIterator, View: the owners of native objects, counted by NativeHandles;

@@ -24,6 +24,7 @@ import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.store.Streams;
 import io.kvorum.store.memory.InMemoryMvccStore;
+import io.kvorum.store.rocks.db.LookupCosts.Mode;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** No cache of the store changes a result, and a batch holds a bounded part of what it reads. */
+/** No cache and no prefetch changes a result, and a batch holds a bounded part of what it reads. */
 final class CacheLimitsTest {
 
   private static final int KEYS = 600;
@@ -69,8 +70,10 @@ final class CacheLimitsTest {
     }
     for (CacheLimits limits : List.of(OFF, TINY, CacheLimits.USUAL)) {
       triesMemory = !limits.equals(OFF);
+      Mode prefetching = limits.equals(TINY) ? Mode.FORCED : Mode.USUAL;
       Path own = dir.resolve("store-" + limits.recordBytes());
       try (RocksMvccStore store = StepwiseStores.open(own, OPTIONS, 20, limits)) {
+        store.live().coldKeys().costs().setMode(triesMemory ? prefetching : Mode.OFF);
         List<Object> answers = play(store, seed, dir.resolve("copy-" + limits.recordBytes()));
         for (int i = 0; i < expected.size(); i++) {
           assertThat(answers.get(i)).as("answer %d with %s", i, limits).isEqualTo(expected.get(i));

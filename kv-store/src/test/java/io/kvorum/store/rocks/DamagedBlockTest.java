@@ -5,6 +5,7 @@ import static io.kvorum.api.MvccStore.LATEST;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.KeyRange;
@@ -18,7 +19,9 @@ import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.store.rocks.db.BlockCache;
 import io.kvorum.store.rocks.db.DatabaseOptions;
+import io.kvorum.store.rocks.db.LookupCosts.Mode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -38,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Options;
@@ -171,6 +175,27 @@ class DamagedBlockTest {
       assertThatThrownBy(store::lastCommitTs)
           .isInstanceOf(StoreFailedException.class)
           .hasMessageContaining("has stopped");
+    }
+  }
+
+  /** The block may belong to a key that no call will ask for. */
+  @ParameterizedTest
+  @EnumSource(Mode.class)
+  void aPrefetchLeavesTheReportToTheLookup(Mode mode) throws IOException {
+    copyOriginal();
+    damage('n');
+    List<byte[]> keys = keys(KEYS - 1, KEYS / 2, 1, 2);
+    try (BlockCache cache = BlockCache.of(OPTIONS);
+        RocksMvccStore store = RocksMvccStore.open(dir, OPTIONS, cache)) {
+      store.live().coldKeys().costs().setMode(mode);
+      store.prefetching().begin(keys);
+      await().until(() -> cache.prefetcher().heldBytes() == 0);
+      assertThat(store.getAt(keys.get(0), LATEST)).isNotNull();
+
+      assertThatThrownBy(() -> store.entriesAt(keys, LATEST))
+          .isInstanceOf(StoreCorruptException.class);
+      store.prefetching().begin(keys);
+      assertThatThrownBy(store::lastCommitTs).hasMessageContaining("has stopped");
     }
   }
 

@@ -21,6 +21,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
+import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.WrappedStore;
@@ -113,6 +114,11 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   @Override
   public long reads(Way way) {
     return router.observation().counts().reads().reads(way);
+  }
+
+  @Override
+  public DiskReads diskReads() {
+    return router.group().store().prefetching().diskReads();
   }
 
   @Override

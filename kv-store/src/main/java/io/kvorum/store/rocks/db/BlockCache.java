@@ -14,13 +14,19 @@ public final class BlockCache implements AutoCloseable {
   private final StoreMemory memory;
   private final LRUCache cache;
   private final SharedMemtables memtables;
+  private final Prefetcher prefetcher;
   private final boolean isLean;
 
   private BlockCache(
-      StoreMemory memory, LRUCache cache, SharedMemtables memtables, boolean isLean) {
+      StoreMemory memory,
+      LRUCache cache,
+      SharedMemtables memtables,
+      Prefetcher prefetcher,
+      boolean isLean) {
     this.memory = memory;
     this.cache = cache;
     this.memtables = memtables;
+    this.prefetcher = prefetcher;
     this.isLean = isLean;
   }
 
@@ -33,7 +39,8 @@ public final class BlockCache implements AutoCloseable {
   public static BlockCache of(StoreOptions options) {
     RocksLibrary.load();
     StoreMemory memory = StoreMemory.of(options);
-    return new BlockCache(memory, of(memory), new SharedMemtables(memory.memtables()), false);
+    return new BlockCache(
+        memory, of(memory), new SharedMemtables(memory.memtables()), new Prefetcher(), false);
   }
 
   /**
@@ -41,7 +48,7 @@ public final class BlockCache implements AutoCloseable {
    * need. The result is not closed by itself.
    */
   public BlockCache lean() {
-    return new BlockCache(memory.lean(), cache, memtables, true);
+    return new BlockCache(memory.lean(), cache, memtables, prefetcher, true);
   }
 
   StoreMemory memory() {
@@ -56,12 +63,18 @@ public final class BlockCache implements AutoCloseable {
     return memtables;
   }
 
+  /** The threads that fill this cache ahead of lookups. */
+  public Prefetcher prefetcher() {
+    return prefetcher;
+  }
+
   boolean isLean() {
     return isLean;
   }
 
   @Override
   public void close() {
+    prefetcher.close();
     cache.close();
   }
 }

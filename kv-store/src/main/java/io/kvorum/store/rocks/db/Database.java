@@ -41,12 +41,15 @@ import org.rocksdb.WriteOptions;
  */
 public final class Database implements RecordReader, AutoCloseable {
 
+  private static final byte[] NO_ROOM = {};
+
   private final FailStop failStop;
   private final DatabaseOptions options;
   private final NativeStack natives;
   private final RocksDB db;
   private final ReadOptions reads;
   private final ReadOptions flushedReads;
+  private final ReadOptions cachedReads;
   private final RecordReader cached;
   private final WriteOptions direct;
   private final WriteOptions raft;
@@ -56,6 +59,8 @@ public final class Database implements RecordReader, AutoCloseable {
   private final SkippedDeletes skipped = new SkippedDeletes();
   private final AtomicLong writeSteps = new AtomicLong();
   private final AtomicLong writtenBytes = new AtomicLong();
+
+  private volatile LookupCosts costs = new LookupCosts();
 
   // Guarded by this.
   private @Nullable CompactRangeOptions compaction;
@@ -74,9 +79,8 @@ public final class Database implements RecordReader, AutoCloseable {
     this.db = db;
     this.reads = natives.own(new ReadOptions());
     this.flushedReads = natives.own(new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER));
-    this.cached =
-        new CachedRecords(
-            db, natives.own(new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER)), failStop);
+    this.cachedReads = natives.own(new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER));
+    this.cached = new CachedRecords(db, cachedReads, failStop);
     boolean logged = durability.fsmSyncMode() != SyncMode.NOWAL;
     this.direct = natives.own(new WriteOptions().setSync(durability.directIsSynced()));
     this.raft =
@@ -137,11 +141,39 @@ public final class Database implements RecordReader, AutoCloseable {
 
   @Override
   public byte @Nullable [] get(byte[] key) {
-    try {
+    try (LookupCosts.Measurement unused = costs.measure(db)) {
       return db.get(reads, key);
     } catch (RocksDBException e) {
       throw failStop.fail("reading", e);
     }
+  }
+
+  /** Whether {@link #get(byte[])} would read no file. */
+  public boolean isCached(byte[] key) {
+    try {
+      return db.get(cachedReads, key, NO_ROOM) != 0; // empty is RocksDB's "the key may exist"
+    } catch (RocksDBException needsFile) {
+      return false;
+    }
+  }
+
+  /**
+   * Brings the blocks of a key into the cache. An error stops nothing: RocksDB caches no damaged
+   * block, so the lookup that needs the block meets the error itself.
+   *
+   * @return the length of the record, 0 if there is none, -1 after an error
+   */
+  public int warm(byte[] key) {
+    try (LookupCosts.Measurement unused = costs.measure(db)) {
+      return failStop.hasFailed() ? -1 : Math.max(0, db.get(reads, key, NO_ROOM));
+    } catch (RocksDBException e) {
+      return -1;
+    }
+  }
+
+  /** Has the costs of lookups noted there from now on. */
+  public void reportTo(LookupCosts costs) {
+    this.costs = costs;
   }
 
   /**
@@ -208,7 +240,8 @@ public final class Database implements RecordReader, AutoCloseable {
 
   /** At {@code snapshot}. */
   public byte @Nullable [] get(Snapshot snapshot, byte[] key) {
-    try (ReadOptions options = new ReadOptions().setSnapshot(snapshot)) {
+    try (ReadOptions options = new ReadOptions().setSnapshot(snapshot);
+        LookupCosts.Measurement unused = costs.measure(db)) {
       return db.get(options, key);
     } catch (RocksDBException e) {
       throw failStop.fail("reading", e);

@@ -177,6 +177,8 @@ public final class DistributedTransaction extends TransactionAttempt {
             (group, own) -> {
               if (snapshots.store(group).isRemote()) {
                 part(group).prefetch(() -> own, byGroup(optional).getOrDefault(group, List.of()));
+              } else if (own.size() > 1) {
+                snapshots.store(group).prefetching().begin(own);
               }
             });
   }

@@ -405,6 +405,9 @@ public final class OpenTransaction extends TransactionAttempt {
     if (store.isRemote()) {
       thread.check();
       snapshot.prefetch(keys.get().stream().filter(this::isReadFromSnapshot).toList(), optional);
+    } else if (store.prefetching().isCold()) {
+      thread.check();
+      snapshot.warm(keys.get());
     }
   }
 

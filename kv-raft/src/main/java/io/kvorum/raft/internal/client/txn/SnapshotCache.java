@@ -35,6 +35,8 @@ final class SnapshotCache {
   /** A longer scan would only evict the keys that the body reads again. */
   private static final int MAX_SCANNED = 4_096;
 
+  private static final int WARMED_KEYS = 512;
+
   /** After a larger run, a wrong guess would waste more than a right one saves. */
   private static final int MAX_EXPECTED_BYTES = 256 << 10;
 
@@ -115,6 +117,14 @@ final class SnapshotCache {
     }
   }
 
+  /** Has a store on this node read keys from its disk in parallel. */
+  void warm(List<byte[]> keys) {
+    List<byte[]> missing = keys.stream().filter(key -> !has(key)).toList();
+    if (missing.size() > 1) {
+      store.prefetching().begin(missing);
+    }
+  }
+
   /** For a key that is not cached. */
   void prefetchWithTarget(byte[] key, byte @Nullable [] targetPrefix, List<byte[]> optional) {
     fetchPage(Stream.concat(Stream.of(key), optional.stream()), targetPrefix);
@@ -149,6 +159,8 @@ final class SnapshotCache {
     for (int i = 0; i < keys.size(); i++) {
       if (store.isRemote() && !has(keys.get(i))) {
         prefetch(keys.subList(i, Math.min(keys.size(), i + MAX_SCANNED)), List.of());
+      } else if (i % WARMED_KEYS == 0 && store.prefetching().isCold()) {
+        warm(keys.subList(i, Math.min(keys.size(), i + WARMED_KEYS)));
       }
       present += find(keys.get(i)).isPresent() ? 1 : 0;
     }

@@ -45,6 +45,7 @@ public final class NodeFindings {
   private static final Duration GROWTH_WINDOW = Duration.ofMinutes(1);
   private static final long GROWTH_BYTES = 1_000_000;
   private static final int GROWTH_SAMPLES = 8;
+  private static final double MIN_APPLY_WAIT = 0.3;
   private static final int MIN_LAPSES = 3;
   private static final int MAX_OF_GROUP = 3;
   private static final int MAX_FINDINGS = 100;
@@ -92,6 +93,7 @@ public final class NodeFindings {
         .forEach((name, own) -> own.running().ifPresent(r -> running.put(name, r)));
     List<Finding> found = new ArrayList<>();
     slowDisk(running.values()).ifPresent(found::add);
+    coldReads(running).ifPresent(found::add);
     certificate().ifPresent(found::add);
     lostReadLease(running).ifPresent(found::add);
     replicas.additional().values().forEach(own -> failingBackups(own).ifPresent(found::add));
@@ -161,6 +163,20 @@ public final class NodeFindings {
                         ? "It is a leader, so writes wait for it. Check the disk, or restart the"
                             + " node to move the leadership."
                         : "Writes wait for it when another node is away. Check the disk."));
+  }
+
+  private Optional<Finding> coldReads(SortedMap<String, Replica> running) {
+    return running.entrySet().stream()
+        .map(each -> Map.entry(each.getKey(), each.getValue().kv().diskReads().recentApplyWait()))
+        .max(Map.Entry.comparingByValue())
+        .filter(most -> most.getValue() >= MIN_APPLY_WAIT)
+        .map(
+            most ->
+                Topic.COLD_READS.finding(
+                    "Reads of the disk hold up writes on %s%s: it has waited for them for %s %% of"
+                        + " the last 10 s. The keys in use do not fit its caches. After a start,"
+                        + " this is expected. Otherwise, give it more memory or a faster disk.",
+                    context.id(), where(most.getKey()), Math.round(100 * most.getValue())));
   }
 
   private Optional<Finding> lostReadLease(SortedMap<String, Replica> running) {

@@ -15,6 +15,7 @@ public enum Topic {
   SILENT_NODE(30),
   UNFIT_NODE(40),
   SLOW_DISK(50),
+  COLD_READS(52),
   READ_LEASE(55),
   BACKUPS(60),
   STUCK_LOCK(70),

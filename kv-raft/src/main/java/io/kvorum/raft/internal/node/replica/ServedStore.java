@@ -7,6 +7,7 @@ import io.kvorum.api.LargeReference;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.Prefetching;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.api.internal.range.CallCursor;
@@ -60,6 +61,11 @@ final class ServedStore implements StoreReader {
   @Override
   public StoreReader cached() {
     return new ServedStore(store.cached(), lifecycle, coversCursors);
+  }
+
+  @Override
+  public Prefetching prefetching() {
+    return store.prefetching();
   }
 
   @Override

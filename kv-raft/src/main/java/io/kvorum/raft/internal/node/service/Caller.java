@@ -138,11 +138,22 @@ public final class Caller implements Connection, Owner {
   /** As {@link #read(Executor, Supplier)}, but in this thread if the store's memory can answer. */
   CompletableFuture<ResultProto> read(
       Executor threads, StoreReader store, Function<StoreReader, ResultProto> work) {
+    return read(threads, store, work, true);
+  }
+
+  private CompletableFuture<ResultProto> read(
+      Executor threads,
+      StoreReader store,
+      Function<StoreReader, ResultProto> work,
+      boolean prefetches) {
     if (takesAnswers()) {
       try {
         return CompletableFuture.completedFuture(sendable(work.apply(store.cached())));
       } catch (CachedReader.Miss miss) {
-        // A thread that may wait does it.
+        CompletableFuture<?> fetched = prefetches ? miss.prefetch() : null;
+        if (fetched != null) { // else a thread that may wait does it
+          return fetched.thenCompose(done -> read(threads, store, work, false));
+        }
       } catch (RuntimeException e) {
         return CompletableFuture.failedFuture(e);
       }

@@ -14,6 +14,7 @@ import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.api.internal.Prefetching;
 import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.api.internal.range.KeyQuery;
@@ -58,6 +59,7 @@ public final class ReadCalls implements AutoCloseable {
   private static final int MAX_FRUITLESS = 64;
 
   private final StoreReader store;
+  private final Prefetching prefetching;
   private final AppliedWaiters applied;
   private final CommitSource commits;
   private final Function<Scope, TimestampSource> timestamps;
@@ -82,6 +84,7 @@ public final class ReadCalls implements AutoCloseable {
       Scheduler scheduler) {
     this.feeds = feeds;
     this.store = store;
+    this.prefetching = store.prefetching();
     this.applied = applied;
     this.scheduler = scheduler;
     this.commits = CommitSource.of(store);
@@ -211,6 +214,9 @@ public final class ReadCalls implements AutoCloseable {
   }
 
   private CompletableFuture<ResultProto> getAll(Caller caller, ReadProto read) {
+    if (read.getKeyListCount() > 1 && prefetching.isCold()) { // they are looked up one by one
+      prefetching.begin(() -> keyList(read), read.getSerializedSize());
+    }
     return read.getKeyListCount() > MAX_KEYS_AT_ONCE
         ? readLong(caller, read, ReadCalls::entries)
         : read(caller, read, null, ReadCalls::entries);
@@ -231,12 +237,15 @@ public final class ReadCalls implements AutoCloseable {
 
   private static ReadKeys keysOf(ReadProto read) {
     if (read.getKeyListCount() > 0) {
-      return new ReadKeys.Points(
-          read.getKeyListList().stream().map(ByteString::toByteArray).toList());
+      return new ReadKeys.Points(keyList(read));
     } else if (read.getRangesCount() > 0) {
       return new ReadKeys.Ranges(read.getRangesList().stream().map(Protos::range).toList());
     }
     return read.hasKeys() ? ReadKeys.of(Protos.range(read.getKeys())) : ReadKeys.all();
+  }
+
+  private static List<byte[]> keyList(ReadProto read) {
+    return read.getKeyListList().stream().map(ByteString::toByteArray).toList();
   }
 
   private CompletableFuture<Long> reach(ReadProto read) {

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.store.rocks.db;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import org.junit.jupiter.api.Test;
+
+/** When a store counts as cold, on a clock of the test. */
+final class LookupCostsTest {
+
+  private static final long MICRO = 1_000;
+  private static final long MILLI = 1_000_000;
+  private static final int BLOCK = 4_096;
+
+  private long now = -5_000 * MILLI; // the JVM's clock may be negative
+  private final LookupCosts costs = new LookupCosts(() -> now);
+
+  private void lookUp(int times, long nanos, long bytes) {
+    for (int i = 0; i < times; i++) {
+      now += nanos;
+      costs.note(now - nanos, bytes, 1);
+    }
+  }
+
+  @Test
+  void aFewSlowMissesMakeAStoreColdUntilItsKeysAreCached() {
+    lookUp(LookupCosts.SLOW_MISSES - 1, MILLI, BLOCK);
+    assertThat(costs.isCold()).isFalse();
+    lookUp(1, MILLI, BLOCK);
+    lookUp(10_000, MICRO, 0); // the lookups of prefetched keys
+    assertThat(costs.isCold()).isTrue();
+
+    now += LookupCosts.COLD_NANOS;
+    assertThat(costs.isCold()).isFalse();
+    assertThat(costs.isDiskSlow()).isTrue();
+    lookUp(1, MILLI, BLOCK);
+    assertThat(costs.isCold()).isTrue();
+
+    lookUp(64, 10 * MICRO, BLOCK); // the page cache has the files now
+    assertThat(costs.isDiskSlow()).isFalse();
+    assertThat(costs.diskReads().cacheMisses()).isEqualTo(LookupCosts.SLOW_MISSES + 65);
+  }
+
+  @Test
+  void aWaitForACoreOrALongBlockIsNoSlowDisk() {
+    costs.setApplier(Thread.currentThread());
+    lookUp(100, 50 * MILLI, 0);
+    lookUp(100, MILLI, 1 << 20);
+    for (int i = 0; i < 100; i++) {
+      lookUp(30, 10 * MICRO, BLOCK);
+      lookUp(1, 50 * MILLI, BLOCK);
+      assertThat(costs.isCold()).isFalse();
+    }
+    assertThat(costs.diskReads().applyWaitNanos()).isZero();
+  }
+
+  @Test
+  void onlyTheWaitsOfTheApplyingThreadHoldUpWrites() {
+    lookUp(10_000, MILLI, BLOCK);
+    assertThat(costs.diskReads().applyWaitNanos()).isZero();
+
+    costs.setApplier(Thread.currentThread());
+    lookUp(5_000, MILLI, BLOCK);
+    assertThat(costs.diskReads().recentApplyWait()).isCloseTo(0.5, within(0.001));
+
+    now += 10_000 * MILLI;
+    assertThat(costs.diskReads().recentApplyWait()).isZero();
+    assertThat(costs.diskReads().applyWaitNanos()).isEqualTo(5_000 * MILLI);
+  }
+
+  @Test
+  void aPauseOfTheProcessDuringOneReadIsNoTrend() {
+    lookUp(64, MILLI, BLOCK);
+    costs.setApplier(Thread.currentThread());
+    lookUp(1, 8_000 * MILLI, BLOCK);
+    assertThat(costs.diskReads().recentApplyWait()).isEqualTo(0.1);
+  }
+}
