@@ -44,10 +44,11 @@ record ApplyFigures(String commit, JsonNode scores) {
     return String.format(
         Locale.ROOT,
         "The store alone applies %s single entries a second in `sync` and %s in `nosync`:"
-            + " **about %.0f times as many**.",
+            + " **about %.0f times as many**. For batches of 64 the factor is %.1f.",
         text("single", "SYNC"),
         text("single", "NOSYNC"),
-        score("single", "NOSYNC") / score("single", "SYNC"));
+        score("single", "NOSYNC") / score("single", "SYNC"),
+        score("grouped", "NOSYNC") / score("grouped", "SYNC"));
   }
 
   private String text(String method, String mode) {

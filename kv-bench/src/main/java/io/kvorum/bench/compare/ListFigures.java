@@ -16,8 +16,6 @@ record ListFigures(Figures figures) {
   /** The case of the README. A tight loop would hide what the counts cost to keep. */
   static final LoadCase HEADLINE = LoadCase.of(new ListCase(ListRead.TOTAL, true));
 
-  static final String HEADLINE_TITLE = "a list's total beside writes, local reads";
-
   String table() {
     PageTable table = new PageTable("ms for a call", "Kvorum", "PostgreSQL", "ratio of the rates");
     for (LoadCase load : PagePart.LISTS.cases().all()) {
@@ -27,12 +25,18 @@ record ListFigures(Figures figures) {
     return table.toString();
   }
 
-  void headline(PageTable table) {
-    Optional<String> calls =
-        figures
-            .millis(LOCAL_SYNC, HEADLINE)
-            .map(millis -> "one, in " + millis.text(millis.median()) + " ms");
-    ratio(HEADLINE).ifPresent(ratio -> table.row(HEADLINE_TITLE, calls, "PostgreSQL", ratio));
+  /** The sentence of the README; empty without clean rounds. */
+  Optional<String> headline() {
+    return figures
+        .millis(LOCAL_SYNC, HEADLINE)
+        .map(
+            millis ->
+                "With local reads, counting a list's rows during writes takes "
+                    + millis.text(millis.median())
+                    + " ms.")
+        .flatMap(
+            time ->
+                ratio(HEADLINE).map(ratio -> time + " Its ratio to PostgreSQL is " + ratio + "."));
   }
 
   /** The cases that lack a ratio. */

@@ -77,6 +77,7 @@ record Page(
       files.put("docs/" + CHART, chart().svg());
     }
     if (lists != null) {
+      readme.put("total", new ListFigures(lists.figures()).headline().orElse(""));
       page.put("lists", new ListFigures(lists.figures()).table());
       method.put("lists", new MethodPage(List.of(lists)).run());
     }
@@ -159,8 +160,10 @@ record Page(
   }
 
   private static String inWords(Spread ratio, String peer) {
-    if (ratio.isAboutEqual()) {
-      return "a rate **about equal** to " + peer + "'s";
+    if (ratio.tie().isPresent()) {
+      return ratio.tie().get().equals(Spread.ABOUT_EQUAL)
+          ? "a rate **about equal** to " + peer + "'s"
+          : "an **inconclusive** " + ratio + " of " + peer + "'s rate";
     }
     String figure = "**" + ratio.text(ratio.median()) + "**";
     return (ratio.median() < 1 ? "only " + figure + " of " : figure + " times ") + peer + "'s rate";
@@ -176,11 +179,6 @@ record Page(
       } else {
         headline(table, row);
       }
-    }
-    if (lists == null) {
-      table.keep(ListFigures.HEADLINE_TITLE, readme);
-    } else {
-      new ListFigures(lists.figures()).headline(table);
     }
     return table.toString();
   }
@@ -235,7 +233,7 @@ record Page(
                     new RatioChart.Bar(
                         "Beside " + part.peerName(),
                         title(row, localReads),
-                        ratio.isAboutEqual() ? "about equal" : ratio.text(ratio.median()),
+                        ratio.tie().orElse(ratio.text(ratio.median())),
                         ratio.median(),
                         ratio.lowest(),
                         ratio.highest()))

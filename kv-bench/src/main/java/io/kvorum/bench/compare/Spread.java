@@ -4,10 +4,13 @@ package io.kvorum.bench.compare;
 import io.kvorum.bench.driver.Median;
 import java.util.DoubleSummaryStatistics;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.DoubleStream;
 
 /** The median of some rounds, and their range. */
 public record Spread(double median, double lowest, double highest) {
+
+  static final String ABOUT_EQUAL = "about equal";
 
   /** Summarises one or more rounds. */
   public static Spread of(double... rounds) {
@@ -27,13 +30,16 @@ public record Spread(double median, double lowest, double highest) {
     return String.format(Locale.ROOT, format, figure);
   }
 
-  /** Whether the range of a ratio includes 1, as it is printed. */
-  boolean isAboutEqual() {
-    return lowest < 1.005 && highest >= 0.995;
+  /** The words for a ratio whose range includes 1, as it is printed; empty if it has a winner. */
+  Optional<String> tie() {
+    if (lowest >= 1.005 || highest < 0.995) {
+      return Optional.empty();
+    }
+    return Optional.of(median >= 0.8 && median <= 1.25 ? ABOUT_EQUAL : "inconclusive");
   }
 
   /** As {@link #toString}, and says so if the rounds show no winner. */
   String asRatio() {
-    return (isAboutEqual() ? "about equal: " : "") + this;
+    return tie().map(words -> words + ": ").orElse("") + this;
   }
 }

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.DoubleStream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,7 +52,7 @@ final class PageTest {
   private static final Map<String, List<String>> BLOCKS =
       Map.of(
           "README.md",
-          List.of("speed", "contended", "apply"),
+          List.of("speed", "total", "contended", "apply"),
           Page.FILE,
           List.of("summary", "standard", "tables", "lists", "apply"),
           MethodPage.FILE,
@@ -292,7 +293,7 @@ final class PageTest {
     assertThat(write(Page.FILE))
         .contains(TPCC_ROW, "| a first total | 0.50 (0.29-2.00) | 10 (6-40) | 20 (20-20) |");
     String readme = write("README.md");
-    assertThat(readme).contains("beside writes, local reads | one, in 0.50 ms | PostgreSQL | 20 (");
+    assertThat(readme).contains("during writes takes 0.50 ms. Its ratio to PostgreSQL is 20 (");
     others.write(tree, tree);
     assertThat(tree.resolve("README.md")).hasContent(readme);
   }
@@ -311,7 +312,16 @@ final class PageTest {
   }
 
   @Test
-  void aRatioWhoseRangeIncludesOneIsCalledAboutEqual() throws IOException {
+  void onlyAMedianNearOneIsCalledAboutEqual() {
+    assertThat(
+            DoubleStream.of(0.79, 0.8, 1.25, 1.26).mapToObj(median -> new Spread(median, 0.7, 1.3)))
+        .map(ratio -> ratio.tie().orElseThrow())
+        .containsExactly("inconclusive", "about equal", "about equal", "inconclusive");
+    assertThat(new Spread(0.9, 0.85, 0.99).tie()).isEmpty();
+  }
+
+  @Test
+  void aLossWhoseRangeIncludesOneIsCalledInconclusive() throws IOException {
     changeKvorum(
         true,
         samples ->
@@ -319,12 +329,12 @@ final class PageTest {
 
     assertThat(write(Page.FILE))
         .contains(
-            "transactions at a rate **about equal** to PostgreSQL's.",
-            "| about equal: 0.50 (0.50-1.10) |");
+            "transactions at an **inconclusive** 0.50 (0.50-1.10) of PostgreSQL's rate.",
+            "| inconclusive: 0.50 (0.50-1.10) |");
     assertThat(write("README.md"))
-        .contains("run at a rate **about equal** to PostgreSQL's.")
-        .containsOnlyOnce("about equal");
-    assertThat(write("docs/" + Page.CHART)).containsOnlyOnce("about equal");
+        .contains("run at an **inconclusive** 0.50")
+        .doesNotContain("about equal");
+    assertThat(write("docs/" + Page.CHART)).containsOnlyOnce("inconclusive");
   }
 
   @Test

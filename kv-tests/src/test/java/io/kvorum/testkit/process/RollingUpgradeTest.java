@@ -284,7 +284,7 @@ final class RollingUpgradeTest {
 
   @ParameterizedTest
   @Tag("nightly")
-  @CsvSource({"0.2.0, 2", "0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.6.0, 4"})
+  @CsvSource({"0.2.0, 2", "0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.6.0, 4", "0.7.0, 5"})
   void aHeldClusterGoesBackToAnEarlierRelease(String version, int level) {
     upgradeUnderHoldAndGoBack(version, level);
   }

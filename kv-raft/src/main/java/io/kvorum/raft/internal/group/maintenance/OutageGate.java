@@ -86,8 +86,7 @@ public final class OutageGate {
     return isHeldBack()
         ? CompletableFuture.failedFuture(
             new NotLeaderHereException(
-                "the leader is not accepting writes yet because it is still recovering"
-                    + " from an outage; try again"))
+                "the leader is not accepting writes yet after an election or an outage; try again"))
         : log.apply(command);
   }
 
