@@ -43,6 +43,9 @@ public interface TransactionInternals {
   /** Reads a key of a range that the transaction depends on already. Takes no room in it. */
   byte @Nullable [] getCovered(byte[] key);
 
+  /** As {@link Transaction#expireAt}, for a key as in {@link #getCovered}. */
+  long expireAtCovered(byte[] key);
+
   /**
    * Takes one step of a count, with the body's writes. The commit checks the keys that it has
    * passed. Null if the caller must scan instead.

@@ -35,6 +35,11 @@ record WrappedTransaction(Transaction tx) implements TransactionInternals {
   }
 
   @Override
+  public long expireAtCovered(byte[] key) {
+    return tx.expireAt(key);
+  }
+
+  @Override
   public KeyQuery.@Nullable Answer count(KeyCount query) {
     return null;
   }

@@ -175,7 +175,7 @@ class ComputedFieldsTest {
     assertThat(warningsOf(table(Reported.class).index("i", "method")))
         .singleElement()
         .asString()
-        .contains("lists 2 rows", "backfill(", "update(row.id(), same -> same)");
+        .contains("their number is 2.", "backfill(", "update(row.id(), same -> same)");
 
     assertThat(writer.entries().stream().map(row -> row.getValue().method()))
         .containsExactly("voucher", "card", "cash", "");

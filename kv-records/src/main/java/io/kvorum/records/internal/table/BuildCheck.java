@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
-import io.kvorum.api.MvccCursor;
-import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.api.Transaction;
 import io.kvorum.records.internal.Fingerprints;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Index;
@@ -16,10 +17,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the rows that would make a build fail, before it changes its first row. Writes nothing, and
- * takes bounded memory. One thread.
+ * Finds the rows that would make a build fail, before it changes its first row. Changes nothing,
+ * and takes bounded memory. One thread.
  */
 final class BuildCheck {
 
@@ -29,12 +31,13 @@ final class BuildCheck {
    * computed value. So the verdict is that of a real step on the suspects, which is never committed.
    */
 
-  private static final int CURSOR_ROWS = 2_000;
-
   private final RowStore table;
   private final Index index;
   private final RowCodec<?> codec;
   private final Fingerprints fingerprints = new Fingerprints();
+
+  /** As recent as the rows that were read last. */
+  private @Nullable Schema schema;
 
   BuildCheck(RowStore table, Index index, RowCodec<?> codec) {
     this.table = table;
@@ -67,24 +70,30 @@ final class BuildCheck {
 
   /** Shows the fingerprint of each exclusive entry, with the key of its row. */
   private void scan(KeyRange rows, BiConsumer<byte[], Long> visitor) {
-    for (KeyRange rest = rows; rest != null; ) {
-      try (MvccCursor cursor = CallCursor.of(table.kv.openCursor(rest))) {
-        Schema schema = table.schema(table.kv.get(table.schemaKey)); // as recent as the rows
-        if (!index.equals(schema.indexes.get(index.name()))) {
-          return; // another process has completed or dropped the index
-        }
-        boolean hasNext = cursor.next();
-        for (int i = 0; hasNext && i < CURSOR_ROWS; i++, hasNext = cursor.next()) {
-          KeyValue row = cursor.entry();
-          for (Index.Entry entry : entriesOf(schema, row)) {
-            if (entry.isExclusive()) {
-              visitor.accept(row.key(), fingerprints.of(entry.key()));
+    RowScan.run(
+        table.kv,
+        "the check before the build of index \"" + index.name() + "\" of \"" + table.name + "\"",
+        rows,
+        this::isBuilding,
+        page -> {
+          for (KeyValue row : page) {
+            for (Index.Entry entry : entriesOf(requireNonNull(schema), row)) {
+              if (entry.isExclusive()) {
+                visitor.accept(row.key(), fingerprints.of(entry.key()));
+              }
             }
           }
-        }
-        rest = hasNext ? KeyRange.of(cursor.key(), rest.end()) : null;
-      }
+        });
+  }
+
+  /* A build whose progress is not written for a minute is reported as stopped. */
+  private boolean isBuilding(Transaction tx, boolean isHeartbeatDue) {
+    schema = table.schema(tx.get(table.schemaKey));
+    byte[] progress = isHeartbeatDue ? tx.get(index.progressKey()) : null;
+    if (progress != null) {
+      tx.put(index.progressKey(), progress);
     }
+    return index.equals(schema.indexes.get(index.name()));
   }
 
   /** The entries that the build would give a row. */
@@ -114,11 +123,10 @@ final class BuildCheck {
     try {
       table.kv.transact(
           tx -> {
-            Schema schema = table.schema(tx.get(table.schemaKey));
-            if (index.equals(schema.indexes.get(index.name()))) {
-              BuildStep step = new BuildStep(table, tx, schema, index, codec, true);
+            if (isBuilding(tx, false)) {
+              BuildStep step = new BuildStep(table, tx, requireNonNull(schema), index, codec, true);
               tx.getAll(rowKeys).forEach(step::add);
-              step.writeEntries(Set.of());
+              step.writeEntries();
             }
             throw new Passed();
           });

@@ -5,15 +5,14 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,9 +21,11 @@ import java.util.Set;
 /** Gives rows their entries in a new index, in one run of a transaction. */
 final class BuildStep {
 
-  // A step ends with the row that reaches one of these.
-  private static final int ENTRIES = 2_000;
-  private static final int BYTES = 2 << 20;
+  /** A step ends with the row that reaches this. */
+  static final int BYTES = 2 << 20;
+
+  /** An entry counts with at least this size, which bounds the keys of a transaction. */
+  private static final int MIN_ENTRY_BYTES = 1 << 10;
 
   private final RowStore table;
   private final Transaction tx;
@@ -34,7 +35,7 @@ final class BuildStep {
   private final boolean mayChangeRows;
   private final List<byte[]> rowKeys = new ArrayList<>();
   private final List<Set<Index.Entry>> entries = new ArrayList<>();
-  private int entryCount;
+  private boolean wantsToChangeRows;
   private long bytes;
   private int mismatches;
 
@@ -53,8 +54,18 @@ final class BuildStep {
     computed = new ComputedFields(schema, index, codec);
   }
 
-  boolean isFull() {
-    return entryCount >= ENTRIES || bytes >= BYTES;
+  int rows() {
+    return rowKeys.size();
+  }
+
+  /** About how much the added rows write. */
+  long bytes() {
+    return bytes;
+  }
+
+  /** Whether {@link #add} has refused a row. */
+  boolean wantsToChangeRows() {
+    return wantsToChangeRows;
   }
 
   /**
@@ -78,6 +89,7 @@ final class BuildStep {
     ComputedFields.Mismatch mismatch = computed.mismatchOf(stored, needed, primaryKey).orElse(null);
     Map<String, Object> replacement = mismatch == null ? null : mismatch.replacement();
     if (replacement != null && !mayChangeRows) {
+      wantsToChangeRows = true;
       return false;
     } else if (replacement != null && tryReplace(primaryKey, replacement)) {
       needed = index.entriesOf(schema.row, replacement, primaryKey);
@@ -96,27 +108,30 @@ final class BuildStep {
   }
 
   /**
-   * Writes the missing entries of the added rows.
-   *
-   * @param expiring the keys of the rows that have an expiry
+   * Writes the entries of the added rows. Only exclusive entries are read first: any other key can
+   * only belong to its own row.
    */
-  void writeEntries(Set<ByteBuffer> expiring) {
-    ValuesByKey owners =
-        new ValuesByKey(
-            tx.getAll(entries.stream().flatMap(Set::stream).map(Index.Entry::key).toList()));
+  void writeEntries() {
+    List<byte[]> exclusive =
+        entries.stream()
+            .flatMap(Set::stream)
+            .filter(Index.Entry::isExclusive)
+            .map(Index.Entry::key)
+            .toList();
+    ValuesByKey owners = new ValuesByKey(exclusive.isEmpty() ? List.of() : tx.getAll(exclusive));
     for (int i = 0; i < entries.size(); i++) {
       byte[] rowKey = rowKeys.get(i);
       byte[] primaryKey = table.primaryKey(rowKey);
+      boolean expires = TransactionInternals.of(tx).expireAtCovered(rowKey) != 0;
       for (Index.Entry entry : entries.get(i)) {
-        byte[] owner = owners.get(entry.key());
-        if (!Arrays.equals(owner, primaryKey)) {
-          table.checkUnique(tx, schema, index, entry, primaryKey, owner);
-          if (expiring.contains(ByteBuffer.wrap(rowKey))) {
-            tx.putWithExpiryOf(entry.key(), primaryKey, rowKey);
-          } else {
-            tx.put(entry.key(), primaryKey);
-          }
+        if (entry.isExclusive()) {
+          table.checkUnique(tx, schema, index, entry, primaryKey, owners.get(entry.key()));
           owners.put(entry.key(), primaryKey);
+        }
+        if (expires) {
+          tx.putWithExpiryOf(entry.key(), primaryKey, rowKey);
+        } else {
+          tx.put(entry.key(), primaryKey);
         }
       }
     }
@@ -137,7 +152,8 @@ final class BuildStep {
   }
 
   private void count(Set<Index.Entry> some, byte[] primaryKey) {
-    entryCount += some.size();
-    some.forEach(entry -> bytes += entry.key().length + primaryKey.length);
+    for (Index.Entry entry : some) {
+      bytes += Math.max(MIN_ENTRY_BYTES, entry.key().length + primaryKey.length);
+    }
   }
 }

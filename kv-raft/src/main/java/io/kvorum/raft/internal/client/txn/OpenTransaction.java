@@ -448,6 +448,10 @@ public final class OpenTransaction extends TransactionAttempt {
 
   @Override
   public long expireAt(byte[] key) {
+    return expireAt(key, false);
+  }
+
+  long expireAt(byte[] key, boolean isCovered) {
     thread.check();
     ArgumentChecks.readKey(key);
     resolve(key);
@@ -456,8 +460,9 @@ public final class OpenTransaction extends TransactionAttempt {
       return MergedScan.visible(write, readTs) == null
           ? 0
           : ((Mutation.Put) write).expireAt(readTs);
+    } else if (!isCovered) {
+      read(key);
     }
-    read(key);
     return snapshot.expireAt(key);
   }
 

@@ -113,6 +113,12 @@ public abstract sealed class TransactionAttempt implements Transaction, Transact
   }
 
   @Override
+  public final long expireAtCovered(byte[] key) {
+    thread.check();
+    return partFor(key).expireAt(key, true);
+  }
+
+  @Override
   public final @Nullable LargeValue openStream(byte[] key) {
     Streams source = Objects.requireNonNull(streams);
     try {

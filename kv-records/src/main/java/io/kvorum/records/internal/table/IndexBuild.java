@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.table;
+
+import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.Step;
+import io.kvorum.api.internal.StepLoop;
+import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.schema.Index;
+import io.kvorum.records.internal.schema.RowCodec;
+import io.kvorum.records.internal.schema.Schema;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The part of one process in the build of one index. One thread. */
+final class IndexBuild {
+
+  /*
+   * From the commit that adds an index to the schema, each write that creates a row, or changes its
+   * indexed values or its expiry, writes those entries. So a step need only cover rows that exist: a
+   * cursor measures them, and a transaction scans them, and writes their entries together with the
+   * progress. Any process can continue from there.
+   *
+   * In a log with a time to live, the first row is always about to expire, and a transaction that
+   * has read it would lose. So the build works behind such rows until they are gone or renewed. Only
+   * this process knows of that work: the stored progress stays before them.
+   */
+
+  // Steps grow with the rows that are done, because only a long build gains from large ones.
+  private static final int FIRST_ROWS = 500;
+  private static final int STEP_ROWS = 2_000;
+
+  private static final int STEP_BYTES = 1 << 20;
+  private static final long ABOUT_TO_EXPIRE = 2_000L << LOGICAL_BITS;
+  private static final int MAX_POSTPONED_ROWS = 100_000;
+
+  /**
+   * The rows of a step.
+   *
+   * @param rest the ranges that are left before the step
+   * @param part the place in that list of the range with these rows
+   * @param rows from the first listed key to the last; null if the range has no row
+   * @param next the first key that is not listed; null at the end of the range
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Listed(
+      List<KeyRange> rest, int part, @Nullable KeyRange rows, byte @Nullable [] next) {}
+
+  /**
+   * The state after a step.
+   *
+   * @param progress as it is stored
+   * @param rest the ranges that are left, at most two; none if the index is ready
+   * @param step null if another process has made the step
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Outcome(
+      byte @Nullable [] progress, List<KeyRange> rest, @Nullable BuildStep step) {}
+
+  private final RowStore table;
+  private final Index index;
+  private final RowCodec<?> codec;
+  private final KeyRange rows;
+  private final StepLoop loop;
+  private boolean mayChangeRows;
+  private long rowsDone;
+  private long mismatches;
+  private boolean hasSeenAllRows;
+
+  IndexBuild(RowStore table, Index index, RowCodec<?> codec) {
+    this.table = table;
+    this.index = index;
+    this.codec = codec;
+    rows = RowScan.presentRows(table.kv, table.rowPrefix);
+    String work = "the build of index \"" + index.name() + "\" of table \"" + table.name + "\"";
+    loop = new StepLoop(table.kv, work, STEP_ROWS, BuildStep.BYTES).resumable();
+  }
+
+  /** Returns when the index is ready. */
+  void run() {
+    Outcome last = startingAt(loop.read(() -> table.kv.get(index.progressKey())));
+    hasSeenAllRows = last.progress() == null;
+    while (!last.rest().isEmpty()) {
+      Outcome before = last;
+      Listed listed = loop.read(() -> list(before.rest()));
+      last = loop.commit((tx, room) -> step(tx, room, before.progress(), listed));
+      BuildStep step = last.step();
+      if (step == null) {
+        hasSeenAllRows = false;
+        continue;
+      }
+      rowsDone += step.rows();
+      mismatches += step.mismatches();
+      if (step.wantsToChangeRows()) {
+        new BuildCheck(table, index, codec).run(rows);
+        mayChangeRows = true;
+      }
+    }
+    loop.finished();
+  }
+
+  /** The sum of {@link BuildStep#mismatches}. */
+  long mismatches() {
+    return mismatches;
+  }
+
+  /** False if other processes have made steps, too. */
+  boolean hasSeenAllRows() {
+    return hasSeenAllRows;
+  }
+
+  private Outcome startingAt(byte @Nullable [] progress) {
+    return new Outcome(progress, List.of(rows.intersection(KeyRange.from(progress))), null);
+  }
+
+  private Listed list(List<KeyRange> rest) {
+    KeyRange first = rest.get(0);
+    byte[] lasting = null;
+    try (MvccCursor cursor = open(first)) {
+      boolean hasRow = cursor.next();
+      if (!hasRow || !isAboutToExpire(cursor)) {
+        return list(rest, 0, cursor, hasRow);
+      }
+      for (int i = 0; rest.size() == 1 && lasting == null && cursor.next(); i++) {
+        lasting = i == MAX_POSTPONED_ROWS || !isAboutToExpire(cursor) ? cursor.key() : null;
+      }
+    }
+    // Work behind the expiring rows, unless no other row is left.
+    List<KeyRange> parts =
+        lasting == null
+            ? rest
+            : List.of(KeyRange.of(first.start(), lasting), KeyRange.of(lasting, first.end()));
+    int part = parts.size() - 1;
+    try (MvccCursor cursor = open(parts.get(part))) {
+      return list(parts, part, cursor, cursor.next());
+    }
+  }
+
+  private Listed list(List<KeyRange> rest, int part, MvccCursor cursor, boolean hasRow) {
+    if (!hasRow) {
+      return new Listed(rest, part, null, null);
+    }
+    byte[] first = cursor.key();
+    byte[] last = first;
+    long maxRows = Math.min(loop.size(), Math.max(FIRST_ROWS, rowsDone / 2));
+    long bytes = 0;
+    boolean hasNext = true;
+    for (int i = 0; hasNext && i < maxRows && bytes < STEP_BYTES; i++) {
+      last = cursor.key();
+      bytes += last.length + cursor.value().length;
+      hasNext = cursor.next();
+    }
+    KeyRange listed = KeyRange.of(first, KeyRange.only(last).end());
+    return new Listed(rest, part, listed, hasNext ? cursor.key() : null);
+  }
+
+  private MvccCursor open(KeyRange range) {
+    return CallCursor.of(table.kv.openCursor(range));
+  }
+
+  private static boolean isAboutToExpire(MvccCursor cursor) {
+    return cursor.expireAt() != 0 && cursor.expireAt() - cursor.readTimestamp() <= ABOUT_TO_EXPIRE;
+  }
+
+  private Outcome step(Transaction tx, Step room, byte @Nullable [] expected, Listed listed) {
+    Schema schema = table.schema(tx.get(table.schemaKey));
+    Index current = schema.indexes.get(index.name());
+    if (current == null || !current.id().equals(index.id())) {
+      throw new SchemaException(
+          table.name, "another process dropped index \"" + index.name() + "\" during its build");
+    } else if (current.isReady()) {
+      return new Outcome(null, List.of(), null);
+    }
+    byte[] progress = tx.get(index.progressKey());
+    if (!Arrays.equals(progress, expected)) {
+      return startingAt(progress);
+    }
+    BuildStep step = new BuildStep(table, tx, schema, index, codec, mayChangeRows);
+    byte[] reached = indexRows(tx, room, step, listed);
+    step.writeEntries();
+    List<KeyRange> rest = new ArrayList<>(listed.rest());
+    KeyRange part = rest.remove(listed.part());
+    if (reached != null) {
+      rest.add(listed.part(), KeyRange.of(reached, part.end()));
+    }
+    if (rest.isEmpty()) {
+      tx.delete(index.progressKey());
+      table.changeSchema(tx, changed -> changed.indexes.put(index.name(), index.ready()));
+      return new Outcome(null, rest, step);
+    }
+    byte[] next = requireNonNull(rest.get(0).start());
+    tx.put(index.progressKey(), next);
+    return new Outcome(next, rest, step);
+  }
+
+  /** Returns the key at which the range goes on; null at its end. */
+  private byte @Nullable [] indexRows(Transaction tx, Step room, BuildStep step, Listed listed) {
+    KeyRange range = listed.rows();
+    List<KeyValue> found = range == null ? List.of() : tx.scan(range, room.maxItems());
+    for (KeyValue row : found) {
+      long before = step.bytes();
+      if (!room.admit() || !step.add(row)) {
+        return row.key();
+      }
+      room.addBytes(step.bytes() - before);
+    }
+    if (range == null || found.size() < room.maxItems()) {
+      return listed.next();
+    }
+    byte[] behind = KeyRange.only(found.get(found.size() - 1).key()).end();
+    return Arrays.equals(behind, range.end()) ? listed.next() : behind;
+  }
+}
