@@ -7,6 +7,7 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.FeedHandler;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvException;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadOptions;
@@ -27,6 +28,7 @@ import io.kvorum.records.internal.schema.Opening;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
 import io.kvorum.records.internal.schema.Shape;
+import io.kvorum.records.internal.table.Backfill;
 import io.kvorum.records.internal.table.IndexBuilder;
 import io.kvorum.records.internal.table.KeptRows;
 import io.kvorum.records.internal.table.PrimaryKey;
@@ -41,6 +43,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -328,6 +331,36 @@ public final class Table<K, R extends Record> {
   /** Starts a feed of the committed changes to the rows, see {@link KvMap#feed}. */
   public BackgroundTask feed(FeedHandler<K, R> handler) {
     return opened().rows.feed(handler);
+  }
+
+  /**
+   * Runs an action once for each row, in small transactions, while other processes use the table.
+   * Each transaction reads its rows, and commits the action's writes together with the position
+   * reached. So these writes take effect once for each row, also after a crash, and if several
+   * processes make this call at once. The call returns when the backfill is complete.
+   *
+   * <p>The action sees each row that exists during the whole backfill, which ends at the row that
+   * was last when it began. It may or may not see rows that are added meanwhile.
+   *
+   * @param name identifies the backfill in this table for ever; letters, digits, dots, hyphens and
+   *     underscores. With the name of a completed backfill, the call returns at once
+   * @param action may run more than once for a row, as the body of a transaction does. It must
+   *     write through its transaction only
+   * @return the number of rows that this call has handled
+   * @throws KvException with the row's key and the cause, if the action throws, if it writes more
+   *     for one row than a transaction may, or if a row is unreadable. The next call continues at
+   *     that row. After an exception of the store, too, call again
+   * @throws IllegalStateException in the body of a transaction
+   * @since 0.9
+   */
+  public long backfill(String name, BiConsumer<Transaction, ? super R> action) {
+    Arguments.name(name);
+    Preconditions.notNull(action, "action");
+    if (transaction != null) {
+      throw new IllegalStateException(
+          "a backfill makes its own transactions; call it on the table, not on in(tx)");
+    }
+    return new Backfill<>(opened().store, opened().keys, opened().codec, name, action).run();
   }
 
   /**

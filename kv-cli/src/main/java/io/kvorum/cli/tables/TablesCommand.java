@@ -40,17 +40,19 @@ public final class TablesCommand extends ListingCommand {
   protected void printList(KeySpaceOptions keySpace, boolean json, Terminal terminal) {
     List<Description> tables;
     List<byte[]> prefixes = new ArrayList<>();
+    List<List<Description.Backfill>> backfills = new ArrayList<>();
     try (RunningMember cluster = keySpace.toRunning("kv tables")) {
       Schemas schemas = Schemas.of(cluster.kv());
       tables = schemas.list().stream().filter(found -> !found.isQueue()).toList();
       for (Description table : tables) {
         prefixes.add(schemas.rows(table.name()).range().start());
         prefixes.add(table.keys().start());
+        backfills.add(schemas.backfills(table));
       }
     }
     List<PrefixSize> sizes = keySpace.sizes(prefixes);
     for (int i = 0; i < tables.size(); i++) {
-      Listed table = new Listed(tables.get(i), sizes.get(2 * i), sizes.get(2 * i + 1));
+      Listed table = new Listed(tables.get(i), backfills.get(i), sizes.get(2 * i), sizes.get(2 * i + 1));
       (json ? List.of(table.json().toString()) : table.lines())
           .forEach(line -> terminal.print(Shown.sentence(line)));
     }
@@ -64,7 +66,7 @@ public final class TablesCommand extends ListingCommand {
     return command instanceof GetRowCommand || command instanceof DeleteRowCommand;
   }
 
-  private record Listed(Description table, PrefixSize rows, PrefixSize all) {
+  private record Listed(Description table, List<Description.Backfill> backfills, PrefixSize rows, PrefixSize all) {
 
     List<String> lines() {
       List<String> lines = new ArrayList<>();
@@ -87,6 +89,15 @@ public final class TablesCommand extends ListingCommand {
                 + ")"
                 + (index.isUnique() ? ", unique" : "")
                 + (index.isReady() ? "" : ", not yet built"));
+      }
+      for (Description.Backfill backfill : backfills) {
+        lines.add(
+            "  backfill "
+                + backfill.name()
+                + ": "
+                + Wording.count(backfill.rows())
+                + (backfill.rows() == 1 ? " row, " : " rows, ")
+                + (backfill.isComplete() ? "complete" : "not yet complete"));
       }
       return lines;
     }
@@ -120,6 +131,7 @@ public final class TablesCommand extends ListingCommand {
               .with("key", table.keyField())
               .with("fields", table.fields().stream().map(Listed::fieldJson).toList())
               .with("indexes", table.indexes().stream().map(Listed::indexJson).toList());
+      withAny(json, "backfills", backfills.stream().map(Listed::backfillJson).toList());
       return json;
     }
 
@@ -140,6 +152,13 @@ public final class TablesCommand extends ListingCommand {
           .with("name", index.name())
           .with("ready", index.isReady())
           .with("unique", index.isUnique());
+    }
+
+    private static JsonObject backfillJson(Description.Backfill backfill) {
+      return new JsonObject()
+          .with("name", backfill.name())
+          .with("rows", backfill.rows())
+          .with("complete", backfill.isComplete());
     }
 
     private static void withAny(JsonObject json, String name, List<?> values) {

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /** Makes changes in a running cluster, many in a commit. One thread. */
 final class PlanWriter {
@@ -61,9 +62,19 @@ final class PlanWriter {
    * @param check runs in the transaction of each batch, and throws to stop the undo
    */
   void write(PlanFile plan, Consumer<Transaction> check, boolean areRows) throws IOException {
+    write(plan, check, key -> areRows);
+  }
+
+  void write(PlanFile plan, Consumer<Transaction> check, Predicate<byte[]> isRow) throws IOException {
     this.check = check;
-    writesRows = areRows;
-    plan.forEach(this::add);
+    plan.forEach(
+        (change, value) -> {
+          if (isRow.test(change.key()) != writesRows) {
+            flush(); // a commit counts as rows or as keys
+            writesRows = !writesRows;
+          }
+          add(change, value);
+        });
     flush();
   }
 

@@ -203,7 +203,7 @@ final class TableUndo {
         reversal.abandon();
         throw e;
       }
-      writer.write(plan, reversal::checkOwner, rows.isPresent());
+      writer.write(plan, reversal::checkOwner, key -> rows.isPresent() && !isBackfill(key));
     }
     if (table.isQueue() && rows.isEmpty()) {
       checkUnused();
@@ -224,7 +224,7 @@ final class TableUndo {
     walk(
         finding -> {
           changes += finding.verdict().writes() ? 1 : 0;
-          kept += isNewerData(finding) ? 1 : 0;
+          kept += isNewerData(finding) && !isBackfill(finding.key()) ? 1 : 0;
           if (unique != null) {
             unique.add(finding);
           }
@@ -266,6 +266,10 @@ final class TableUndo {
                     + reset);
           }
         });
+  }
+
+  private boolean isBackfill(byte[] key) {
+    return rows.isPresent() && table.backfillKeys().contains(key);
   }
 
   private boolean isNewerData(Comparison.Finding finding) {

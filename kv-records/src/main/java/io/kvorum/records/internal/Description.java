@@ -29,7 +29,7 @@ public record Description(
     List<Field> fields,
     List<Index> indexes) {
 
-  private static final Pattern TABLE_PATHS = Pattern.compile("schema$|(row|index|build)/");
+  private static final Pattern TABLE_PATHS = Pattern.compile("schema$|(row|index|build|backfill)/");
   private static final Pattern QUEUE_PATHS =
       Pattern.compile("schema$|(job|live|claim|tail|next|dead|details|recurring|count)/");
 
@@ -70,6 +70,22 @@ public record Description(
    * @param isReady false until its build has ended
    */
   public record Index(String name, List<String> fields, boolean isUnique, boolean isReady) {}
+
+  /**
+   * A backfill of a table.
+   *
+   * @param rows how many it has handled
+   */
+  public record Backfill(String name, long rows, boolean isComplete) {}
+
+  /** The keys in which a table stores the progress of its backfills. */
+  public KeyRange backfillKeys() {
+    return KeyRange.prefix(backfillKey(name, ""));
+  }
+
+  public static byte[] backfillKey(String table, String backfill) {
+    return (table + "/backfill/" + backfill).getBytes(UTF_8);
+  }
 
   /** Whether one of its {@link #keys} has a place in the stored format. */
   public boolean hasPlaceFor(byte[] key) {

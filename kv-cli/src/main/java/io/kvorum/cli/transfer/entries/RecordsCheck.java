@@ -112,6 +112,11 @@ final class RecordsCheck {
       return rows != null && rows.range().contains(key);
     }
 
+    /** Whether the file's entry is written as it is. The progress of a backfill follows its rows. */
+    boolean takes(byte[] key) {
+      return isRepaired() ? isRow(key) || description.backfillKeys().contains(key) : !isSchema(key);
+    }
+
     boolean isRepaired() {
       return repairs && rows != null;
     }
@@ -381,7 +386,7 @@ final class RecordsCheck {
           if (of(untouched, entry.key()) != null) {
             loading.countStored();
           } else if (into == null
-              || (into.isRepaired() ? into.isRow(entry.key()) : !into.isSchema(entry.key()))) {
+              || into.takes(entry.key())) {
             loading.visit(entry, place);
           }
         });

@@ -3,9 +3,11 @@ package io.kvorum.records.internal.tools;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.LargeValueException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
@@ -15,6 +17,7 @@ import io.kvorum.records.internal.CommitTimes;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.Schema;
+import io.kvorum.records.internal.table.BackfillState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -150,6 +153,25 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
                     && !wasWritten(Schema.key(table.name()), since))
         .map(Index::name)
         .toList();
+  }
+
+  /** The backfills of a table, by name. */
+  public List<Description.Backfill> backfills(Description table) {
+    return kv.entries(table.backfillKeys()).with(options).stream()
+        .flatMap(entry -> backfill(table, entry).stream())
+        .toList();
+  }
+
+  /* An application may have written keys of its own there. */
+  private static Optional<Description.Backfill> backfill(Description table, KeyValue entry) {
+    int prefix = Description.backfillKey(table.name(), "").length;
+    String name = new String(entry.key(), UTF_8).substring(prefix);
+    try {
+      BackfillState state = BackfillState.parse(entry.key(), entry.value());
+      return Optional.of(new Description.Backfill(name, state.rows(), state.isComplete()));
+    } catch (CodecException | LargeValueException otherValue) {
+      return Optional.empty();
+    }
   }
 
   private boolean wasWritten(byte[] key, Instant since) {

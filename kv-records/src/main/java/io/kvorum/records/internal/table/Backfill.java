@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.table;
+
+import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
+
+import io.kvorum.api.CodecException;
+import io.kvorum.api.ConflictException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvException;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.TryLaterException;
+import io.kvorum.api.internal.Step;
+import io.kvorum.api.internal.StepLoop;
+import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.schema.RowCodec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** One call of {@code Table.backfill}. One thread. */
+public final class Backfill<R extends Record> {
+
+  /*
+   * A step lists keys outside its transaction, so rows that are inserted meanwhile cause no
+   * conflict. The transaction reads each of these rows, and replaces the state from which they were
+   * listed. Of several runners only one can do that, which makes each row's writes commit once.
+   *
+   * In a log with a time to live, the first row is always about to expire, and a transaction that
+   * has read it would lose. So leading rows of that kind are put off to the end, where they are gone
+   * or renewed.
+   */
+
+  private static final int STEP_ROWS = 500;
+  private static final int STEP_BYTES = 1 << 20;
+  private static final long ABOUT_TO_EXPIRE = 2_000L << LOGICAL_BITS;
+
+  // Beyond these bounds, a step takes expiring rows like any others.
+  private static final int MAX_POSTPONED_ROWS = 100_000;
+  private static final int MAX_POSTPONED_RANGES = 16;
+
+  /**
+   * The rows of a step, from the start of the first range of {@code from}.
+   *
+   * @param next the first key that is not listed; null at the end of the range
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Listed(BackfillState from, List<byte[]> keys, byte @Nullable [] next) {}
+
+  private record Outcome(BackfillState state, long rows) {}
+
+  private final RowStore table;
+  private final PrimaryKey<?> keys;
+  private final RowCodec<R> codec;
+  private final BiConsumer<Transaction, ? super R> action;
+  private final String subject;
+  private final byte[] stateKey;
+  private final StepLoop loop;
+
+  public Backfill(
+      RowStore table,
+      PrimaryKey<?> keys,
+      RowCodec<R> codec,
+      String name,
+      BiConsumer<Transaction, ? super R> action) {
+    this.table = table;
+    this.keys = keys;
+    this.codec = codec;
+    this.action = action;
+    subject = "backfill \"" + name + "\" of table \"" + table.name + "\"";
+    stateKey = Description.backfillKey(table.name, name);
+    loop = new StepLoop(table.kv, subject, STEP_ROWS, STEP_BYTES).resumable();
+  }
+
+  /** Returns the number of rows that this call has handled. */
+  public long run() {
+    long rows = 0;
+    for (BackfillState state = begin(); !state.isComplete(); ) {
+      BackfillState expected = state;
+      Outcome outcome = commit(expected, loop.read(() -> list(expected)));
+      state = outcome.state();
+      rows += outcome.rows();
+    }
+    loop.finished();
+    return rows;
+  }
+
+  private BackfillState begin() {
+    List<KeyValue> last =
+        loop.read(() -> table.kv.reverseScan(KeyRange.prefix(table.rowPrefix), 1));
+    List<KeyRange> rest =
+        last.stream()
+            .map(row -> KeyRange.of(table.rowPrefix, KeyRange.only(row.key()).end()))
+            .toList();
+    return loop.commit(
+        (tx, step) -> {
+          BackfillState state = stateIn(tx);
+          if (state == null) {
+            state = new BackfillState(0, rest);
+            tx.put(stateKey, state.bytes());
+          }
+          return state;
+        });
+  }
+
+  /** Refuses a table that is closed or deleted. */
+  private @Nullable BackfillState stateIn(Transaction tx) {
+    List<KeyValue> unused = tx.getAll(List.of(stateKey, table.schemaKey)); // in one request
+    table.schema(tx.get(table.schemaKey));
+    byte[] stored = tx.get(stateKey);
+    return stored == null ? null : BackfillState.parse(stateKey, stored);
+  }
+
+  private Listed list(BackfillState state) {
+    byte[] lasting = state.rest().size() > MAX_POSTPONED_RANGES ? null : behindExpiring(state);
+    BackfillState from = lasting == null ? state : state.postponedBefore(lasting);
+    List<byte[]> listed = new ArrayList<>();
+    try (MvccCursor cursor = openFirstRange(from)) {
+      for (long bytes = 0; cursor.next(); ) {
+        if (listed.size() == loop.size() || bytes >= STEP_BYTES) {
+          return new Listed(from, listed, cursor.key());
+        }
+        KeyValue row = cursor.entry();
+        listed.add(row.key());
+        bytes += row.key().length + row.valueLength();
+      }
+    }
+    return new Listed(from, listed, null);
+  }
+
+  /** The key behind the leading rows that are about to expire; null if there are no such. */
+  private byte @Nullable [] behindExpiring(BackfillState state) {
+    try (MvccCursor cursor = openFirstRange(state)) {
+      for (int passed = 0; passed < MAX_POSTPONED_ROWS && cursor.next(); passed++) {
+        long expireAt = cursor.expireAt();
+        if (expireAt == 0 || expireAt - cursor.readTimestamp() > ABOUT_TO_EXPIRE) {
+          return passed == 0 ? null : cursor.key();
+        }
+      }
+    }
+    return null;
+  }
+
+  private MvccCursor openFirstRange(BackfillState state) {
+    return CallCursor.of(table.kv.openCursor(state.rest().get(0)));
+  }
+
+  private Outcome commit(BackfillState expected, Listed listed) {
+    try {
+      return loop.commit((tx, step) -> step(tx, step, expected, listed));
+    } catch (InvalidArgumentException e) { // the loop has halved the step down to its first row
+      throw listed.keys().isEmpty() ? e : failedAt(listed.keys().get(0), e);
+    } catch (RowFailure failure) {
+      byte[] key = listed.keys().get(failure.index);
+      if (failure.index > 0) {
+        commit(expected, new Listed(listed.from(), listed.keys().subList(0, failure.index), key));
+      }
+      throw failedAt(key, failure.reason);
+    }
+  }
+
+  private Outcome step(Transaction tx, Step step, BackfillState expected, Listed listed) {
+    BackfillState state = stateIn(tx);
+    if (state == null) {
+      throw new SchemaException(table.name, subject + " was undone or deleted while it ran");
+    } else if (!state.equals(expected)) {
+      return new Outcome(state, 0); // another runner has made this step
+    }
+    List<byte[]> all = listed.keys();
+    table.prefetchRows(tx, () -> all.stream().limit(step.maxItems()).map(table::primaryKey));
+    int done = 0;
+    long rows = 0;
+    for (; done < all.size() && step.admit(); done++) {
+      rows += handle(tx, all.get(done), done) ? 1 : 0;
+    }
+    state = listed.from().advanced(rows, done < all.size() ? all.get(done) : listed.next());
+    tx.put(stateKey, state.bytes());
+    return new Outcome(state, rows);
+  }
+
+  /** Returns false if the row is gone. */
+  private boolean handle(Transaction tx, byte[] key, int index) {
+    try {
+      byte[] stored = tx.get(key);
+      if (stored != null) {
+        action.accept(tx, decode(key, stored));
+      }
+      return stored != null;
+    } catch (TryLaterException
+        | ConflictException
+        | ReadTimestampCompactedException
+        | InvalidArgumentException ofTheStep) {
+      throw ofTheStep;
+    } catch (Exception e) { // Kotlin throws checked exceptions undeclared
+      throw new RowFailure(index, e);
+    }
+  }
+
+  private R decode(byte[] key, byte[] stored) {
+    try {
+      return codec.decode(stored);
+    } catch (RuntimeException e) {
+      throw new CodecException("value", key, e);
+    }
+  }
+
+  private KvException failedAt(byte[] key, Exception reason) {
+    return new KvException(
+        subject + " failed at row " + keys.show(table.primaryKey(key)) + ": " + reason, reason);
+  }
+
+  /** Carries the failure of a listed row out of its transaction. */
+  private static final class RowFailure extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    final int index;
+    final Exception reason;
+
+    RowFailure(int index, Exception reason) {
+      super(reason);
+      this.index = index;
+      this.reason = reason;
+    }
+  }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.table;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.CodecException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.records.internal.Json;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored progress of a backfill.
+ *
+ * @param rows how many rows all its calls have handled
+ * @param rest the ranges of store keys that are left, in their order of work; each has both
+ *     bounds
+ */
+public record BackfillState(long rows, List<KeyRange> rest) {
+
+  /** Throws {@link CodecException} if a write from outside the table has damaged the value. */
+  public static BackfillState parse(byte[] key, byte[] value) {
+    try {
+      Map<String, Object> json = Json.parse(value);
+      List<KeyRange> rest = new ArrayList<>();
+      for (Object node : Json.array(json.get("rest"))) {
+        Map<String, Object> range = Json.object(node);
+        rest.add(KeyRange.of(bytesOf(range.get("from")), bytesOf(range.get("to"))));
+      }
+      return new BackfillState(Long.parseLong(String.valueOf(json.get("rows"))), rest);
+    } catch (IllegalArgumentException e) {
+      throw new CodecException("value", key, e);
+    }
+  }
+
+  public boolean isComplete() {
+    return rest.isEmpty();
+  }
+
+  byte[] bytes() {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("rows", rows);
+    json.put("rest", rest.stream().map(BackfillState::toJson).toList());
+    return Json.bytes(json);
+  }
+
+  /** The state after the first range was worked up to a key; null for its end. */
+  BackfillState advanced(long moreRows, byte @Nullable [] next) {
+    List<KeyRange> left = new ArrayList<>(rest);
+    KeyRange first = left.remove(0);
+    if (next != null) {
+      left.add(0, KeyRange.of(next, first.end()));
+    }
+    return new BackfillState(rows + moreRows, left);
+  }
+
+  /** The state in which the part of the first range before a key comes last. */
+  BackfillState postponedBefore(byte[] next) {
+    List<KeyRange> left = new ArrayList<>(advanced(0, next).rest);
+    left.add(KeyRange.of(rest.get(0).start(), next));
+    return new BackfillState(rows, left);
+  }
+
+  private static Map<String, Object> toJson(KeyRange range) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("from", HexFormat.of().formatHex(requireNonNull(range.start())));
+    json.put("to", HexFormat.of().formatHex(requireNonNull(range.end())));
+    return json;
+  }
+
+  private static byte[] bytesOf(@Nullable Object node) {
+    return HexFormat.of().parseHex(Json.string(node));
+  }
+}

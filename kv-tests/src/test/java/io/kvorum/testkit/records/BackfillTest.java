@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.records;
+
+import static io.kvorum.testkit.records.Instances.PATIENCE;
+import static io.kvorum.testkit.records.Instances.bytes;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.CodecException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvException;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
+import io.kvorum.raft.KvGroups;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.Table;
+import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.records.Instances.Setup;
+import io.kvorum.testkit.simulation.Simulated;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+@Simulated
+class BackfillTest {
+
+  record Item(int id, int raised, int edits) {
+    Item raise() {
+      return new Item(id, raised + 1, edits);
+    }
+
+    Item edit() {
+      return new Item(id, raised, edits + 1);
+    }
+  }
+
+  private static Table<Integer, Item> open(ReplicatedKv kv) {
+    return Table.builder("t", Item.class, "id", Integer.class).index("edits", "edits").open(kv);
+  }
+
+  private static Table<Integer, Item> filled(ReplicatedKv kv, int rows) {
+    Table<Integer, Item> table = open(kv);
+    table.insertAll(IntStream.range(0, rows).mapToObj(id -> new Item(id, 0, 0)).toList());
+    return table;
+  }
+
+  private static BiConsumer<Transaction, Item> raising(Table<Integer, Item> table) {
+    return (tx, item) -> table.in(tx).update(item.id(), Item::raise);
+  }
+
+  private static List<Item> rows(Table<Integer, Item> table) {
+    return table.entries().map(KvEntry::getValue).stream().toList();
+  }
+
+  private static void sleep(long millis) {
+    try {
+      TimeUnit.MILLISECONDS.sleep(millis);
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Setup.class)
+  void threeRunnersBesideAWriterAddExactlyOne(Setup setup) throws Exception {
+    try (Instances app = new Instances(setup)) {
+      Table<Integer, Item> table = filled(app.kv(0), 600);
+      AtomicLong handled = new AtomicLong();
+      AtomicInteger running = new AtomicInteger(3);
+      AtomicInteger edits = new AtomicInteger();
+      Instances.together(
+          4,
+          i -> {
+            Table<Integer, Item> own = open(app.kv(i));
+            if (i < 3) {
+              handled.addAndGet(own.backfill("raise", raising(own)));
+              running.decrementAndGet();
+              assertThat(rows(own)).allMatch(item -> item.raised() == 1);
+            }
+            for (Random random = new Random(1); i == 3 && running.get() > 0; ) {
+              own.update(random.nextInt(600), Item::edit);
+              edits.incrementAndGet();
+            }
+          });
+      assertThat(handled).hasValue(600);
+      assertThat(rows(table).stream().mapToInt(Item::edits).sum()).isEqualTo(edits.get());
+      assertThat(table.backfill("raise", raising(table))).isZero();
+      assertThat(rows(table)).hasSize(600).allMatch(item -> item.raised() == 1);
+    }
+  }
+
+  @Test
+  void killedRunnersALostLeaderAndAMoveRepeatNothing() throws Exception {
+    try (Instances app = new Instances(Setup.SPREAD)) {
+      ReplicatedKv client = app.kv(2);
+      Table<Integer, Item> table = filled(client, 200);
+      AtomicInteger reached = new AtomicInteger();
+      AtomicInteger kills = new AtomicInteger();
+      AtomicInteger edits = new AtomicInteger();
+      AtomicInteger running = new AtomicInteger(3);
+      Instances.together(
+          5,
+          i -> {
+            if (i < 3) {
+              runUntilComplete(client.withTimeout(Duration.ofSeconds(4)), reached, kills);
+              running.decrementAndGet();
+            } else if (i == 3) {
+              for (Random random = new Random(1); running.get() > 0; sleep(200)) {
+                table.update(random.nextInt(200), Item::edit);
+                edits.incrementAndGet();
+              }
+            } else {
+              disturb(app.group.cluster(), reached);
+            }
+          });
+      assertThat(kills).hasValueGreaterThan(2);
+      assertThat(rows(table)).hasSize(200).allMatch(item -> item.raised() == 1);
+      assertThat(rows(table).stream().mapToInt(Item::edits).sum()).isEqualTo(edits.get());
+    }
+  }
+
+  /** A runner dies right after the commit of every twentieth row, and starts anew. */
+  private static void runUntilComplete(
+      ReplicatedKv kv, AtomicInteger reached, AtomicInteger kills) {
+    AtomicInteger commits = new AtomicInteger();
+    Table<Integer, Item> table = open(kv);
+    while (true) {
+      try {
+        table.backfill(
+            "raise",
+            (tx, item) -> {
+              sleep(100);
+              table.in(tx).update(item.id(), Item::raise);
+              tx.onCommit(
+                  commit -> {
+                    reached.accumulateAndGet(item.id(), Math::max);
+                    if (commits.incrementAndGet() % 20 == 0) {
+                      throw new IllegalStateException("killed");
+                    }
+                  });
+            });
+        return;
+      } catch (IllegalStateException killed) {
+        kills.incrementAndGet();
+      }
+    }
+  }
+
+  private static void disturb(LocalCluster cluster, AtomicInteger reached) {
+    while (reached.get() < 30) {
+      sleep(50);
+    }
+    cluster.restart(cluster.awaitLeader().id());
+    KvGroups groups = cluster.awaitLeader().groups();
+    groups.move(KeyRange.of(bytes("t/backfill/"), bytes("t/build/")), KvGroups.FIRST, PATIENCE);
+    groups.move(KeyRange.of(bytes("t/row/"), bytes("t/row/0000000000000000150")), "other", PATIENCE);
+  }
+
+  @Test
+  void aStepWhoseAnswerIsLostIsNotRepeated() {
+    try (Instances app = new Instances(Setup.NODES)) {
+      filled(app.kv(0), 10);
+      AtomicBoolean hasActed = new AtomicBoolean();
+      Table<Integer, Item> table =
+          open(
+              Instances.through(
+                  app.kv(0),
+                  (method, store) -> {
+                    Object result = store.call();
+                    if (method.equals("transact") && hasActed.getAndSet(false)) {
+                      throw new OutcomeUnknownException("the answer is lost", null);
+                    }
+                    return result;
+                  }));
+      table.backfill("raise", raising(table).andThen((tx, item) -> hasActed.set(true)));
+      assertThat(rows(table)).allMatch(item -> item.raised() == 1);
+    }
+  }
+
+  @Test
+  void aFailureNamesItsRowAndTheNextCallContinuesThere() {
+    try (Instances app = new Instances(Setup.NODES)) {
+      Table<Integer, Item> table = filled(app.kv(0), 50);
+      AtomicBoolean hasFailed = new AtomicBoolean();
+      RuntimeException cause = new IllegalStateException("no name");
+      BiConsumer<Transaction, Item> action =
+          (tx, item) -> {
+            table.in(tx).update(item.id(), Item::raise);
+            if (item.id() == 37 && !hasFailed.getAndSet(true)) {
+              throw cause;
+            }
+          };
+      assertThatThrownBy(() -> table.backfill("raise", action))
+          .isInstanceOf(KvException.class)
+          .hasMessageContaining("backfill \"raise\" of table \"t\" failed at row 37")
+          .hasCauseReference(cause);
+      assertThat(rows(table)).allMatch(item -> item.raised() == (item.id() < 37 ? 1 : 0));
+
+      app.kv(0).put(bytes("t/row/0000000000000000040"), bytes("damaged"));
+      table.insert(new Item(50, 1, 0));
+      assertThatThrownBy(() -> table.backfill("raise", action))
+          .hasMessageContaining("row 40")
+          .hasCauseInstanceOf(CodecException.class);
+      table.remove(40);
+      assertThat(table.backfill("raise", action)).isEqualTo(9);
+      assertThat(rows(table)).allMatch(item -> item.raised() == 1);
+    }
+  }
+
+  @Test
+  void theActionSeesItsOwnEarlierWrites() {
+    try (Instances app = new Instances(Setup.CLIENTS)) {
+      Table<Integer, Item> table = filled(app.kv(0), 3);
+      List<Item> seen = new ArrayList<>();
+      long handled =
+          table.backfill(
+              "look",
+              (tx, item) -> {
+                tx.onCommit(commit -> seen.add(item));
+                table.in(tx).remove(1);
+                table.in(tx).update(2, Item::edit);
+                table.in(tx).put(new Item(item.id() + 10, 0, 0));
+              });
+      assertThat(handled).isEqualTo(2);
+      assertThat(seen).containsExactly(new Item(0, 0, 0), new Item(2, 0, 1));
+    }
+  }
+
+  @Test
+  void anActionThatWritesMuchGetsSmallerSteps() {
+    try (Instances app = new Instances(Setup.NODES)) {
+      Table<Integer, Item> table = filled(app.kv(0), 4);
+      byte[] value = new byte[1_000_000];
+      assertThatThrownBy(
+              () ->
+                  table.backfill(
+                      "large",
+                      (tx, item) -> {
+                        table.in(tx).update(item.id(), Item::raise);
+                        for (int i = 0; i < (item.id() < 3 ? 12 : 40); i++) { // of 32 MiB
+                          tx.put(bytes("large/" + item.id() + "/" + i), value);
+                        }
+                      }))
+          .hasMessageContaining("row 3")
+          .hasCauseInstanceOf(InvalidArgumentException.class);
+      assertThat(rows(table)).map(Item::raised).containsExactly(1, 1, 1, 0);
+    }
+  }
+
+  /** The action takes longer than the time between two expiries. */
+  @Test
+  void itOvertakesRowsThatExpireInTheirOrder() {
+    try (Instances app = new Instances(Setup.NODES)) {
+      Table<Integer, Item> table = open(app.kv(0));
+      Instances.atomically(
+          app.kv(0),
+          tx -> {
+            for (int id = 0; id < 1_000; id++) {
+              table.in(tx).insert(new Item(id, 0, 0), Duration.ofMillis(1 + 5 * id));
+            }
+            table.in(tx).insert(new Item(1_000, 0, 0));
+          });
+      table.expireAfter(100, PATIENCE);
+      long handled =
+          table.backfill(
+              "raise", raising(table).andThen((tx, item) -> sleep(item.id() < 400 ? 6 : 0)));
+      assertThat(handled).isGreaterThan(500);
+      assertThat(requireNonNull(table.get(100)).raised()).isOne();
+      assertThat(rows(table)).hasSizeGreaterThan(100).allMatch(item -> item.raised() == 1);
+      assertThat(table.expiryOf(999)).isPresent();
+    }
+  }
+
+  @Test
+  void itEndsWithItsTableAndLeavesNothingBehind() {
+    try (Instances app = new Instances(Setup.NODES)) {
+      Table<Integer, Item> table = filled(app.kv(0), 3);
+      AtomicBoolean isDeleted = new AtomicBoolean();
+      assertThatThrownBy(
+              () ->
+                  table.backfill(
+                      "look",
+                      (tx, item) -> {
+                        if (!isDeleted.getAndSet(true)) {
+                          Instances.inAnotherThread(() -> app.kv(1).deletePrefix(bytes("t/")));
+                        }
+                      }))
+          .isInstanceOf(SchemaException.class);
+      assertThat(app.keys("t/")).isEmpty();
+      assertThat(filled(app.kv(0), 2).backfill("look", (tx, item) -> {})).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void anEmptyTableCompletesAndBadCallsChangeNothing() {
+    try (Instances app = new Instances(Setup.NODES)) {
+      Table<Integer, Item> table = open(app.kv(0));
+      assertThatThrownBy(() -> table.backfill("a/b", raising(table)))
+          .isInstanceOf(InvalidArgumentException.class);
+      assertThatThrownBy(() -> app.kv(0).transact(tx -> table.in(tx).backfill("a", raising(table))))
+          .isInstanceOf(IllegalStateException.class);
+      assertThatThrownBy(() -> app.kv(0).transact(tx -> table.backfill("a", raising(table))))
+          .isInstanceOf(IllegalStateException.class);
+      assertThat(app.keys("t/backfill/")).isEmpty();
+
+      assertThat(table.backfill("raise", raising(table))).isZero();
+      table.insert(new Item(1, 0, 0));
+      assertThat(table.backfill("raise", raising(table))).isZero();
+    }
+  }
+}
