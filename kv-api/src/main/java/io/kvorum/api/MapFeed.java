@@ -37,7 +37,8 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
   @Override
   public void run(RetryLoop loop) throws Exception {
     long position = handler.position();
-    if (position == 0 || mustReload) {
+    boolean isAtReload = position == 0 || mustReload;
+    if (isAtReload) {
       position = kv.readTimestamp(format.range(), ReadOptions.linearizable());
       reload(position);
     }
@@ -47,6 +48,9 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
         Object signal = inbox.poll(IDLE);
         if (signal instanceof Throwable error) {
           mustReload = error instanceof ReadTimestampCompactedException;
+          if (isAtReload && error instanceof ReadTimestampCompactedException gap) {
+            throw outlasted(gap);
+          }
           throw error instanceof Exception known
               ? known
               : new KvException("the watch failed", error);
@@ -57,8 +61,10 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
             deliver(event);
           }
           position = event.commitTs();
+          isAtReload = false;
           inbox.handled(event);
         } else { // a watch is silent in an outage, too
+          isAtReload = false;
           long unused = kv.readTimestamp(format.range(), ReadOptions.linearizable());
         }
         loop.succeeded();
@@ -97,7 +103,7 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
               Long.MAX_VALUE, Spliterator.ORDERED) {
             @Override
             public boolean tryAdvance(Consumer<? super MapChange<K, V>> action) {
-              boolean hasNext = cursor.next();
+              boolean hasNext = advance(cursor);
               if (hasNext) {
                 action.accept(MapChange.write(format, cursor.entry(), cursor.expireAt()));
               }
@@ -107,5 +113,24 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
       handler.reload(StreamSupport.stream(entries, false), timestamp);
     }
     mustReload = false;
+  }
+
+  private static boolean advance(MvccCursor cursor) {
+    try {
+      return cursor.next();
+    } catch (ReadTimestampCompactedException e) {
+      throw outlasted(e);
+    }
+  }
+
+  private static KvException outlasted(ReadTimestampCompactedException gap) {
+    KvException named =
+        new ReadTimestampCompactedException(
+            "the feed's reload has outlasted the retention, and starts again. If this repeats,"
+                + " raise the nodes' setting retention above the time of a reload, or make the"
+                + " reload faster. To copy a table, use Table.backfill",
+            gap.oldestReadable());
+    named.initCause(gap);
+    return named;
   }
 }

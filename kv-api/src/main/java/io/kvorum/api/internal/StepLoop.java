@@ -126,12 +126,12 @@ public final class StepLoop {
         failure = e;
       }
       Supplier<T> result = attempt.result;
-      if (attempt.isCommitted) {
-        throw failure; // of a listener
-      } else if (failure instanceof OutcomeUnknownException unknown && result != null) {
-        if (resolvesAsCommitted(unknown, failures)) {
+      if (failure instanceof OutcomeUnknownException unknown && result != null) {
+        if (attempt.isCommitted || resolvesAsCommitted(unknown, failures)) {
           return committed(attempt, result.get());
         }
+      } else if (attempt.isCommitted) {
+        throw failure; // of a listener
       } else if (isOfOneItem.test(failure) && attempt.items() > 1) {
         size = attempt.items() / 2;
       } else {

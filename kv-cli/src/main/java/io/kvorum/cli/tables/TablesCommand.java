@@ -52,7 +52,8 @@ public final class TablesCommand extends ListingCommand {
     }
     List<PrefixSize> sizes = keySpace.sizes(prefixes);
     for (int i = 0; i < tables.size(); i++) {
-      Listed table = new Listed(tables.get(i), backfills.get(i), sizes.get(2 * i), sizes.get(2 * i + 1));
+      Listed table =
+          new Listed(tables.get(i), backfills.get(i), sizes.get(2 * i), sizes.get(2 * i + 1));
       (json ? List.of(table.json().toString()) : table.lines())
           .forEach(line -> terminal.print(Shown.sentence(line)));
     }
@@ -66,7 +67,8 @@ public final class TablesCommand extends ListingCommand {
     return command instanceof GetRowCommand || command instanceof DeleteRowCommand;
   }
 
-  private record Listed(Description table, List<Description.Backfill> backfills, PrefixSize rows, PrefixSize all) {
+  private record Listed(
+      Description table, List<Description.Backfill> backfills, PrefixSize rows, PrefixSize all) {
 
     List<String> lines() {
       List<String> lines = new ArrayList<>();

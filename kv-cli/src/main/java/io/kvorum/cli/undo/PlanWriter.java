@@ -65,7 +65,8 @@ final class PlanWriter {
     write(plan, check, key -> areRows);
   }
 
-  void write(PlanFile plan, Consumer<Transaction> check, Predicate<byte[]> isRow) throws IOException {
+  void write(PlanFile plan, Consumer<Transaction> check, Predicate<byte[]> isRow)
+      throws IOException {
     this.check = check;
     plan.forEach(
         (change, value) -> {

@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.fail;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvException;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UpgradeIncompleteException;
@@ -138,6 +139,31 @@ class TableUpgradeTest {
 
       kv.counter("opened").add(1);
       old.get();
+    }
+  }
+
+  @Test
+  void theRelease08WorksBesideABackfill(@TempDir Path folder) throws Exception {
+    Release previous = Release.of("0.8.0");
+    String peers = "n1=" + addresses.get(0);
+    try (KvNode node = node(folder, "n1", peers)) {
+      Table<String, Post> posts = posts().open(node.kv());
+      posts.putAll(List.of(post("a"), post("new"), post("z")));
+      assertThatExceptionOfType(KvException.class)
+          .isThrownBy(() -> posts.backfill("b", (tx, post) -> failBehindFirst(post)));
+      previous.run(folder, "io.kvorum.cli.Kv", "tables", "repair", "t", "--at=" + addresses.get(0));
+    }
+
+    previous.run(folder, ReleasedTable.class.getName(), "alone", folder.toString(), peers);
+
+    try (KvNode node = node(folder, "n1", peers)) {
+      assertThat(posts().open(node.kv()).backfill("b", (tx, post) -> {})).isEqualTo(3);
+    }
+  }
+
+  private static void failBehindFirst(Post post) {
+    if (!post.id().equals("a")) {
+      throw new IllegalStateException("interrupted");
     }
   }
 

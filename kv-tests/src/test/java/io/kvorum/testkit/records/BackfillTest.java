@@ -167,7 +167,8 @@ class BackfillTest {
     cluster.restart(cluster.awaitLeader().id());
     KvGroups groups = cluster.awaitLeader().groups();
     groups.move(KeyRange.of(bytes("t/backfill/"), bytes("t/build/")), KvGroups.FIRST, PATIENCE);
-    groups.move(KeyRange.of(bytes("t/row/"), bytes("t/row/0000000000000000150")), "other", PATIENCE);
+    groups.move(
+        KeyRange.of(bytes("t/row/"), bytes("t/row/0000000000000000150")), "other", PATIENCE);
   }
 
   @Test
@@ -207,7 +208,8 @@ class BackfillTest {
       assertThatThrownBy(() -> table.backfill("raise", action))
           .isInstanceOf(KvException.class)
           .hasMessageContaining("backfill \"raise\" of table \"t\" failed at row 37")
-          .hasCauseReference(cause);
+          .cause()
+          .isSameAs(cause);
       assertThat(rows(table)).allMatch(item -> item.raised() == (item.id() < 37 ? 1 : 0));
 
       app.kv(0).put(bytes("t/row/0000000000000000040"), bytes("damaged"));

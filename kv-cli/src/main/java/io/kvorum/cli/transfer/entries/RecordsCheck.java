@@ -112,7 +112,9 @@ final class RecordsCheck {
       return rows != null && rows.range().contains(key);
     }
 
-    /** Whether the file's entry is written as it is. The progress of a backfill follows its rows. */
+    /**
+     * Whether the file's entry is written as it is. The progress of a backfill follows its rows.
+     */
     boolean takes(byte[] key) {
       return isRepaired() ? isRow(key) || description.backfillKeys().contains(key) : !isSchema(key);
     }
@@ -385,8 +387,7 @@ final class RecordsCheck {
           Destination into = of(destinations, entry.key());
           if (of(untouched, entry.key()) != null) {
             loading.countStored();
-          } else if (into == null
-              || into.takes(entry.key())) {
+          } else if (into == null || into.takes(entry.key())) {
             loading.visit(entry, place);
           }
         });

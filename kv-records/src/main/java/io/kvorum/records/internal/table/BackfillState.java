@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The stored progress of a backfill.
  *
  * @param rows how many rows all its calls have handled
- * @param rest the ranges of store keys that are left, in their order of work; each has both
- *     bounds
+ * @param rest the ranges of store keys that are left, in their order of work; each has both bounds
  */
 public record BackfillState(long rows, List<KeyRange> rest) {
 
