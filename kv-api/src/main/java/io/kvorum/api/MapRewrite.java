@@ -1,26 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.internal.StepLoop;
 import io.kvorum.api.internal.call.DefaultRead;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** One run of {@link KvMap#rewriteAll}. */
 final class MapRewrite<V> {
 
-  /** After a conflict, each entry of a batch takes a transaction. */
-  private static final int BATCH_ENTRIES = 64;
+  private static final int STEP_ENTRIES = 1_000;
+  private static final int STEP_BYTES = 1 << 20;
 
-  /** A write that compares more than 64 KiB would run as a transaction. */
-  private static final int BATCH_BYTES = 64 << 10;
+  private record Done(int entries, int rewritten) {}
 
   private final ReplicatedKv kv;
   private final MapFormat<?, V> format;
-  private final List<Update> batch = new ArrayList<>();
-  private long batchBytes;
-  private long rewritten;
   private @Nullable KvException firstUnreadable;
 
   MapRewrite(ReplicatedKv kv, MapFormat<?, V> format) {
@@ -29,18 +31,28 @@ final class MapRewrite<V> {
   }
 
   long run() {
+    StepLoop loop = new StepLoop(kv, "the rewrite of a map", STEP_ENTRIES, STEP_BYTES);
+    long rewritten = 0;
     KeyRange rest = format.range();
     do { // each page at a new timestamp, because a stream must end within the retention
       EntryPages pages = new EntryPages(kv, rest, false, DefaultRead.OPTIONS);
+      List<Update> outdated = new ArrayList<>();
       for (KeyValue entry : pages.next(rest)) {
         Update update = updateOf(entry);
         if (update != null) {
-          add(update);
+          outdated.add(update);
         }
       }
-      flush();
+      Collections.reverse(outdated); // where keys rise with time, the first ones expire first
+      while (!outdated.isEmpty()) {
+        Done done =
+            loop.commit((tx, step) -> rewrite(tx, step.admit(outdated, one -> one.value().length)));
+        outdated.subList(0, done.entries()).clear();
+        rewritten += done.rewritten();
+      }
       rest = pages.rest();
     } while (rest != null);
+    loop.finished();
     if (firstUnreadable != null) {
       throw firstUnreadable;
     }
@@ -62,30 +74,17 @@ final class MapRewrite<V> {
     }
   }
 
-  private void add(Update update) {
-    long bytes = (long) update.expected().length + update.value().length;
-    if (batch.size() == BATCH_ENTRIES || batchBytes + bytes > BATCH_BYTES) {
-      flush();
-    }
-    batch.add(update);
-    batchBytes += bytes;
-  }
-
-  private void flush() {
-    if (batch.isEmpty() || kv.write(List.of(), batch).isApplied()) {
-      rewritten += batch.size();
-    } else { // a value has changed since the scan
-      for (Update outdated : batch) {
-        rewritten += kv.transact(tx -> rewrite(tx, outdated.key())) ? 1 : 0;
+  private Done rewrite(Transaction tx, List<Update> updates) {
+    Map<byte[], Update> planned = new TreeMap<>(Arrays::compareUnsigned);
+    updates.forEach(update -> planned.put(update.key(), update));
+    int rewritten = 0;
+    for (KeyValue entry : tx.getAll(planned.keySet())) {
+      Update update = requireNonNull(planned.get(entry.key()));
+      if (entry.isLarge() || !Arrays.equals(entry.value(), update.expected())) {
+        update = updateOf(entry); // it has changed since the scan
       }
+      rewritten += update != null && tx.update(update) ? 1 : 0;
     }
-    batch.clear();
-    batchBytes = 0;
-  }
-
-  private boolean rewrite(Transaction transaction, byte[] key) {
-    List<KeyValue> found = transaction.getAll(List.of(key));
-    Update update = found.isEmpty() ? null : updateOf(found.get(0));
-    return update != null && transaction.update(update);
+    return new Done(updates.size(), rewritten);
   }
 }

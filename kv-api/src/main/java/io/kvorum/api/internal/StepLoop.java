@@ -59,6 +59,7 @@ public final class StepLoop {
   private int size;
   private long items;
   private long logged;
+  private long lastCommitTs;
   private boolean hasCommitted;
 
   /**
@@ -153,6 +154,11 @@ public final class StepLoop {
     }
   }
 
+  /** The timestamp of the last step that has written; 0 if there is none. */
+  public long lastCommitTs() {
+    return lastCommitTs;
+  }
+
   /** Logs the end of work whose progress was logged. */
   public void finished() {
     if (logged != begun) {
@@ -175,7 +181,11 @@ public final class StepLoop {
     if (outcome instanceof RequestOutcome.Forgotten && !isResumable) {
       throw unknown;
     }
-    return outcome instanceof RequestOutcome.Committed;
+    if (outcome instanceof RequestOutcome.Committed done) {
+      lastCommitTs = done.commit().timestamp();
+      return true;
+    }
+    return false;
   }
 
   private <T extends @Nullable Object> T committed(Attempt<T> attempt, T result) {
@@ -223,7 +233,11 @@ public final class StepLoop {
       Step room = new Step(size, maxBytes, timeoutNanos / SHARES_OF_TIMEOUT, clock);
       step = room;
       result = null;
-      tx.onCommit(commit -> isCommitted = true);
+      tx.onCommit(
+          commit -> {
+            isCommitted = true;
+            lastCommitTs = commit.timestamp();
+          });
       T returned = body.apply(tx, room);
       result = () -> returned;
       itemsInTime = room.itemsInTime();

@@ -148,6 +148,7 @@ class StepLoopTest {
     outcomes.add(() -> new RequestOutcome.Committed(COMMIT));
     run(3);
     assertThat(runs).containsExactly(3);
+    assertThat(loop.lastCommitTs()).isEqualTo(COMMIT.timestamp());
     failCommit(noAnswer, 0);
     outcomes.add(RequestOutcome.NeverApplied::new);
     run(4);

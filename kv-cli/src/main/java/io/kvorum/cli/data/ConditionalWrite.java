@@ -6,8 +6,10 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.KeyPages;
+import io.kvorum.api.internal.StepLoop;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -28,29 +30,38 @@ public record ConditionalWrite(Mutation mutation, Predicate<@Nullable KeyValue> 
    */
   public record Result(int written, long commitTs) {}
 
-  /** Makes those writes in one commit whose keys are as expected, and drops the others. */
+  /**
+   * Makes those writes whose keys are as expected, and drops the others. It takes several commits
+   * only beside keys that keep changing or expiring.
+   */
   public static Result commit(ReplicatedKv kv, List<ConditionalWrite> writes) {
     return commit(kv, writes, tx -> {});
   }
 
-  /** Likewise, unless the check throws. It runs first in the transaction. */
+  /** Likewise, unless the check throws. It runs first in each transaction. */
   public static Result commit(
       ReplicatedKv kv, List<ConditionalWrite> writes, Consumer<Transaction> check) {
     List<ConditionalWrite> pending = new ArrayList<>(writes);
-    long[] commitTs = {0};
+    Collections.reverse(pending); // where keys rise with time, the first ones expire first
+    StepLoop loop = new StepLoop(kv, "a batch of writes", writes.size(), Long.MAX_VALUE);
+    int written = 0;
     // A run that has read a dropped key writes nothing: a busy key would make each run conflict.
-    while (!pending.isEmpty() && commitTs[0] == 0) {
-      kv.transact(
-          tx -> {
-            check.accept(tx);
-            if (!dropChanged(tx, pending)) {
-              pending.forEach(write -> write.applyTo(tx));
-              tx.onCommit(commit -> commitTs[0] = commit.timestamp());
-            }
-            return true;
-          });
+    while (!pending.isEmpty()) {
+      int done =
+          loop.commit(
+              (tx, step) -> {
+                check.accept(tx);
+                List<ConditionalWrite> leading = step.admit(pending, write -> 0);
+                if (dropChanged(tx, leading)) {
+                  return 0;
+                }
+                leading.forEach(write -> write.applyTo(tx));
+                return leading.size();
+              });
+      pending.subList(0, done).clear();
+      written += done;
     }
-    return new Result(pending.size(), commitTs[0]);
+    return new Result(written, loop.lastCommitTs());
   }
 
   /** Makes all writes in one commit, whatever their keys hold, unless the check throws. */

@@ -5,7 +5,6 @@ import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
-import io.kvorum.api.ConflictException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
@@ -13,6 +12,7 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.StepLoop;
 import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.records.internal.Fingerprints;
 import io.kvorum.records.internal.ValuesByKey;
@@ -22,6 +22,7 @@ import io.kvorum.records.internal.table.RowStore;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -32,6 +33,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +62,10 @@ final class IndexCheck {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Entry(byte[] key, byte[] primaryKey, long expireAt, boolean isStored) {}
 
+  private record Judged(int entries, List<Defect> defects) {}
+
   private final ReplicatedKv kv;
+  private final StepLoop loop;
   private final Schema schema;
   private final Function<byte @Nullable [], Schema> reread;
   private final boolean repairs;
@@ -97,6 +102,7 @@ final class IndexCheck {
     this.listener = listener;
     rows = new Rows(kv, ReadOptions.linearizable(), schema);
     store = rows.store;
+    loop = new StepLoop(kv, "the repair of table \"" + schema.name + "\"", BATCH_KEYS, BATCH_BYTES);
   }
 
   /** Returns the number of rows. */
@@ -206,20 +212,36 @@ final class IndexCheck {
   }
 
   private void judge(List<Entry> entries) {
-    List<Defect> defects;
-    try {
-      defects =
-          repairs
-              ? kv.transact(tx -> new Batch(tx).judge(entries))
-              : new Batch(null).judge(entries);
-    } catch (ConflictException busyRows) {
-      if (entries.size() < 2) {
-        throw busyRows;
-      }
-      judge(entries.subList(0, entries.size() / 2));
-      judge(entries.subList(entries.size() / 2, entries.size()));
+    if (!repairs) {
+      announce(new Batch(null).judge(entries));
       return;
     }
+    for (List<Entry> rest = expiringLast(entries); !rest.isEmpty(); ) {
+      List<Entry> waiting = rest;
+      Judged judged =
+          loop.commit(
+              (tx, step) -> {
+                List<Entry> some = step.admit(waiting, entry -> longestBytes);
+                return new Judged(some.size(), new Batch(tx).judge(some));
+              });
+      announce(judged.defects());
+      rest = rest.subList(judged.entries(), rest.size());
+    }
+  }
+
+  /* A step that begins with the next row to expire would lose, however small it is. */
+  private List<Entry> expiringLast(List<Entry> entries) {
+    if (entries.stream().allMatch(entry -> entry.expireAt() == 0)) {
+      return entries;
+    }
+    long soon =
+        kv.readTimestamp(Schema.allKeys(schema.name), ReadOptions.linearizable()) + EXPIRY_SLACK;
+    ToLongFunction<Entry> lastsUntil =
+        entry -> entry.expireAt() == 0 ? soon : Math.min(soon, entry.expireAt());
+    return entries.stream().sorted(Comparator.comparingLong(lastsUntil).reversed()).toList();
+  }
+
+  private void announce(List<Defect> defects) {
     for (Defect defect : defects) {
       if (!defect.kind().isRepairable()) {
         incomplete.add(defect.index());
