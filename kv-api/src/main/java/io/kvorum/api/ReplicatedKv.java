@@ -63,6 +63,24 @@ import org.jspecify.annotations.Nullable;
  * that is added to a completed future, and a thread in {@code join} or {@code get} may run one that
  * depends on the call through another future, such as that of {@code allOf}.
  *
+ * <p><b>Wrappers.</b> You may implement this interface around a store, for example to record calls.
+ * What the wrapper sees depends on the methods that it forwards:
+ *
+ * <ul>
+ *   <li>If it forwards only the abstract methods, it sees the reads and writes of its maps, tables
+ *       and listings as calls of these methods. Counts then walk their entries each time.
+ *   <li>If it also forwards the default methods, as a dynamic proxy does, then {@link #map}, {@link
+ *       #entries}, {@link #counter} and {@link #sequence} return objects of the inner store. The
+ *       wrapper sees none of their calls, and no read of a table. It still sees a table's writes,
+ *       as calls of {@link #transact}.
+ *   <li>A proxy of all the store's interfaces follows the same two rules. It also gets calls of
+ *       internal methods, which it must forward. Locks then go to the inner store.
+ * </ul>
+ *
+ * <p>The reads and writes in a body are calls of its {@link Transaction}. A wrapper must wrap that
+ * to see them, and likewise the results of {@link #withTimeout} and {@link #guardedBy}. Kvorum may
+ * call {@code withTimeout} at any time, to find the node behind the wrapper.
+ *
  * <p><b>Arrays and lists</b> are copied before a call returns, even an asynchronous call, so you
  * may use them again at once. Returned arrays belong to the caller.
  *

@@ -4,8 +4,13 @@ package io.kvorum.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.Codec;
+import io.kvorum.api.Counter;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvListing;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Sequence;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
@@ -21,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -35,9 +41,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A wrapper gives the results of its store, and sees all reads and writes. */
+/** A wrapper gives the results of its store, and sees the calls that the Javadoc names. */
 @Tag("slow")
 @Tag("gate")
 class WrappedStoreTest {
@@ -59,6 +66,55 @@ class WrappedStoreTest {
             promise ->
                 DynamicTest.dynamicTest(
                     promise.words(), () -> promise.check(wrapped, promise.words() + "/")));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+  void itSeesReadsUnlessItForwardsTheDefaultMethods(
+      boolean forwardsDefaults, boolean hasAllInterfaces) {
+    List<String> seen = new CopyOnWriteArrayList<>();
+    InvocationHandler forward = Proxy.getInvocationHandler(Decorated.of(group.kv(), seen::add));
+    ReplicatedKv wrapper =
+        (ReplicatedKv)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                hasAllInterfaces
+                    ? group.kv().getClass().getInterfaces()
+                    : new Class<?>[] {ReplicatedKv.class},
+                (proxy, method, arguments) ->
+                    method.isDefault() && !forwardsDefaults
+                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                        : forward.invoke(proxy, method, arguments));
+    Table<Integer, Item> table =
+        Table.builder("t", Item.class, "id", Integer.class).index("kind", "kind").open(wrapper);
+    KvMap<String, String> map = wrapper.map("m/", Codec.utf8(), Codec.utf8());
+    Counter counter = wrapper.counter("c");
+    Sequence sequence = wrapper.sequence("s", 1);
+    KvListing<?> all = wrapper.entries(KeyRange.all());
+
+    seen.clear();
+    table.put(new Item(1, 1));
+    assertThat(seen).containsOnlyOnce("transact").doesNotContain("get", "put");
+
+    Set<String> accesses =
+        Set.of("get", "getAll", "scan", "openCursor", "put", "write", "transact");
+    for (Runnable call :
+        List.<Runnable>of(
+            () -> table.get(1),
+            () -> table.entriesBy("kind").page(null, 1),
+            () -> table.entriesBy("kind").count(),
+            () -> map.put("a", ""),
+            () -> map.get("a"),
+            map::size,
+            counter::get,
+            sequence::next,
+            all::first)) {
+      seen.clear();
+      call.run();
+      assertThat(seen.stream().anyMatch(accesses::contains))
+          .as("%s", seen)
+          .isEqualTo(!forwardsDefaults);
+    }
   }
 
   @Test
