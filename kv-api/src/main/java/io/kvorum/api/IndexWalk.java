@@ -58,7 +58,7 @@ final class IndexWalk implements Hits {
   private void fetch(KeySelection from) {
     findKeys(from);
     List<byte[]> keys = new ArrayList<>();
-    unresolved.forEach(hit -> keys.add(targetOf(hit)));
+    unresolved.forEach(hit -> keys.add(from.targetOf(hit.entry())));
     // A narrow snapshot serves only the first batch.
     ListingReads.Narrow narrow = walk.narrow() == null ? null : walk.narrow().snapshot();
     if (narrow != null && !narrow.covers(keys.stream().map(KeyRange::only).toList())) {
@@ -130,11 +130,5 @@ final class IndexWalk implements Hits {
     unresolved.clear();
     fetched.clear();
     rest = walk.keys();
-  }
-
-  private byte[] targetOf(Hit hit) {
-    return index == null
-        ? hit.entry().key()
-        : MapFormat.concat(index.targetPrefix(), hit.entry().value());
   }
 }

@@ -14,6 +14,7 @@ import io.kvorum.api.internal.range.Ranges;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -206,10 +207,54 @@ record KeySelection(
     }
 
     if (index == null && (!hasComponents() || records().isInstance(components[0]))) {
-      return beyond(wholeKey(format, components), isUpper);
+      return beyond(boundsAt(wholeKey(format, components)), isUpper);
     }
     byte[] encoded = encode(components, true);
     return beyond(prefix -> MapFormat.concat(prefix, encoded), isUpper);
+  }
+
+  /* For each prefix, the first key that the listing does not show before this one. */
+  private UnaryOperator<byte[]> boundsAt(byte[] key) {
+    int length = given.isMerged ? prefixLengthOf(key) : -1;
+    if (length < 0) {
+      return prefix -> key;
+    }
+    byte[] suffix = Arrays.copyOfRange(key, length, key.length);
+    return prefix -> {
+      byte[] tied = MapFormat.concat(prefix, suffix);
+      return Arrays.compareUnsigned(tied, key) < 0 ? Ranges.behind(tied, false) : tied;
+    };
+  }
+
+  /* Negative for a text under none of the prefixes, which has no place in their merge. */
+  private int prefixLengthOf(byte[] key) {
+    if (!hasComponents()) {
+      Branch branch = branchOf(key);
+      return branch == null ? -1 : branch.prefix.length;
+    }
+    int length = format.prefix().length;
+    for (int i = 0; i < given.components; i++) {
+      length = records().layoutOf(i).end(key, length);
+    }
+    return length;
+  }
+
+  /* The branch whose prefix a key has. */
+  private @Nullable Branch branchOf(byte[] key) {
+    int found =
+        Collections.binarySearch(
+            branches,
+            new Branch(key, scope),
+            (one, other) -> Arrays.compareUnsigned(one.prefix, other.prefix));
+    int floor = found >= 0 ? found : -found - 2;
+    if (floor < 0) {
+      return null;
+    }
+    byte[] prefix = branches.get(floor).prefix;
+    boolean hasPrefix =
+        key.length >= prefix.length
+            && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
+    return hasPrefix ? branches.get(floor) : null;
   }
 
   /** See {@link Ranges#beyond}. */
@@ -234,6 +279,21 @@ record KeySelection(
     return given.isMerged
         ? new KeySelection(format, index, scope, branches, given, Position.of(position))
         : beyond(Ranges.behind(position, reverse), reverse);
+  }
+
+  /** Without the position behind which a merge begins. */
+  KeySelection fromItsStart() {
+    return new KeySelection(format, index, scope, branches, given, null);
+  }
+
+  /** Selections of at most so many ranges each, which together have all keys. */
+  List<KeySelection> split(int ranges) {
+    List<KeySelection> parts = new ArrayList<>();
+    for (int from = 0, to; from < branches.size(); from = to) {
+      to = from + Math.min(ranges, branches.size() - from);
+      parts.add(new KeySelection(format, index, scope, branches.subList(from, to), given, after));
+    }
+    return parts;
   }
 
   KeySelection only(byte[] key) {
@@ -322,6 +382,24 @@ record KeySelection(
   /** Of a selection that is not merged. */
   byte[] prefix() {
     return branches.get(0).prefix;
+  }
+
+  /** The key in the map to which a selected entry leads. */
+  byte[] targetOf(KeyValue entry) {
+    return index == null ? entry.key() : MapFormat.concat(index.targetPrefix(), entry.value());
+  }
+
+  /**
+   * The position of an index entry with this key and value; null if it is in none of the ranges.
+   */
+  byte @Nullable [] positionOf(byte[] key, byte[] link) {
+    Branch branch = branchOf(key);
+    if (branch == null || !branch.range.contains(key)) {
+      return null;
+    }
+    return given.isMerged
+        ? new Position(Arrays.copyOfRange(key, branch.prefix.length, key.length), link).bytes()
+        : key;
   }
 
   /** Whether a walk reaches a position after another. */

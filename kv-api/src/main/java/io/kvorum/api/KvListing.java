@@ -87,7 +87,8 @@ public final class KvListing<T> {
   /**
    * As {@link #under} for each of these values of the next component. The results are merged in the
    * order of the components that follow, and then of their keys; later calls name those components.
-   * A row that several values select appears once. No values select nothing.
+   * A row that several values select appears once. No values select nothing. For keys of {@link
+   * Codec#utf8} or {@link Codec#bytes}, each value is a prefix: "1" also selects "10".
    *
    * <p>A page costs one seek for each value. The values may change between pages.
    *
@@ -104,7 +105,8 @@ public final class KvListing<T> {
    * Sets the lower bound, inclusive, whatever the direction.
    *
    * @param components one whole key, or the components of a record key that follow those given to
-   *     {@link #under}. A null component stands for the lowest value of its type
+   *     {@link #under}. A null component stands for the lowest value of its type. After {@link
+   *     #underAny}, a whole key stands for its place in the merged order
    * @throws InvalidArgumentException if the components do not fit the key, or if one is an enum
    *     constant: those sort by name, not in the order of their declaration
    */
@@ -112,7 +114,10 @@ public final class KvListing<T> {
     return over("from", keys.from(components));
   }
 
-  /** Sets the upper bound, exclusive. The arguments are as for {@link #from}. */
+  /**
+   * Sets the upper bound, exclusive; omit it to include the highest value. The arguments are as for
+   * {@link #from}.
+   */
   public KvListing<T> to(@Nullable Object... components) {
     return over("to", keys.to(components));
   }
@@ -301,20 +306,25 @@ public final class KvListing<T> {
   }
 
   /**
-   * Returns the number of items. Without a filter, the first count of a range walks its keys, and
-   * the replica remembers the result; a later count takes almost no time. The timeout bounds each
-   * step, and an interrupt ends a long count.
+   * Returns the number of items. The first count of a range walks its keys, and the replica
+   * remembers the result for later counts. Some counts walk the range each time, such as those with
+   * a filter, through a wrapper of the store, or by an index with an expiring row in a sharded
+   * store. The manual's page "Listings in detail" names all cases. The timeout bounds each step,
+   * and an interrupt ends a long count.
    */
   public long count() {
     return items.count(walk());
   }
 
   /**
-   * Removes the items, with their index entries, and returns their number.
+   * Removes the items, with their index entries, and returns their number. A row that {@link #skip}
+   * has left out stays, even if the index lists it again later.
    *
    * <p>{@link #in} a transaction, the removal is atomic, and has the limits of a transaction.
    * Otherwise it takes any number of items, in steps that are transactions with a timeout of their
-   * own. If it throws or is interrupted, the earlier steps stay, and the call can be repeated.
+   * own. If it throws or is interrupted, the earlier steps stay, and the call can be repeated. It
+   * removes each item that is in the listing during the whole call, also if an update moves it
+   * within the listing; only a call that outlasts the store's retention may miss a moved item.
    * Items that are added meanwhile may stay.
    *
    * @throws InvalidArgumentException for the groups of {@link #counts}, and with {@link
@@ -341,10 +351,11 @@ public final class KvListing<T> {
       }
       after = lastKept.get(0).hit().position();
     }
-    ListingRemoval removal = new ListingRemoval(owner, items::passes);
+    ListingRemoval removal =
+        new ListingRemoval(owner, walk, items.isFiltered() ? items::passes : null, after);
     return reader instanceof RangeReader.OfTransaction in
-        ? removal.atOnce(walk.behind(after), in.transaction())
-        : removal.inSteps(walk, after);
+        ? removal.atOnce(in.transaction())
+        : removal.inSteps();
   }
 
   private ListingWalk walk() {

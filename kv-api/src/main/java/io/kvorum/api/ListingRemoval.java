@@ -1,18 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.KeyPages;
+import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.ListingOwner;
-import io.kvorum.api.internal.StoreInternals;
-import java.time.Duration;
+import io.kvorum.api.internal.Step;
+import io.kvorum.api.internal.StepLoop;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One call of {@link KvListing#removeAll}. An entry is read, tested and removed in one transaction,
- * so an entry that has left the listing meanwhile stays.
+/*
+ * Implementation notes. A walk over the newest state would miss a row whose index entry moves past
+ * it, in either direction. So the steps take their keys from one snapshot, and find each row by its
+ * primary key. They read no range, so rows that they do not remove cause them no conflict.
  */
-record ListingRemoval(ListingOwner owner, Predicate<Hits.Hit> filter) {
+
+/**
+ * One call of {@link KvListing#removeAll}. A row is read, tested and removed in one transaction, so
+ * a row that has left the listing meanwhile stays.
+ *
+ * @param walk the whole listing, at the newest state or in the caller's transaction
+ * @param lastKept the position of the last skipped item; null if none is skipped
+ */
+record ListingRemoval(
+    ListingOwner owner,
+    ListingWalk walk,
+    @Nullable Predicate<Hits.Hit> filter,
+    byte @Nullable [] lastKept) {
   private static final int STEP_ENTRIES = 1_000;
 
   /** Of the entries that a step reads, and the keys that it deletes. */
@@ -20,9 +37,6 @@ record ListingRemoval(ListingOwner owner, Predicate<Hits.Hit> filter) {
 
   /** With this much for each key, a step stays far below the keys that a transaction may have. */
   private static final int KEY_OVERHEAD = 512;
-
-  /** A step leaves most of the timeout to its commit, and to another run after a conflict. */
-  private static final int SHARES_OF_TIMEOUT = 8;
 
   /** The owner of entries on which nothing depends. */
   record OfMap(ReplicatedKv store) implements ListingOwner {
@@ -34,62 +48,100 @@ record ListingRemoval(ListingOwner owner, Predicate<Hits.Hit> filter) {
     }
   }
 
-  /** The position is that of the last entry that a step has seen; null if none follows. */
-  private record Step(long removed, byte @Nullable [] position) {}
+  private record Progress(int seen, long removed) {}
 
-  long atOnce(ListingWalk walk, Transaction tx) {
-    return walk.all().filter(hit -> !remove(tx, hit).isEmpty(), walk.time()).count(walk.time());
+  long atOnce(Transaction tx) {
+    ListingIndex index = walk.keys().index();
+    boolean mayBeKept = lastKept != null && index != null && index.elementComponent() >= 0;
+    return walk.behind(lastKept)
+        .all()
+        .filter(
+            hit ->
+                (!mayBeKept || isListed(stateIn(tx), hit.entry()))
+                    && !remove(tx, hit.entry()).isEmpty(),
+            walk.time())
+        .count(walk.time());
   }
 
-  /** Ends at the entry that is the last one now, so a writer that appends cannot keep it going. */
-  long inSteps(ListingWalk whole, byte @Nullable [] after) {
-    ListingWalk backwards =
-        new ListingWalk(whole.keys(), !whole.reverse(), whole.reader(), whole.time());
-    Hits.Hit last = owner.store().transact(tx -> in(tx, backwards).first(1).next());
-    if (last == null) {
-      return 0;
-    }
-    Duration share =
-        StoreInternals.of(owner.store()).target().callTimeout().dividedBy(SHARES_OF_TIMEOUT);
+  long inSteps() {
+    StepLoop loop = new StepLoop(owner.store(), "a call of removeAll()", STEP_ENTRIES, STEP_BYTES);
+    // A filter may have a state, and must then see the items in their order.
+    ListedKeys listed = new ListedKeys(walk.behind(lastKept), filter != null);
     long removed = 0;
-    for (byte[] position = after; ; whole.time().check()) {
-      ListingWalk rest = whole.behind(position);
-      Step step = owner.store().transact(tx -> step(tx, in(tx, rest), last.position(), share));
-      removed += step.removed;
-      position = step.position;
-      if (position == null) {
-        return removed;
-      }
-    }
+    do { // also without keys: a guard, or a body around this call, refuses the transaction
+      List<KeyValue> next = loop.read(() -> listed.peek(loop.size()));
+      Progress progress = loop.commit((tx, step) -> step(tx, step, next));
+      listed.drop(progress.seen);
+      removed += progress.removed;
+    } while (!listed.isExhausted());
+    loop.finished();
+    return removed;
   }
 
-  private static ListingWalk in(Transaction tx, ListingWalk walk) {
-    return walk.through(new RangeReader.OfTransaction(tx, false));
-  }
-
-  private Step step(Transaction tx, ListingWalk walk, byte[] last, Duration share) {
-    Hits hits = walk.all();
-    Hits.Hit hit = hits.next(); // before the time counts, because each step begins a merge anew
-    ListingTime time = ListingTime.of(share);
+  private Progress step(Transaction tx, Step step, List<KeyValue> listed) {
+    List<byte[]> keys = listed.stream().limit(step.maxItems()).map(walk.keys()::targetOf).toList();
+    byte[] state = stateIn(tx);
+    KeyValue unconfirmed = null;
+    int seen = 0;
     long removed = 0;
-    long bytes = 0;
-    for (int seen = 1; ; seen++, hit = hits.next()) {
-      if (hit == null || walk.keys().follows(hit.position(), last, walk.reverse())) {
-        return new Step(removed, null);
-      }
-      List<byte[]> deleted = remove(tx, hit);
-      removed += deleted.isEmpty() ? 0 : 1;
-      bytes += EntryPages.bytesOf(hit.entry());
-      for (byte[] key : deleted) {
-        bytes += key.length + KEY_OVERHEAD;
-      }
-      if (seen == STEP_ENTRIES || bytes >= STEP_BYTES || time.isOver()) {
-        return new Step(removed, hit.position());
+    for (boolean hasRoom = true; hasRoom && seen < keys.size(); ) {
+      List<@Nullable KeyValue> rows = KeyPages.first(tx, keys.subList(seen, keys.size()));
+      owner.prefetchRemovals(tx, () -> rows.stream().filter(Objects::nonNull));
+      for (KeyValue row : rows) {
+        hasRoom = step.admit();
+        if (!hasRoom) {
+          break;
+        } else if (row != null && isListed(state, row)) {
+          List<byte[]> deleted = remove(tx, row);
+          removed += deleted.isEmpty() ? 0 : 1;
+          deleted.forEach(key -> step.addBytes(key.length + KEY_OVERHEAD));
+        } else {
+          unconfirmed = listed.get(seen);
+        }
+        step.addBytes(row == null ? 0 : EntryPages.bytesOf(row));
+        seen++;
       }
     }
+    if (unconfirmed != null && lastKept == null) { // the entry of a kept row is sound
+      ListingPlan.reportUnconfirmed(
+          walk.through(new RangeReader.OfTransaction(tx, false)), unconfirmed);
+    }
+    return new Progress(seen, removed);
   }
 
-  private List<byte[]> remove(Transaction tx, Hits.Hit hit) {
-    return filter.test(hit) ? owner.remove(tx, hit.entry().key()) : List.of();
+  private byte @Nullable [] stateIn(Transaction tx) {
+    ListingIndex index = walk.keys().index();
+    return index == null ? null : tx.get(index.stateKey());
+  }
+
+  /* Whether a row has an entry in the listing, and none among the skipped items. */
+  private boolean isListed(byte @Nullable [] state, KeyValue row) {
+    KeySelection keys = walk.keys();
+    ListingIndex index = keys.index();
+    if (index == null) {
+      return true; // a key does not move
+    }
+    byte[] link = Arrays.copyOfRange(row.key(), index.targetPrefix().length, row.key().length);
+    List<byte[]> entries = index.entryKeys(state, link, row.value());
+    if (entries == null) {
+      return true; // a damaged row keeps its entries
+    }
+    boolean isListed = false;
+    for (byte[] entry : entries) {
+      byte[] position = keys.positionOf(entry, link);
+      if (position != null
+          && lastKept != null
+          && !keys.follows(position, lastKept, walk.reverse())) {
+        return false;
+      }
+      isListed |= position != null;
+    }
+    return isListed;
+  }
+
+  private List<byte[]> remove(Transaction tx, KeyValue row) {
+    return filter == null || filter.test(Hits.Hit.of(row))
+        ? owner.remove(tx, row.key())
+        : List.of();
   }
 }

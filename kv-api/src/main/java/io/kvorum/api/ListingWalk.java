@@ -109,6 +109,11 @@ record ListingWalk(
         : new ListingWalk(keys, reverse, reader, time, new Narrowed(narrow.snapshot, again));
   }
 
+  /** The whole selection from its other end. */
+  ListingWalk reversed() {
+    return new ListingWalk(keys.fromItsStart(), !reverse, reader, time, narrow);
+  }
+
   ListingWalk behind(byte @Nullable [] position) {
     return position == null ? this : over(keys.behind(position, reverse));
   }
@@ -133,13 +138,21 @@ record ListingWalk(
     if (!isOneRangeOfMap()) {
       return new IndexWalk(this, BATCH, true);
     }
-    return reader instanceof RangeReader.OfStore ? streamed() : scans(1);
+    return oneRange();
+  }
+
+  private Hits oneRange() {
+    return reader instanceof RangeReader.OfStore ? walked() : scans(1);
+  }
+
+  private Hits walked() {
+    return included(Hits.of(Spliterators.iterator(reader.walk(keys.range(), reverse))));
   }
 
   /** As {@link #all}, but a map in a transaction is read at once, before the body writes to it. */
   Hits streamed() {
     if (isOneRangeOfMap()) {
-      return included(Hits.of(Spliterators.iterator(reader.walk(keys.range(), reverse))));
+      return walked();
     } else if (keys.index() != null || reader instanceof RangeReader.OfStore) {
       return all();
     }
@@ -186,7 +199,7 @@ record ListingWalk(
 
   /** All entries, without the rows of an index. The reader is pinned. */
   Hits positions() {
-    return keys.isMerged() ? mergedKeys(BATCH) : all();
+    return keys.isMerged() ? mergedKeys(BATCH) : oneRange();
   }
 
   /** Runs of keys that share the next component, see {@link KeyGroups}. The reader is pinned. */

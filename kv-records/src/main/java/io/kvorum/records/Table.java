@@ -448,7 +448,7 @@ public final class Table<K, R extends Record> {
   }
 
   private <T> KvListing<T> bound(KvListing<T> listing) {
-    KvListing<T> owned = opened().store.own(listing);
+    KvListing<T> owned = opened().store.own(listing, opened().codec::parse);
     return transaction == null ? owned : owned.in(transaction);
   }
 

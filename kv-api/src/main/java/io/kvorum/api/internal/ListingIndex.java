@@ -43,6 +43,15 @@ public interface ListingIndex {
   /** The bytes of the components from number {@code first} on, as they stand in an entry's key. */
   byte[] encode(int first, List<@Nullable Object> components);
 
+  /**
+   * The keys of a target's entries; null if its value is damaged. Throws if the index cannot be
+   * used.
+   *
+   * @param state as for {@link #confirmation}
+   * @param link the value of these entries
+   */
+  @Nullable List<byte[]> entryKeys(byte @Nullable [] state, byte[] link, byte[] target);
+
   /** Whether an entry may lack its target for good, so that the targets must confirm a count. */
   boolean hasStaleEntries();
 

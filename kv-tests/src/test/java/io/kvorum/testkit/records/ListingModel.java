@@ -207,8 +207,11 @@ final class ListingModel {
       List<String> ids =
           new ArrayList<>(
               lines.stream().sorted(order.thenComparing(Line::id)).map(Line::id).toList());
+      List<String> skipped = new ArrayList<>(ids);
       KvListing<String> checked = check(listing, ids);
       if (removes) {
+        ids.forEach(skipped::remove); // once for each entry
+        ids.removeAll(skipped);
         assertThat(checked.removeAll()).as(calls).isEqualTo(Set.copyOf(ids).size());
         ids.forEach(rows::remove);
       }

@@ -2,11 +2,13 @@
 package io.kvorum.testkit.records;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.ThrowawayGroup;
@@ -18,7 +20,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** In a transaction at a client, a merge begins with one request for each of its values. */
+/** How long a removal takes at a client. */
 @Tag("slow")
 @Simulated
 class MergedRemovalTest {
@@ -47,6 +49,30 @@ class MergedRemovalTest {
       Duration removal = timeOf(() -> assertThat(merged.removeAll()).isEqualTo(20));
 
       assertThat(removal).isLessThan(start.multipliedBy(8));
+    }
+  }
+
+  @Test
+  void withoutAClusterItFailsWithinOneTimeout() {
+    assumeTrue(TestWorld.isSimulated(), "it asserts a duration");
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, StableLeader::patient);
+        KvorumClient client =
+            KvorumClient.builder()
+                .seeds(group.cluster().address(group.cluster().ids().get(0)))
+                .requestTimeout(Duration.ofSeconds(4))
+                .start()) {
+      KvMap<String, String> map = client.kv().map("m/", Codec.utf8(), Codec.utf8());
+      map.put("a/1", "");
+      group.node().close();
+
+      for (KvListing<String> keys : List.of(map.keys(), map.keys().underAny(List.of("a", "b")))) {
+        assertThat(
+                timeOf(
+                    () ->
+                        assertThatThrownBy(keys::removeAll)
+                            .isInstanceOf(UnavailableException.class)))
+            .isLessThan(Duration.ofSeconds(5));
+      }
     }
   }
 

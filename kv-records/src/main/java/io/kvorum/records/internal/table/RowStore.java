@@ -61,7 +61,7 @@ import org.slf4j.LoggerFactory;
  * transaction that goes on; (4) a lookup skips such an entry. An entry can outlive its row for a
  * moment if the two expire in different groups.
  */
-public final class RowStore implements ListingOwner {
+public final class RowStore {
   private static final Logger LOG = LoggerFactory.getLogger(RowStore.class);
 
   /** Computes the tree to store from the current shape and the stored tree, if there is one. */
@@ -283,19 +283,8 @@ public final class RowStore implements ListingOwner {
   }
 
   /** Not in {@code Table}, which must load beside an older kv-api in order to refuse it. */
-  public <T> KvListing<T> own(KvListing<T> listing) {
-    return listing.ownedBy(this);
-  }
-
-  @Override
-  public ReplicatedKv store() {
-    return kv;
-  }
-
-  @Override
-  public List<byte[]> remove(Transaction tx, byte[] key) {
-    Row row = read(tx, primaryKey(key));
-    return row.exists() ? row.remove() : List.of();
+  public <T> KvListing<T> own(KvListing<T> listing, Function<byte[], Map<String, Object>> parser) {
+    return listing.ownedBy(new Owner(parser));
   }
 
   private void foundStaleEntry() {
@@ -507,11 +496,15 @@ public final class RowStore implements ListingOwner {
 
     /** Returns the keys of the row and its entries. */
     public List<byte[]> remove() {
+      return remove(Json::parse);
+    }
+
+    private List<byte[]> remove(Function<byte[], Map<String, Object>> parser) {
       List<RowChange.Entries> changes = new ArrayList<>();
       RowChange change = null;
       for (Index index : schema.indexes.values()) {
         try {
-          change = change != null ? change : removal();
+          change = change != null ? change : removal(parser);
           changes.add(change.in(index));
         } catch (CodecException damaged) {
           foundStaleEntry(); // nothing tells which entries it has
@@ -527,8 +520,8 @@ public final class RowStore implements ListingOwner {
       return Stream.concat(Stream.of(key), entries.stream().map(Index.Entry::key)).toList();
     }
 
-    private RowChange removal() {
-      Map<String, Object> old = fromStored(() -> Json.parse(requireNonNull(stored)));
+    private RowChange removal(Function<byte[], Map<String, Object>> parser) {
+      Map<String, Object> old = fromStored(() -> parser.apply(requireNonNull(stored)));
       return new RowChange(schema.row, key, primaryKey, old, null, false);
     }
 
@@ -566,6 +559,45 @@ public final class RowStore implements ListingOwner {
       } catch (IllegalArgumentException | DateTimeException e) {
         throw new CodecException("value", key, e);
       }
+    }
+  }
+
+  /** Removes the rows of a listing. It shares the listing's parser, which remembers recent rows. */
+  private final class Owner implements ListingOwner {
+    private final Function<byte[], Map<String, Object>> parser;
+
+    Owner(Function<byte[], Map<String, Object>> parser) {
+      this.parser = parser;
+    }
+
+    @Override
+    public ReplicatedKv store() {
+      return kv;
+    }
+
+    @Override
+    public void prefetchRemovals(Transaction tx, Supplier<Stream<KeyValue>> rows) {
+      prefetch(tx, () -> rows.get().filter(row -> !row.isLarge()).flatMap(this::exclusiveKeys));
+    }
+
+    /* A guess, by the last schema seen. */
+    private Stream<byte[]> exclusiveKeys(KeyValue row) {
+      Schema schema = lastSeen;
+      byte[] primaryKey = primaryKey(row.key());
+      return schema.indexes.values().stream()
+          .filter(Index::isUnique)
+          .flatMap(
+              index ->
+                  entriesOf(schema, index, primaryKey, () -> parser.apply(row.value())).stream())
+          .flatMap(Set::stream)
+          .filter(Index.Entry::isExclusive)
+          .map(Index.Entry::key);
+    }
+
+    @Override
+    public List<byte[]> remove(Transaction tx, byte[] key) {
+      Row row = read(tx, primaryKey(key));
+      return row.exists() ? row.remove(parser) : List.of();
     }
   }
 
@@ -648,11 +680,25 @@ public final class RowStore implements ListingOwner {
     }
 
     @Override
-    public BiPredicate<KeyValue, byte[]> confirmation(byte @Nullable [] state) {
+    public @Nullable List<byte[]> entryKeys(
+        byte @Nullable [] state, byte[] primaryKey, byte[] row) {
+      return entriesOf(schemaWithIndex(state), index, primaryKey, () -> parser.apply(row))
+          .map(all -> Index.excess(all, primaryKey).isEmpty() ? all : Set.<Index.Entry>of())
+          .map(all -> all.stream().map(Index.Entry::key).toList())
+          .orElse(null);
+    }
+
+    private Schema schemaWithIndex(byte @Nullable [] state) {
       Schema schema = schema(state);
       if (!index.equals(schema.indexes.get(index.name()))) {
         throw dropped(index.name());
       }
+      return schema;
+    }
+
+    @Override
+    public BiPredicate<KeyValue, byte[]> confirmation(byte @Nullable [] state) {
+      Schema schema = schemaWithIndex(state);
       return (entry, row) ->
           confirms(
               entriesOf(schema, index, entry.value(), () -> parser.apply(row)),

@@ -183,7 +183,7 @@ public final class Rows {
 
   /** The rows in the order of their primary keys. */
   public KvListing<Row> list() {
-    return store.kv.entries(range()).ownedBy(store).with(options).map(this::row);
+    return store.own(store.kv.entries(range()), Json::parse).with(options).map(this::row);
   }
 
   /** A value of the key field as {@code from} and {@code to} of {@link #list} take it. */
@@ -207,9 +207,10 @@ public final class Rows {
       throw new SchemaException(schema.name, "index \"" + name + "\" is not yet built");
     }
     return store
-        .rawRows
-        .entriesBy(store.lookup(index, (first, values) -> encode(index, first, values)))
-        .ownedBy(store)
+        .own(
+            store.rawRows.entriesBy(
+                store.lookup(index, (first, values) -> encode(index, first, values))),
+            Json::parse)
         .with(options)
         .map(entry -> row(new KeyValue(store.rowKey(entry.getKey()), entry.getValue())));
   }

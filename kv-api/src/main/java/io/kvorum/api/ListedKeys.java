@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.range.KeySource;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys of a listing, or its index entries, for work that may take longer than the retention.
+ * They come from one snapshot for as long as the store keeps it, and then from a new one, up to the
+ * entry that was the last at first. A call that has thrown can be repeated. One thread.
+ */
+final class ListedKeys {
+  /** Each request of a merge seeks all its ranges again, so a merge gets at most so many. */
+  private static final int MERGED_RANGES = 256;
+
+  private final ListingWalk newest;
+  private final Queue<KeySelection> parts;
+  private final List<KeyValue> waiting = new ArrayList<>();
+  private @Nullable ListingWalk snapshot;
+  private boolean isSnapshotUnused;
+  private byte @Nullable [] last;
+
+  // Of the first part.
+  private @Nullable Hits hits;
+  private byte @Nullable [] position;
+
+  /**
+   * @param isOrdered whether the keys of a merge must come in its order
+   */
+  ListedKeys(ListingWalk newest, boolean isOrdered) {
+    this.newest = newest;
+    parts = new ArrayDeque<>(newest.keys().split(isOrdered ? Integer.MAX_VALUE : MERGED_RANGES));
+  }
+
+  /** The next keys, which stay until they are dropped. Only an index entry has its value. */
+  List<KeyValue> peek(int count) {
+    while (true) {
+      try {
+        fill(count + 1); // one more shows whether a step follows
+        return List.copyOf(waiting.subList(0, Math.min(count, waiting.size())));
+      } catch (RuntimeException e) {
+        hits = null;
+        if (!(e instanceof ReadTimestampCompactedException) || isSnapshotUnused) {
+          throw e;
+        }
+        snapshot = null;
+      }
+    }
+  }
+
+  void drop(int count) {
+    waiting.subList(0, count).clear();
+  }
+
+  boolean isExhausted() {
+    return parts.isEmpty() && waiting.isEmpty();
+  }
+
+  private void fill(int count) {
+    ListingWalk pinned = snapshot != null ? snapshot : pin();
+    KeySelection keys = newest.keys();
+    while (waiting.size() < count && !parts.isEmpty()) {
+      hits = hits != null ? hits : pinned.over(parts.element()).behind(position).positions();
+      Hits.Hit hit = hits.next();
+      if (hit == null || (last != null && keys.follows(hit.position(), last, newest.reverse()))) {
+        parts.remove();
+        hits = null;
+        position = null;
+      } else {
+        KeyValue entry = hit.entry();
+        waiting.add(keys.index() != null ? entry : new KeyValue(entry.key(), KeySource.NO_VALUE));
+        position = hit.position();
+        isSnapshotUnused = false;
+      }
+    }
+    if (last == null && !parts.isEmpty()) {
+      Hits.Hit end = pinned.reversed().positions().next();
+      last = end == null ? null : end.position();
+    }
+  }
+
+  private ListingWalk pin() {
+    isSnapshotUnused = true;
+    ListingWalk pinned = newest.pinnedToKeys();
+    ListingIndex index = newest.keys().index();
+    if (index != null) {
+      KeyValue state = pinned.reader().entries(List.of(index.stateKey())).get(0);
+      var unused = index.confirmation(state == null ? null : state.value()); // it may be dropped
+    }
+    snapshot = pinned;
+    return pinned;
+  }
+}
