@@ -82,6 +82,7 @@ final class ListedKeys {
       Hits.Hit end = pinned.reversed().positions().next();
       last = end == null ? null : end.position();
     }
+    isSnapshotUnused = false;
   }
 
   private ListingWalk pin() {

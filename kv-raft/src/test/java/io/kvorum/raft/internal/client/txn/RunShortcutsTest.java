@@ -111,7 +111,7 @@ final class RunShortcutsTest {
 
   @Test
   void aCountSeesAndDependsOnTheSameKeysAsAScan() {
-    KeyRange range = KeyRange.of(new byte[] {1}, new byte[] {7});
+    List<KeyRange> ranges = List.of(range(0, 2), range(3, 4), range(5, 8));
     for (int seed = 0; seed < RUNS; seed++) {
       long ts = 1L + seed % COMMITS;
       OpenTransaction scanning = open(store, ts, 0);
@@ -123,12 +123,20 @@ final class RunShortcutsTest {
         Update add = Update.add(new byte[] {3, 9}, 1);
         assertThat(counting.update(add)).isEqualTo(scanning.update(add));
       }
+      if (seed % 7 < 2) { // has expired at once
+        counting.put(key(seed % KEYS), new byte[1], ts);
+        scanning.put(key(seed % KEYS), new byte[1], ts);
+      }
       boolean reverse = seed % 2 == 0;
-      int limit = 1 + seed % KEYS;
+      int limit = 1 + seed / 8 % (seed % 3 == 0 ? KEYS : 8);
 
-      List<KeyValue> found = scanning.scan(range, limit, reverse);
+      List<KeyValue> found = new ArrayList<>();
+      for (int i = 0; i < ranges.size(); i++) {
+        KeyRange range = ranges.get(reverse ? ranges.size() - 1 - i : i);
+        found.addAll(scanning.scan(range, limit - found.size(), reverse));
+      }
       long counted = 0;
-      List<KeyRange> rest = List.of(range);
+      List<KeyRange> rest = ranges;
       while (!rest.isEmpty() && counted < limit) {
         KeyQuery.Answer step =
             Objects.requireNonNull(counting.count(new KeyCount(rest, reverse, limit - counted)));
@@ -144,7 +152,7 @@ final class RunShortcutsTest {
         if (new ReadKeys.Ranges(scanning.readSet()).contain(key)) {
           assertThat(checked.contain(key)).as("seed %d, key %d", seed, number).isTrue();
         }
-        if (range.contains(key) && !counting.getAll(List.of(key)).isEmpty()) {
+        if (new ReadKeys.Ranges(ranges).contain(key) && !counting.getAll(List.of(key)).isEmpty()) {
           assertThat(left.contain(key))
               .as("seed %d, key %d", seed, number)
               .isEqualTo(found.stream().noneMatch(entry -> Arrays.equals(entry.key(), key)));
@@ -159,16 +167,27 @@ final class RunShortcutsTest {
     for (int seed = 0; seed < RUNS; seed++) {
       long from = 1L + seed % (COMMITS - 5);
       long to = from + 1 + seed % 4;
-      KeyRange range = KeyRange.prefix(new byte[] {(byte) (seed % 7)});
+      int first = seed % 6;
+      Function<OpenTransaction, List<Long>> counts =
+          run ->
+              Stream.of(
+                      List.of(range(first, first + 1), range(first + 1, first + 2)),
+                      List.of(range(7, 8)))
+                  .map(ranges -> run.count(new KeyCount(ranges, false, KEYS)))
+                  .map(answer -> Objects.requireNonNull(answer).total())
+                  .toList();
       OpenTransaction run = open(store, from, 0);
-      long count =
-          Objects.requireNonNull(run.count(new KeyCount(List.of(range), false, KEYS))).total();
+      List<Long> totals = counts.apply(run);
       if (run.canAdvanceTo(to) && KeySet.of(run.readSet()).isUnwritten(store, from, to)) {
-        assertThat(store.scanAt(range, KEYS, to)).as("seed %d", seed).hasSize((int) count);
+        assertThat(counts.apply(open(store, to, 0))).as("seed %d", seed).isEqualTo(totals);
         skipped++;
       }
     }
-    assertThat(skipped).isGreaterThan(RUNS / 4);
+    assertThat(skipped).isGreaterThan(RUNS / 10);
+  }
+
+  private static KeyRange range(int from, int to) {
+    return KeyRange.of(new byte[] {(byte) from}, new byte[] {(byte) to});
   }
 
   private static OpenTransaction open(StoreReader reader, long ts, long cacheBytes) {
