@@ -45,6 +45,13 @@ final class CallTurns<S, V extends TransactionAttempt> {
   private boolean isTooSlow;
   private byte @Nullable [] lastConflict;
 
+  /* The parts of the last two runs whose bodies have returned. */
+  private Map<GroupWrites, OpenTransaction> latest = Map.of();
+  private Map<GroupWrites, OpenTransaction> previous = Map.of();
+
+  /** A key that both of them write, and that others have changed between them. */
+  private byte @Nullable [] sharedKey;
+
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Queued(GroupWrites group, byte[] key, KeyWaitQueue.Place place) {}
 
@@ -57,6 +64,24 @@ final class CallTurns<S, V extends TransactionAttempt> {
   /** A body that takes longer than a turn would hold up other callers, and gain nothing. */
   void bodyTook(long nanos) {
     isTooSlow = nanos >= KeyWaitQueue.MAX_NANOS;
+  }
+
+  /** The body of a run has returned, and the run has not ended yet. */
+  void bodyReturned(V run) {
+    previous = latest;
+    latest = backend.parts(run);
+    sharedKey = null;
+    for (Map.Entry<GroupWrites, OpenTransaction> part : previous.entrySet()) {
+      OpenTransaction now = latest.get(part.getKey());
+      for (byte[] key : part.getValue().writtenKeys()) {
+        if (now != null
+            && now.writtenKeys().contains(key)
+            && now.hasReadNewer(key, part.getValue().snapshotTs())) {
+          sharedKey = key;
+          return;
+        }
+      }
+    }
   }
 
   /** The key on which a run should wait for a turn instead of committing; null: none. */
@@ -74,7 +99,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
         }
         for (byte[] key : part.getValue().writtenKeys()) {
           if (turns.isContended(key)) {
-            return key;
+            return steady(key);
           }
         }
       }
@@ -84,7 +109,8 @@ final class CallTurns<S, V extends TransactionAttempt> {
 
   /**
    * The key on which to wait for a turn after a conflict. If the conflict moves within a scan, as
-   * the head of a queue does, the calls meet on the start of that scan.
+   * the head of a queue does, the calls meet on the start of that scan. If it moves with the value
+   * of another key, as the next entry of a log does with its counter, they meet on that other key.
    */
   byte[] keyAfter(byte[] conflict, V run) {
     boolean hasMoved = lastConflict != null && !Arrays.equals(lastConflict, conflict);
@@ -97,7 +123,29 @@ final class CallTurns<S, V extends TransactionAttempt> {
         }
       }
     }
-    return conflict;
+    return steady(conflict);
+  }
+
+  /* A key that only the last run writes follows from another one, and its queue would be in vain. */
+  private byte[] steady(byte[] key) {
+    if (!writes(latest, key) || writes(previous, key)) {
+      return key;
+    }
+    byte[] inTurn = key();
+    return inTurn != null && writes(latest, inTurn)
+        ? inTurn
+        : Objects.requireNonNullElse(sharedKey, key);
+  }
+
+  /** Whether the last run has read or written the key of its turn. */
+  boolean needsItsKey() {
+    byte[] key = Objects.requireNonNull(key());
+    return writes(latest, key)
+        || latest.values().stream().anyMatch(part -> part.readKeys().contains(key));
+  }
+
+  private static boolean writes(Map<GroupWrites, OpenTransaction> run, byte[] key) {
+    return run.values().stream().anyMatch(part -> part.writtenKeys().contains(key));
   }
 
   private static byte[] keyOf(KeyRange scan) {

@@ -223,6 +223,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
       try {
         turns.prepare(transaction);
         result = body.apply(transaction);
+        turns.bodyReturned(transaction);
       } finally {
         transaction.end();
         expectedKeys = transaction.keysForNextRun();
@@ -305,7 +306,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
     if (key != null) {
       if (turns.isOnPending() && why instanceof WriteConflictException) {
         // as a rule a caller before it has lost, and has paused
-        return runInTurn(turns.key(), run.transaction());
+        return runInTurn(turns.needsItsKey() ? turns.key() : key, run.transaction());
       }
       turns.lost(key);
     }

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client.txn;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.Transaction;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.Routers;
+import io.kvorum.raft.internal.client.Router;
+import io.kvorum.raft.internal.client.txn.GroupBackend.Snapshot;
+import io.kvorum.raft.internal.group.write.KeyWaitQueue;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+final class CallTurnsTest {
+
+  /* The log names the first key in conflict: the event's, which is another one in each run. */
+  @Test
+  void aCallWhoseKeyFollowsFromACounterWaitsOnThatCounter(@TempDir Path dir) {
+    try (KvNode node = KvNode.open(dir)) {
+      Router router = Routers.of(node);
+      GroupBackend backend = new GroupBackend(router.group(), Runnable::run);
+      Deadline deadline = router.scheduler().deadline(Duration.ofSeconds(30));
+      CallTurns<Snapshot, OpenTransaction> turns = new CallTurns<>(backend, deadline);
+      node.kv().transact(tx -> increment(tx, "a stream"));
+
+      OpenTransaction first = append(backend, turns, deadline);
+      assertThat(turns.keyAfter(bytes("event1"), first)).isEqualTo(bytes("event1"));
+
+      node.kv().transact(tx -> increment(tx, "offset"));
+      OpenTransaction second = append(backend, turns, deadline);
+      assertThat(turns.keyAfter(bytes("event2"), second)).isEqualTo(bytes("offset"));
+      assertThat(turns.keyAfter(bytes("a stream"), second)).isEqualTo(bytes("a stream"));
+
+      KeyWaitQueue.Place misled =
+          router.group().writes().turns().join(bytes("event2"), 0, true, deadline.remainingNanos());
+      assertThat(turns.contendedKey(second)).isEqualTo(bytes("offset"));
+      misled.leave();
+    }
+  }
+
+  private static OpenTransaction append(
+      GroupBackend backend, CallTurns<Snapshot, OpenTransaction> turns, Deadline deadline) {
+    OpenTransaction run = backend.open(backend.begin(deadline).join(), deadline);
+    increment(run, "a stream");
+    increment(run, "event" + increment(run, "offset"));
+    turns.bodyReturned(run);
+    run.end();
+    return run;
+  }
+
+  private static long increment(Transaction tx, String key) {
+    byte[] value = tx.get(bytes(key));
+    long next = (value == null ? 0 : Codec.int64().decode(value)) + 1;
+    tx.put(bytes(key), Codec.int64().encode(next));
+    return next;
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+}
