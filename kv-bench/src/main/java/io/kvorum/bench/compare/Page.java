@@ -69,6 +69,11 @@ record Page(
           clause(
                   "Contended transactions, derived from TPC-C and measured without local reads, run at %s.",
                   PageRow.TPCC, false)
+              .map(
+                  text ->
+                      text
+                          + clause(" With local reads, they run at %s.", PageRow.TPCC, true)
+                              .orElse(""))
               .orElse(""));
       page.put(
           "summary", summary() + "\n\n![Kvorum's rates, divided by its peers'](" + CHART + ")");

@@ -94,8 +94,9 @@ enum PagePart {
 
   private static Cases tablesCases() {
     List<LoadCase> gets = PageRow.loads(PageRow.ROW_BY_KEY, PageRow.ROW_BY_INDEX);
-    List<LoadCase> local = PageRow.loads(PageRow.TATP, PageRow.ROW_BY_KEY, PageRow.ROW_BY_INDEX);
-    List<LoadCase> others = PageRow.loads(PageRow.TATP_CLIENT, PageRow.TPCC, PageRow.TPCC_CLIENT);
+    List<LoadCase> local =
+        PageRow.loads(PageRow.TATP, PageRow.ROW_BY_KEY, PageRow.ROW_BY_INDEX, PageRow.TPCC);
+    List<LoadCase> others = PageRow.loads(PageRow.TATP_CLIENT, PageRow.TPCC_CLIENT);
     return new Cases(
         Stream.concat(local.stream(), others.stream()).toList(),
         gets,

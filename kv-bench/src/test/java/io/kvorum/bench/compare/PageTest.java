@@ -100,15 +100,17 @@ final class PageTest {
                 + " at **5.0** times RheaKV's rate. ",
             "runs contended transactions at only **0.50** of PostgreSQL's rate.",
             TPCC_ROW,
+            "| TPC-C mix, local reads | 160,000 ",
             "| puts, 24 in flight, local reads | 16,000 (4,000-28,000) | 3,200 (800-5,600) | 5.0 (5.0-5.0) |",
             "| raft family, single entries | 28,000 | 48,000 | 45,000 |")
-        .doesNotContain("TPC-C mix, local reads", "warm-up");
+        .doesNotContain("at a client, local reads", "warm-up");
   }
 
   @Test
   void theReadmeHasRowsWithLocalReadsAndTellsTheLoss() throws IOException {
     assertThat(write("README.md"))
         .contains("without local reads, run at only **0.50** of PostgreSQL's rate.")
+        .contains("With local reads, they run at **20** times PostgreSQL's rate.")
         .contains(
             """
             |---|---|---|---|
@@ -141,8 +143,8 @@ final class PageTest {
             .parse(tree.resolve("docs").resolve(Page.CHART).toFile())
             .getElementsByTagName("rect");
 
-    assertThat(rectangles.getLength()).as("with the background").isEqualTo(1 + 17);
-    assertThat(left(rectangles, 17)).isLessThan(left(rectangles, 1));
+    assertThat(rectangles.getLength()).as("with the background").isEqualTo(1 + 18);
+    assertThat(left(rectangles, 18)).isLessThan(left(rectangles, 1));
   }
 
   @Test

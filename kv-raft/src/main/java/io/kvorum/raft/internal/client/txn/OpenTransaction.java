@@ -282,7 +282,9 @@ public final class OpenTransaction extends TransactionAttempt {
     return writes.keySet();
   }
 
-  /** Whether the body has read a value of this key that is newer than a timestamp. Until its end. */
+  /**
+   * Whether the body has read a value of this key that is newer than a timestamp. Until its end.
+   */
   boolean hasReadNewer(byte[] key, long ts) {
     return readKeys.contains(key) && (pending.has(key) || snapshot.commitTs(key) > ts);
   }
