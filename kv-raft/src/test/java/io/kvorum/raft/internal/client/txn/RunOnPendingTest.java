@@ -16,7 +16,7 @@ import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.group.write.TurnWrites;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.time.Duration;
@@ -64,7 +64,7 @@ final class RunOnPendingTest {
 
   private OpenTransaction open() {
     OpenTransaction run =
-        new OpenTransaction(store, new ArgumentChecks(1 << 20), 10, Scheduler.SYSTEM);
+        new OpenTransaction(store, new ArgumentChecks(1 << 20), 10, new ManualClock());
     run.runOn(pending);
     return run;
   }
