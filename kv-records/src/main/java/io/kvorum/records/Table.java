@@ -32,6 +32,7 @@ import io.kvorum.records.internal.table.Backfill;
 import io.kvorum.records.internal.table.IndexBuilder;
 import io.kvorum.records.internal.table.KeptRows;
 import io.kvorum.records.internal.table.PrimaryKey;
+import io.kvorum.records.internal.table.RenameCorrection;
 import io.kvorum.records.internal.table.RowStore;
 import java.time.Duration;
 import java.time.Instant;
@@ -547,6 +548,11 @@ public final class Table<K, R extends Record> {
     /**
      * Declares that a field had another name in earlier versions. Stored rows keep the first name,
      * and neither name can be given to another field.
+     *
+     * <p>Since 0.9, this also corrects a version that has added {@code to} by mistake, if no index
+     * has that field and no row has another value than its default. {@code open} reads all rows to
+     * check that. Instances of the mistaken version cannot write meanwhile, nor after a successful
+     * check until they open the table again.
      */
     public Builder<K, R> renamed(String from, String to) {
       binder.renamed(from, to);
@@ -594,7 +600,8 @@ public final class Table<K, R extends Record> {
           .filter(index -> !index.getValue().isPlain())
           .findFirst()
           .ifPresent(index -> OlderNodes.checkNoneIsLockedOut(patient, name, index.getKey()));
-      Opened<K, R> table = patient.transact(tx -> register(kv, tx));
+      RenameCorrection renames = new RenameCorrection(kv, name);
+      Opened<K, R> table = renames.open(patient, tx -> register(kv, tx, renames));
       IndexBuilder builder = new IndexBuilder(table.store);
       table.indexes.values().forEach(index -> builder.build(index, table.codec));
       builder.deleteDropped();
@@ -626,16 +633,17 @@ public final class Table<K, R extends Record> {
       return new Table<>(Opening.start("table", name, kv, () -> copy.open(kv).opened()), null);
     }
 
-    private Opened<K, R> register(ReplicatedKv kv, Transaction tx) {
+    private Opened<K, R> register(ReplicatedKv kv, Transaction tx, RenameCorrection renames) {
       Schema schema = Schema.readOrCreate(tx, name, "table", () -> false);
-      Binding.OfRecord row = binder.bind(schema.row);
+      Binding.OfRecord row = renames.bind(tx, schema, binder);
       PrimaryKey<K> key = PrimaryKey.of(row.field(keyField), keyType);
       schema.fix("key", key.signature(), "copy the rows to a new table");
       Map<String, DeclaredIndex> declared = declareIndexes(row);
       declared.values().forEach(index -> index.checkAgainst(schema));
       schema.checkDefaultsOfUnique(declared.values());
+      renames.accept(tx, schema, key::show);
       Schema written = schema.reread(schema.writeIfChanged(tx));
-      RowStore store = new RowStore(kv, written, key::show);
+      RowStore store = new RowStore(kv, written, key::show, row::declares);
       RowCodec<R> codec = new RowCodec<>(name, type, row);
       KvMap<K, R> rows = kv.map(store.rawRows.prefix(), key.codec(), codec);
       return new Opened<>(store, key, codec, rows, declared);

@@ -27,6 +27,7 @@ import io.kvorum.records.Workers;
 import io.kvorum.testkit.KvorumTest;
 import io.kvorum.testkit.ThrowawayGroup;
 import io.kvorum.testkit.contract.Decorated;
+import java.lang.invoke.MethodHandles;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
@@ -62,6 +63,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.objectweb.asm.ClassWriter;
+import org.objectweb.asm.MethodVisitor;
+import org.objectweb.asm.Opcodes;
 
 /** The stored form of rows, and versions of a record side by side. */
 @KvorumTest
@@ -204,6 +208,26 @@ class SchemaTest {
             "j":100000000000000000000},"uuid":"00000000-0000-0001-0000-000000000002",\
             "blob":"AP8=","sizes":["LARGE","SMALL"],\
             "nested":{"1970-01-01":[null,{"sku":"\u00e9","count":1}]}}""");
+  }
+
+  /* Kotlin compiles a private val of a @JvmRecord to a component without an accessor. */
+  @Test
+  void aComponentWithoutAnAccessorIsNamed() throws Exception {
+    ClassWriter writer = new ClassWriter(0);
+    String name = "io/kvorum/testkit/records/KotlinRecord";
+    String text = "Ljava/lang/String;";
+    int flags = Opcodes.ACC_FINAL | Opcodes.ACC_RECORD;
+    writer.visit(Opcodes.V17, flags, name, null, "java/lang/Record", null);
+    writer.visitRecordComponent("id", text, null);
+    writer.visitField(Opcodes.ACC_PRIVATE | Opcodes.ACC_FINAL, "id", text, null, null);
+    MethodVisitor constructor = writer.visitMethod(0, "<init>", "(" + text + ")V", null, null);
+    constructor.visitInsn(Opcodes.ACONST_NULL);
+    constructor.visitInsn(Opcodes.ATHROW);
+    constructor.visitMaxs(1, 2);
+    Class<?> type =
+        MethodHandles.lookup().defineHiddenClass(writer.toByteArray(), true).lookupClass();
+
+    refused(table(type.asSubclass(Record.class)), "has no accessor; in Kotlin, declare it as a");
   }
 
   /** Released data looks like this. A change here needs a new format. */

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Binder {
 
+  /** A field that a bind has added to a record whose class lacks a stored field of that type. */
+  public record Swap(String gone, String come) {}
+
   private final String name;
   private final Class<?> rowType;
 
@@ -43,6 +47,9 @@ public final class Binder {
   // The state of one call of bind.
   private final Set<String> unusedPaths = new TreeSet<>();
   private final Set<Class<?>> enclosing = new HashSet<>();
+  private final List<String> storedPath = new ArrayList<>();
+  private final List<Swap> swaps = new ArrayList<>();
+  private @Nullable Consumer<MistakenField> onMistake;
 
   public Binder(String name, Class<?> rowType) {
     if (!Preconditions.notNull(rowType, "type").isRecord()) {
@@ -79,13 +86,37 @@ public final class Binder {
   }
 
   public Binding.OfRecord bind(Shape shape) {
+    return bind(shape, null);
+  }
+
+  /**
+   * Binds the record, and takes each mistaken field out of the shape.
+   *
+   * @param onMistake is told of such a field beforehand; null to refuse it
+   */
+  public Binding.OfRecord bind(Shape shape, @Nullable Consumer<MistakenField> onMistake) {
+    this.onMistake = onMistake;
     enclosing.clear();
+    storedPath.clear();
+    swaps.clear();
     Stream.of(added, removed, formerNames).forEach(paths -> unusedPaths.addAll(paths.keySet()));
     Binding.OfRecord binding = bindRecord(rowType, shape, "");
     if (!unusedPaths.isEmpty()) {
       throw new InvalidArgumentException(
           rowType.getName() + " has no field " + String.join(", ", unusedPaths));
     }
+    return binding;
+  }
+
+  /** What the last bind has found that looks like a rename without its declaration. */
+  public List<Swap> swaps() {
+    return List.copyOf(swaps);
+  }
+
+  private Binding bindBelow(String step, Type type, Shape shape, String path) {
+    storedPath.add(step);
+    Binding binding = bind(type, shape, path);
+    storedPath.remove(storedPath.size() - 1);
     return binding;
   }
 
@@ -129,7 +160,7 @@ public final class Binder {
     if (collection.element == null) {
       collection.element = new Shape();
     }
-    return bind(type, collection.element, path);
+    return bindBelow(Shape.ELEMENTS, type, collection.element, path);
   }
 
   private Binding.OfRecord bindRecord(Class<?> type, Shape shape, String path) {
@@ -145,6 +176,8 @@ public final class Binder {
     declare(shape, "record", path);
     String prefix = path.isEmpty() ? "" : path + ".";
     Constructor<?> constructor = constructor(type);
+    List<String> before = shape.typedFields();
+    Set<String> known = Set.copyOf(shape.fields.keySet());
     Map<String, Binding.Field> fields = new LinkedHashMap<>();
     for (RecordComponent component : type.getRecordComponents()) {
       Binding.Field field = bindField(component, shape, prefix + component.getName(), existed);
@@ -169,26 +202,45 @@ public final class Binder {
                 "is missing in " + type.getSimpleName() + "; declare it as removed or renamed");
           }
         });
+    for (Binding.Field field : fields.values()) {
+      String javaType = shape.field(field.storedName()).javaType();
+      before.stream()
+          .filter(old -> !known.contains(field.storedName()) && shape.fields.containsKey(old))
+          .filter(old -> !fields.containsKey(old) && !gone.contains(old))
+          .filter(old -> shape.field(old).javaType().equals(javaType))
+          .findFirst()
+          .map(old -> new Swap(prefix + shape.newestName(List.of(old)), prefix + field.name()))
+          .ifPresent(swaps::add);
+    }
     enclosing.remove(type);
     return new Binding.OfRecord(constructor, List.copyOf(fields.values()), shape, prefix, gone);
   }
 
   private Binding.Field bindField(
       RecordComponent component, Shape record, String path, boolean recordExisted) {
+    Method accessor = component.getAccessor();
+    if (accessor == null) {
+      throw new InvalidArgumentException(
+          "field "
+              + path
+              + " of "
+              + component.getDeclaringRecord().getName()
+              + " has no accessor; in Kotlin, declare it as a public val");
+    }
     unusedPaths.remove(path);
     List<String> names = new ArrayList<>(formerNames.getOrDefault(path, List.of()));
     names.add(component.getName());
     List<String> found =
         names.stream().flatMap(each -> record.storedName(each).stream()).distinct().toList();
     if (found.size() > 1) {
-      throw refusal(path, "cannot be renamed, because " + found + " are different stored fields");
+      found = List.of(mergeMistaken(record, found, component.getName(), path));
     }
     String stored = found.isEmpty() ? names.get(0) : found.get(0);
     Shape shape = record.fields.computeIfAbsent(stored, any -> new Shape());
     shape.aliases.addAll(names);
     shape.aliases.remove(stored);
     boolean hasUntypedDefault = shape.type == null && shape.hasDefault;
-    Binding binding = bind(component.getGenericType(), shape, path);
+    Binding binding = bindBelow(stored, component.getGenericType(), shape, path);
     if (hasUntypedDefault) {
       try {
         Object unused = binding.decode(shape.defaultValue);
@@ -213,9 +265,32 @@ public final class Binder {
     } else if (found.isEmpty() && isOptional) {
       shape.hasDefault = true;
     }
-    Method accessor = component.getAccessor();
     accessor.setAccessible(true);
     return new Binding.Field(accessor, stored, binding);
+  }
+
+  /** Makes the field with this name an alias of the other found one, which it returns. */
+  private String mergeMistaken(Shape record, List<String> found, String simpleName, String path) {
+    String mistaken = record.storedName(simpleName).orElse(null);
+    if (onMistake == null
+        || found.size() > 2
+        || mistaken == null
+        || !record.field(mistaken).hasDefault) {
+      throw refusal(
+          path,
+          "cannot be renamed, because "
+              + found
+              + " are different stored fields; keep them as separate fields, or choose a name that"
+              + " was never used");
+    }
+    String kept = found.get(1 - found.indexOf(mistaken));
+    List<String> at = Stream.concat(storedPath.stream(), Stream.of(mistaken)).toList();
+    String formerName = parent(path) + record.newestName(List.of(kept));
+    onMistake.accept(new MistakenField(at, record.field(mistaken), path, formerName));
+    record.field(kept).aliases.add(mistaken);
+    record.field(kept).aliases.addAll(record.field(mistaken).aliases);
+    record.fields.remove(mistaken);
+    return kept;
   }
 
   /* The Java type of a removed field is gone, so its default is checked against the stored type. */

@@ -48,6 +48,21 @@ public sealed interface Binding {
     return true;
   }
 
+  /** Whether this version has the field at a path as in {@link MistakenField}. */
+  default boolean declares(List<String> path) {
+    if (path.isEmpty()) {
+      return true;
+    }
+    List<String> rest = path.subList(1, path.size());
+    if (unwrapped() instanceof OfRecord record) {
+      return record.fields().stream()
+          .anyMatch(each -> each.storedName().equals(path.get(0)) && each.binding().declares(rest));
+    }
+    return unwrapped() instanceof OfCollection list
+        ? list.element().declares(rest)
+        : unwrapped() instanceof OfMap map && map.element().declares(rest);
+  }
+
   /** The binding of the value inside an {@code Optional}; otherwise this binding. */
   default Binding unwrapped() {
     return this;

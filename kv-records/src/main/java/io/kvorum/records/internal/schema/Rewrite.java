@@ -130,7 +130,10 @@ public final class Rewrite {
       if (!merged.containsKey(name)) {
         merged.put(name, field.getValue());
         Shape own = shape.fields.get(name);
-        boolean isDefault = own != null && Objects.equals(own.defaultValue, field.getValue());
+        boolean isDefault =
+            own == null
+                ? shape.storedName(name).isPresent() // left by a mistaken field
+                : Objects.equals(own.defaultValue, field.getValue());
         if (!isDefault && !record.removed().contains(name)) {
           unknown.put(name, field.getValue());
         }

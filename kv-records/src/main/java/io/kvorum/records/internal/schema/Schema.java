@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,7 @@ public final class Schema {
   /** Keeps out the releases that cannot maintain an index with {@code []} or {@code lower()}. */
   private static final Json.Numeral EXTENDED_FORMAT = new Json.Numeral("2");
 
+  private static final String SUSPENDED = "beforeRename";
   private static final byte[] CLOSED_START = "{\"undo\"".getBytes(UTF_8);
 
   public final String name;
@@ -226,9 +228,11 @@ public final class Schema {
   /**
    * A field or index that this schema lacks because it is older than another; empty if there is
    * none. An index that was dropped does not count.
+   *
+   * @param isWritten see {@link Shape#lostSince}
    */
-  public Optional<String> lostSince(Schema newer) {
-    return row.lostSince(newer.row)
+  public Optional<String> lostSince(Schema newer, Predicate<List<String>> isWritten) {
+    return row.lostSince(newer.row, List.of(), isWritten)
         .map(field -> "field " + field)
         .or(
             () ->
@@ -246,6 +250,39 @@ public final class Schema {
 
   private long lastIndexId() {
     return Long.parseLong(Json.string(json.getOrDefault("lastIndex", "0")));
+  }
+
+  /** Stops the writers of these fields, in every release, by taking their types away. */
+  public void suspend(List<MistakenField> fields) {
+    resume();
+    json.put(SUSPENDED, row.toJson());
+    fields.forEach(field -> field.in(row).type = null);
+  }
+
+  public boolean suspends(List<MistakenField> fields) {
+    return isSuspended() && fields.stream().allMatch(field -> field.in(row).type == null);
+  }
+
+  public boolean isSuspended() {
+    return json.containsKey(SUSPENDED);
+  }
+
+  /** Gives the suspended fields that still exist their types back. */
+  public void resume() {
+    Object earlier = json.remove(SUSPENDED);
+    if (earlier != null) {
+      row.restoreTypes(Shape.fromJson(earlier));
+    }
+  }
+
+  /** This schema as it was read, but without a suspension. */
+  public Schema resumed() {
+    if (stored == null || !isSuspended()) {
+      return this;
+    }
+    Schema copy = parse(name, stored);
+    copy.resume();
+    return copy;
   }
 
   /** A new copy of the schema of the same table. */

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -139,10 +140,7 @@ public final class Shape {
     List<String> names = at(path).typedFields();
     return names.isEmpty()
         ? List.of(path)
-        : names.stream()
-            .flatMap(
-                name -> leaves(Stream.concat(path.stream(), Stream.of(name)).toList()).stream())
-            .toList();
+        : names.stream().flatMap(name -> leaves(below(path, name)).stream()).toList();
   }
 
   /** The stored names of the fields, except those that were only ever declared as removed. */
@@ -200,25 +198,48 @@ public final class Shape {
 
   /**
    * The path of a field that a newer shape has declared, or given a default, and this one has not.
+   *
+   * @param isWritten by the path as in {@link MistakenField}. A field that a correction of a rename
+   *     has suspended or taken out counts only if this holds
    */
-  public Optional<String> lostSince(Shape newer) {
+  Optional<String> lostSince(Shape newer, List<String> path, Predicate<List<String>> isWritten) {
     if (element != null && newer.element != null) {
-      return element.lostSince(newer.element);
+      return element.lostSince(newer.element, below(path, ELEMENTS), isWritten);
     }
     for (String name : newer.typedFields()) {
       Shape own = fields.get(name);
       Shape other = newer.field(name);
+      boolean isMistaken =
+          own == null ? storedName(name).isPresent() : own.type == null && own.hasDefault;
+      if (isMistaken && !isWritten.test(below(path, name))) {
+        continue;
+      }
       Optional<String> lost =
           own == null
                   || !Objects.equals(own.type, other.type)
                   || (other.hasDefault && !own.hasDefault)
               ? Optional.of(name)
-              : own.lostSince(other).map(inner -> name + "." + inner);
+              : own.lostSince(other, below(path, name), isWritten).map(inner -> name + "." + inner);
       if (lost.isPresent()) {
         return lost;
       }
     }
     return Optional.empty();
+  }
+
+  private static List<String> below(List<String> path, String step) {
+    return Stream.concat(path.stream(), Stream.of(step)).toList();
+  }
+
+  /** Gives each field without a type the one that it has in an earlier copy of this shape. */
+  void restoreTypes(Shape earlier) {
+    type = type == null ? earlier.type : type;
+    if (element != null && earlier.element != null) {
+      element.restoreTypes(earlier.element);
+    }
+    fields.keySet().stream()
+        .filter(earlier.fields::containsKey)
+        .forEach(name -> field(name).restoreTypes(earlier.field(name)));
   }
 
   /** The path of a field that makes two shapes incompatible, by the rules of {@link Binder}. */

@@ -11,7 +11,8 @@
  * <pre>{@code
  * schema             {"format": 1 | 2, "id": UUID, "kind": "table" | "queue", "row": shape,
  *                     "key": field, "indexes": {NAME: index}, "lastIndex": ID, "dropped": [ID],
- *                     "formerIds": [UUID], "order": "by key" | "none"}
+ *                     "formerIds": [UUID], "order": "by key" | "none",
+ *                     "beforeRename": shape}
  *   shape := {"type": NAME, "of": shape, "fields": {NAME: shape}, "aliases": [NAME],
  *             "constants": [NAME], "default": JSON}
  *   index := {"id": ID, "fields": [path | {"lower": path}], "unique": BOOLEAN, "ready": BOOLEAN}
@@ -26,6 +27,11 @@
  * array, may follow. {@code kv import} sets the value {@code "import"}. Every call that reads the
  * schema is then refused. {@code "formerIds"} are those of deleted tables that an undo has merged
  * into this one.
+ *
+ * <p>While an {@code open} checks the rows for a corrected rename, the mistaken field has no type,
+ * and {@code "beforeRename"} is the shape with that type. If the key {@code build/rename} is gone,
+ * any writer may restore the type. Rows may keep the field's default under a name that has become
+ * an alias; it is never read.
  *
  * <p>In JSON, times are ISO 8601 strings, enum constants their names, byte arrays Base64, and
  * infinities and NaN strings. An empty {@code Optional} is null. A type's name in a shape is only

@@ -45,6 +45,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -94,6 +95,7 @@ public final class RowStore {
   public final byte[] schemaKey;
 
   private final Function<byte[], String> showKey;
+  private final Predicate<List<String>> declares;
 
   /** The schema that the table was opened with. Writes need all its fields and indexes. */
   private final Schema opened;
@@ -107,12 +109,25 @@ public final class RowStore {
   /** Whether a write from outside the table is known to have left index entries behind. */
   private final AtomicBoolean hasStaleEntries = new AtomicBoolean();
 
+  /** For a tool, which may write any field. */
   public RowStore(ReplicatedKv kv, Schema schema, Function<byte[], String> showKey) {
+    this(kv, schema, showKey, path -> true);
+  }
+
+  /**
+   * @param declares whether the writer's record has the field at a path
+   */
+  public RowStore(
+      ReplicatedKv kv,
+      Schema schema,
+      Function<byte[], String> showKey,
+      Predicate<List<String>> declares) {
     this.kv = kv;
+    this.declares = declares;
     this.showKey = showKey;
     name = schema.name;
-    opened = schema;
-    lastWritable = schema;
+    opened = schema.resumed();
+    lastWritable = opened;
     rawRows = kv.map(name + "/row/", Codec.bytes(), Codec.bytes());
     rowPrefix = rawRows.prefix().getBytes(UTF_8);
     schemaKey = Schema.key(name);
@@ -131,7 +146,7 @@ public final class RowStore {
 
   /** This store for a table whose indexes have now been built. */
   public RowStore reopened() {
-    return new RowStore(kv, lastSeen, showKey);
+    return new RowStore(kv, lastSeen, showKey, declares);
   }
 
   /** Makes a transaction run again if its snapshot may lack the table or its new indexes. */
@@ -147,19 +162,29 @@ public final class RowStore {
   }
 
   /** As {@link #schema}, but refuses a schema that was put back to before the table was opened. */
-  private Schema schemaToWrite(byte @Nullable [] stored) {
-    Schema schema = schema(stored);
+  private Schema schemaToWrite(Transaction tx) {
+    Schema schema = schema(tx.get(schemaKey));
     if (schema.equals(lastWritable)) {
       return schema;
     }
-    if (schema.lostSince(opened).isEmpty()) {
+    if (schema.lostSince(opened, declares).isEmpty()) {
       lastWritable = schema;
       return schema;
+    } else if (RenameCorrection.isAbandoned(tx, schema)) {
+      changeSchema(tx, Schema::resume);
+      return schemaToWrite(tx);
     }
     // If the transaction has merely begun before the open, it will conflict and run again.
     Schema newest = schema(kv.get(schemaKey, ReadOptions.linearizable()));
-    Optional<String> lost = newest.lostSince(opened);
-    if (lost.isPresent()) {
+    Optional<String> lost = newest.lostSince(opened, declares);
+    if (lost.isPresent() && isLostByRename(newest)) {
+      throw new SchemaException(
+          name,
+          "cannot write: another version declares "
+              + lost.get()
+              + " as the new name of an older field. Writes go on if the rows refute that;"
+              + " otherwise restart this instance, or open the table again");
+    } else if (lost.isPresent()) {
       throw new SchemaException(
           name,
           "cannot write: the schema was reverted to an older version without "
@@ -167,6 +192,10 @@ public final class RowStore {
               + ", which this instance needs; restart this instance, or open the table again");
     }
     return newest;
+  }
+
+  private boolean isLostByRename(Schema schema) {
+    return schema.lostSince(opened, path -> false).isEmpty();
   }
 
   Schema changeSchema(Transaction tx, Consumer<Schema> change) {
@@ -400,7 +429,7 @@ public final class RowStore {
       this.primaryKey = primaryKey;
       key = rowKey(primaryKey);
       prefetch(tx, () -> Stream.of(key));
-      schema = schemaToWrite(tx.get(schemaKey));
+      schema = schemaToWrite(tx);
       stored = tx.get(key);
     }
 

@@ -11,6 +11,7 @@
  * row/key            the row as a JSON object; a field has the first name that it ever had
  * index/ID/entry     key
  * build/ID           the store key of the next row to index
+ * build/rename       a UUID, which expires unless the check of a corrected rename renews it
  * backfill/NAME      {"rows":handled,"rest":[{"from":HEX,"to":HEX},...]}: the ranges of store keys
  *                    that are left, in their order of work; none if the backfill is complete
  *   key   := the text of a String or UUID | the bytes of Codec.ofRecord
