@@ -182,7 +182,7 @@ class ComputedFieldsTest {
     Table<String, Reported> reader = table(Reported.class).index("i", "method").open(kv);
     assertThat(reader.entriesBy("i").under("voucher").count()).isOne();
 
-    List.of("a", "d").forEach(key -> reader.update(key, same -> same));
+    reader.backfill("store-i", (tx, row) -> reader.in(tx).update(row.id(), same -> same));
     assertThat(reader.entriesBy("i").under("other").count()).isEqualTo(2);
     assertThat(warningsOf(table(Reported.class).index("j", "method"))).isEmpty();
   }
