@@ -103,7 +103,11 @@ public final class Shown {
    * be written as an escape wherever it stands.
    */
   public static String json(String json) {
-    if (json.codePoints().noneMatch(each -> isObeyed(each) && each != '\n')) {
+    int plain = 0;
+    while (plain < json.length() && (json.charAt(plain) == '\n' || !isObeyed(json.charAt(plain)))) {
+      plain++;
+    }
+    if (plain == json.length()) {
       return json;
     }
     StringBuilder shown = new StringBuilder(json.length() + 8);

@@ -112,8 +112,9 @@ public record Column(List<Description.Field> path) {
 
   public void set(Map<String, Object> row, @Nullable Object value) {
     Map<String, Object> record = row;
-    for (Description.Field outer : path.subList(0, path.size() - 1)) {
-      record = Json.object(record.computeIfAbsent(outer.name(), any -> new LinkedHashMap<>()));
+    for (int outer = 0; outer < path.size() - 1; outer++) {
+      record =
+          Json.object(record.computeIfAbsent(path.get(outer).name(), any -> new LinkedHashMap<>()));
     }
     record.put(field().name(), value);
   }

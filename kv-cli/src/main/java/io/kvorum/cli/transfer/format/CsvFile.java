@@ -184,7 +184,7 @@ public final class CsvFile {
   }
 
   /** Quotes every cell, so that no spreadsheet trims or splits one. */
-  public static CSVPrinter printer(Writer out, char separator) throws IOException {
+  public static CSVPrinter printer(Appendable out, char separator) throws IOException {
     return new CSVPrinter(
         out,
         CSVFormat.DEFAULT

@@ -15,8 +15,8 @@ public final class XlsxText {
   private static final Pattern TO_ESCAPE =
       Pattern.compile("_(?=[xX]\\p{XDigit})|[\\x00-\\x08\\x0B-\\x1F\\uFFFE\\uFFFF]");
 
-  /** LibreOffice turns CR LF into LF, and saves escapes that overlap wrongly. */
-  private static final Pattern FRAGILE = Pattern.compile("\\r|_x\\p{XDigit}{4}");
+  /** LibreOffice saves escapes that overlap wrongly. It also turns CR LF into LF. */
+  private static final Pattern FRAGILE = Pattern.compile("_x\\p{XDigit}{4}");
 
   private XlsxText() {}
 
@@ -37,6 +37,6 @@ public final class XlsxText {
 
   /** Whether a spreadsheet may change this text when it saves the workbook. */
   public static boolean isFragile(String text) {
-    return FRAGILE.matcher(text).find();
+    return text.indexOf('\r') >= 0 || (text.contains("_x") && FRAGILE.matcher(text).find());
   }
 }

@@ -52,6 +52,9 @@ record CellValues(String key, NumberText numbers, TimeText times) {
 
   /** The constant of an enum that differs from the text at most in letter case; else the text. */
   static String constant(Column column, String text) {
+    if (column.field().constants().contains(text)) {
+      return text;
+    }
     List<String> constants =
         column.field().constants().stream().filter(text::equalsIgnoreCase).toList();
     return constants.size() == 1 ? constants.get(0) : text;

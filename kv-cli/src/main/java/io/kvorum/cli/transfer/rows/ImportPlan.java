@@ -82,8 +82,9 @@ final class ImportPlan implements Closeable {
 
   void add(InputRow row) {
     unchecked.add(row);
-    uncheckedChars +=
-        row.fields.values().stream().mapToLong(value -> String.valueOf(value).length()).sum();
+    for (Object value : row.fields.values()) {
+      uncheckedChars += String.valueOf(value).length();
+    }
     if (unchecked.size() == CHECKED_ROWS || uncheckedChars > CHECKED_CHARS) {
       try {
         check();
@@ -103,7 +104,8 @@ final class ImportPlan implements Closeable {
   private void planAll(List<RowDrafts.Draft> valid) throws IOException {
     List<List<Rows.UniqueValue>> wanted = new ArrayList<>();
     for (RowDrafts.Draft draft : valid) {
-      wanted.add(claim(draft));
+      List<Rows.UniqueValue> values = claim(draft);
+      wanted.add(drafts.isFirstLoad() ? List.of() : values);
     }
     Iterator<Rows.@Nullable Holder> found =
         table.holders(wanted.stream().flatMap(List::stream).toList()).iterator();
@@ -236,9 +238,7 @@ final class ImportPlan implements Closeable {
 
   /** Hands over the changes in their order. The rows of one list need one transaction. */
   void forEach(Consumer<List<RowSpool.Change>> writer) throws IOException {
-    for (long offset = 0; offset < free.end(); offset = free.next(offset)) {
-      writer.accept(List.of(free.get(offset)));
-    }
+    free.forEach(row -> writer.accept(List.of(row)));
     for (int[] group : groups) {
       List<RowSpool.Change> rows = new ArrayList<>();
       for (int row : group) {

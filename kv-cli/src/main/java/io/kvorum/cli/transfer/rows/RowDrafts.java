@@ -2,6 +2,7 @@
 package io.kvorum.cli.transfer.rows;
 
 import io.kvorum.api.CodecException;
+import io.kvorum.api.internal.PageLimit;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.Notices;
 import io.kvorum.cli.transfer.format.Reading;
@@ -11,6 +12,7 @@ import io.kvorum.records.internal.tools.Rows;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -36,15 +38,25 @@ final class RowDrafts implements Closeable {
       InputRow input, Rows.Row row, Rows.@Nullable Row stored, boolean isChange, int bytes) {}
 
   private final Rows table;
+  private final boolean isFirstLoad;
   private final int maxValueBytes;
   private final RetypedCells retypedCells;
   private final RetypedKeys retypedKeys;
 
   RowDrafts(Rows table, int maxValueBytes, Notices notices) throws IOException {
     this.table = table;
+    isFirstLoad = table.list().pageWithin(null, PageLimit.of(1)).items().isEmpty();
     this.maxValueBytes = maxValueBytes;
     retypedCells = new RetypedCells(notices);
     retypedKeys = new RetypedKeys(table, notices);
+  }
+
+  /**
+   * Whether the table was empty when the check began. Nothing is looked up then; the writes check
+   * each row again in any case.
+   */
+  boolean isFirstLoad() {
+    return isFirstLoad;
   }
 
   /** Takes valid rows. */
@@ -67,7 +79,8 @@ final class RowDrafts implements Closeable {
     }
     Iterator<InputRow> inputs = keys.keySet().iterator();
     for (List<byte[]> rest = List.copyOf(keys.values()); !rest.isEmpty(); ) {
-      List<Rows.@Nullable Row> page = table.leading(rest);
+      List<Rows.@Nullable Row> page =
+          isFirstLoad ? Collections.nCopies(rest.size(), null) : table.leading(rest);
       List<Draft> drafts = new ArrayList<>();
       for (Rows.Row stored : page) {
         InputRow row = inputs.next();
@@ -96,7 +109,6 @@ final class RowDrafts implements Closeable {
     if (row == null) {
       return Optional.empty();
     }
-    Map<String, Object> fields = row.fields();
     if (row.bytes() > maxValueBytes) {
       input.refuse("", "the row has " + row.bytes() + " bytes; " + Reading.limit(maxValueBytes));
     }
@@ -105,7 +117,7 @@ final class RowDrafts implements Closeable {
             input,
             row,
             stored,
-            !fields.equals(old),
+            stored == null || !row.fields().equals(old),
             row.bytes() + (stored == null ? 0 : stored.bytes())));
   }
 

@@ -44,10 +44,10 @@ interface RowOutput {
     return switch (format) {
       case JSON -> new Lines(Target.text(out));
       case CSV, TSV -> {
-        CSVPrinter printer =
-            CsvFile.printer(Target.text(out), format == FileFormat.CSV ? ',' : '\t');
+        StringBuilder lines = new StringBuilder();
+        CSVPrinter printer = CsvFile.printer(lines, format == FileFormat.CSV ? ',' : '\t');
         printer.printRecord(header.stream().map(SpreadsheetCell::guarded).toList());
-        yield new Csv(printer, key, columns, new LinkedHashSet<>());
+        yield new Csv(printer, lines, Target.text(out), key, columns, new LinkedHashSet<>());
       }
       case XLSX -> new Sheet(new SheetWriter(out, "rows", header), key, columns);
     };
@@ -79,9 +79,16 @@ interface RowOutput {
   /**
    * Separated values.
    *
+   * @param lines collects the printer's many short writes
    * @param fragile the fields with a value that a spreadsheet would change
    */
-  record Csv(CSVPrinter out, String key, List<Column> columns, Set<String> fragile)
+  record Csv(
+      CSVPrinter printer,
+      StringBuilder lines,
+      Writer out,
+      String key,
+      List<Column> columns,
+      Set<String> fragile)
       implements RowOutput {
 
     private static final Pattern RETYPED =
@@ -94,17 +101,27 @@ interface RowOutput {
       for (Column column : columns) {
         Object value = column.get(fields);
         String cell = cell(key, column, value);
-        if (column.isRetypable() && RETYPED.matcher(cell).matches()) {
+        if (mayBeRetyped(cell)
+            && !fragile.contains(column.field().name())
+            && column.isRetypable()
+            && RETYPED.matcher(cell).matches()) {
           fragile.add(column.field().name());
         }
-        out.print(value instanceof Json.Numeral ? cell : SpreadsheetCell.guarded(cell));
+        printer.print(value instanceof Json.Numeral ? cell : SpreadsheetCell.guarded(cell));
       }
-      out.println();
+      printer.println();
+      out.append(lines);
+      lines.setLength(0);
+    }
+
+    /* Spares most texts the pattern. */
+    private static boolean mayBeRetyped(String cell) {
+      return !cell.isEmpty() && "0123456789-:tTfF".indexOf(cell.charAt(0)) >= 0;
     }
 
     @Override
     public List<String> finish() throws IOException {
-      out.flush();
+      out.append(lines).flush();
       return fragile.isEmpty()
           ? List.of()
           : List.of(

@@ -4,14 +4,17 @@ package io.kvorum.cli.transfer.rows;
 import io.kvorum.cli.transfer.format.SharedStrings;
 import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.records.internal.Json;
+import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
+import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /** Checked rows in a temporary file, so that exactly these are written. One thread. */
 final class RowSpool implements Closeable {
@@ -48,6 +51,22 @@ final class RowSpool implements Closeable {
     ByteBuffer head = head(offset);
     byte[] json = SharedStrings.read(file, offset + HEAD_BYTES, head.getInt()).array();
     return new Change(head.getLong(), head.getInt(), Json.parse(json));
+  }
+
+  /** Reads all rows in their order, with few calls of the system. No row is added afterwards. */
+  void forEach(Consumer<Change> reader) throws IOException {
+    out.flush();
+    DataInputStream in =
+        new DataInputStream(
+            new BufferedInputStream(Channels.newInputStream(file.position(0)), 1 << 16));
+    for (long offset = 0; offset < end; ) {
+      byte[] json = new byte[in.readInt()];
+      long line = in.readLong();
+      int bytes = in.readInt();
+      in.readFully(json);
+      reader.accept(new Change(line, bytes, Json.parse(json)));
+      offset += HEAD_BYTES + json.length;
+    }
   }
 
   /** The offset of the following row, or {@link #end}. The first row is at 0. */

@@ -28,16 +28,26 @@ final class TextCell {
 
   /** JSON without the characters that a spreadsheet or a terminal would change or obey. */
   static String literal(Object tree) {
-    return Shown.json(Json.text(tree)).replaceAll("_(?=x\\p{XDigit}{4})", "\\\\u005f");
+    String json = Shown.json(Json.text(tree));
+    return json.contains("_x") ? json.replaceAll("_(?=x\\p{XDigit}{4})", "\\\\u005f") : json;
   }
 
   private static boolean needsQuotes(String text, String key) {
     return text.isEmpty()
         || text.equals(key)
         || text.strip().length() < text.length()
-        || text.chars().anyMatch(each -> Character.isISOControl(each) && each != '\n')
+        || hasControls(text)
         || XlsxText.isFragile(text)
         || !read(text, key).equals(text);
+  }
+
+  private static boolean hasControls(String text) {
+    for (int at = 0; at < text.length(); at++) {
+      if (Character.isISOControl(text.charAt(at)) && text.charAt(at) != '\n') {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static @Nullable String unquoted(String cell) {

@@ -19,6 +19,16 @@ final class IsoInstant {
 
   private IsoInstant() {}
 
+  /** As {@link Instant#toString}. */
+  static String print(Instant time) {
+    if (time.getEpochSecond() < 0 || time.getEpochSecond() > Integer.MAX_VALUE * 100L) {
+      return time.toString(); // the year may need a sign
+    }
+    LocalDateTime local =
+        LocalDateTime.ofEpochSecond(time.getEpochSecond(), time.getNano(), ZoneOffset.UTC);
+    return local + (local.getSecond() == 0 && local.getNano() == 0 ? ":00Z" : "Z");
+  }
+
   static Instant parse(String text) {
     int end = text.length() - 1;
     if (end < POINT || end == POINT + 1 || end > FORM.length() || text.charAt(end) != 'Z') {

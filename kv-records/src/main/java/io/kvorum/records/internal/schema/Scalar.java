@@ -78,7 +78,7 @@ public record Scalar<T>(
         Float::valueOf,
         Codec.float64().as(Double::floatValue, Float::doubleValue));
     primitive(double.class, Double.class, Double::valueOf, Codec.float64());
-    add(Instant.class, IsoInstant::parse, instant);
+    register(Instant.class, Instant.class, IsoInstant::parse, IsoInstant::print, instant);
     add(
         OffsetDateTime.class,
         OffsetDateTime::parse,

@@ -90,9 +90,12 @@ public final class Shape {
 
   /** The stored name of the field that has, or once had, this name in Java. */
   public Optional<String> storedName(String name) {
-    return fields.keySet().stream()
-        .filter(stored -> stored.equals(name) || field(stored).aliases.contains(name))
-        .findFirst();
+    for (Map.Entry<String, Shape> field : fields.entrySet()) {
+      if (field.getKey().equals(name) || field.getValue().aliases.contains(name)) {
+        return Optional.of(field.getKey());
+      }
+    }
+    return Optional.empty();
   }
 
   /**
@@ -151,14 +154,20 @@ public final class Shape {
   /** The newest name in Java of a path of stored names. */
   public String newestName(List<String> path) {
     Shape field = at(path.subList(0, 1));
-    String name = path.get(0);
-    for (String alias : field.aliases) {
-      name = alias;
-    }
+    String name = field.newestName(path.get(0));
     List<String> rest = path.subList(1, path.size());
     return rest.isEmpty()
         ? name
         : name + (rest.get(0).equals(ELEMENTS) ? "" : ".") + field.newestName(rest);
+  }
+
+  /** The newest name in Java of this field. */
+  public String newestName(String storedName) {
+    String name = storedName;
+    for (String alias : aliases) {
+      name = alias;
+    }
+    return name;
   }
 
   public List<Description.Field> describeFields() {

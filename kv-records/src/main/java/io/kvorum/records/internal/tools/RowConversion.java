@@ -10,6 +10,7 @@ import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Scalar;
 import io.kvorum.records.internal.schema.Shape;
 import java.time.DateTimeException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Converts between stored trees and those of tools, by a {@link Shape} alone; see {@link Rows}. */
@@ -101,7 +101,7 @@ final class RowConversion {
                     field,
                     input.get(given),
                     old.getOrDefault(stored, field.defaultValue),
-                    prefix + given));
+                    prefix.isEmpty() ? given : prefix + given));
           } else if (!old.containsKey(stored)) {
             record.put(
                 stored,
@@ -114,14 +114,14 @@ final class RowConversion {
   }
 
   private static Object toStoredArray(Shape shape, List<?> input, String path) {
-    Stream<Object> elements =
-        input.stream().map(each -> toStored(requireNonNull(shape.element), each, null, path));
+    List<@Nullable Object> elements = new ArrayList<>(input.size());
+    input.forEach(each -> elements.add(toStored(requireNonNull(shape.element), each, null, path)));
     return Objects.equals(shape.type, "Set")
-        ? elements
+        ? elements.stream()
             .distinct()
             .sorted(Comparator.nullsFirst(Comparator.comparing(Object::toString)))
             .toList()
-        : elements.toList();
+        : elements;
   }
 
   private static Object toStoredMap(
@@ -159,12 +159,21 @@ final class RowConversion {
           value.toString().equals(text)
               || (Double.isFinite(((Number) value).doubleValue()) && text.matches("[-+.0-9eE]+"));
     } else if (value instanceof String) {
-      isExact = UTF_8.newEncoder().canEncode(text);
+      isExact = !hasSurrogates(text) || UTF_8.newEncoder().canEncode(text);
     }
     if (!isExact) {
       throw new IllegalArgumentException("not a " + type);
     }
     return value;
+  }
+
+  private static boolean hasSurrogates(String text) {
+    for (int at = 0; at < text.length(); at++) {
+      if (Character.isSurrogate(text.charAt(at))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
@@ -182,17 +191,22 @@ final class RowConversion {
     }
     Shape element = shape.element;
     if (element != null && shape.keyType() == null) {
-      return Json.array(stored).stream().map(each -> fromStored(element, each)).toList();
+      List<@Nullable Object> elements = new ArrayList<>();
+      Json.array(stored).forEach(each -> elements.add(fromStored(element, each)));
+      return elements;
     }
     Map<String, Object> object = Json.object(stored);
     Map<String, Object> shown = new LinkedHashMap<>();
     if (element != null) {
       object.forEach((key, value) -> shown.put(key, fromStored(element, value)));
     }
-    for (String field : shape.typedFields()) {
-      String name = shape.newestName(List.of(field));
+    for (Map.Entry<String, Shape> each : shape.fields.entrySet()) {
+      Shape field = each.getValue();
+      String name = field.newestName(each.getKey());
       try {
-        shown.put(name, fromStored(shape.field(field), shape.valueOf(field, object)));
+        if (field.type != null) {
+          shown.put(name, fromStored(field, shape.valueOf(each.getKey(), object)));
+        }
       } catch (IllegalArgumentException | DateTimeException e) {
         throw new IllegalArgumentException("field " + name + ": " + e.getMessage(), e);
       }

@@ -34,10 +34,8 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -105,12 +103,11 @@ public final class Rows {
 
   /** The key of the row with these fields. */
   public byte[] keyOf(Map<String, ?> fields) {
-    return key(
-        Stream.concat(Stream.of(keyField), schema.row.field(keyField).aliases.stream())
-            .map(fields::get)
-            .filter(Objects::nonNull)
-            .findFirst()
-            .orElse(null));
+    Object value = fields.get(keyField);
+    for (String alias : schema.row.field(keyField).aliases) {
+      value = value == null ? fields.get(alias) : value;
+    }
+    return key(value);
   }
 
   /** For each key its row, or null, in one read. */
@@ -249,9 +246,25 @@ public final class Rows {
   /** Checks input, and returns the row that {@link #putAll} would write. Reads nothing. */
   public Row draft(Map<String, ?> fields, @Nullable Row stored) {
     byte[] key = keyOf(fields);
+    Checked checked = check(key, fields, stored);
+    KeyValue entry = new KeyValue(store.rowKey(key), Json.bytes(checked.tree()));
+    if (stored != null && stored.entry.equals(entry)) {
+      return stored;
+    }
+    Row row = row(entry);
+    row.uniqueValues = checked.uniqueValues();
+    return row;
+  }
+
+  /** Input that fits the schema and its indexes, as it would be stored. */
+  private record Checked(Map<String, Object> tree, List<UniqueValue> uniqueValues) {}
+
+  private Checked check(byte[] key, Map<String, ?> fields, @Nullable Row stored) {
     Map<String, Object> tree = merge(schema.row, fields, stored == null ? null : stored.tree());
+    List<UniqueValue> uniqueValues = new ArrayList<>();
     for (Index index : schema.indexes.values()) {
-      Optional<String> excess = Index.excess(index.entriesOf(schema.row, tree, key), key);
+      Set<Index.Entry> entries = index.entriesOf(schema.row, tree, key);
+      Optional<String> excess = Index.excess(entries, key);
       if (excess.isPresent()) {
         List<String> path =
             index.fields().get(Math.max(0, index.elementComponent())).path().stream()
@@ -261,9 +274,13 @@ public final class Rows {
             schema.row.newestName(path),
             "is too long for index \"" + index.name() + "\": " + excess.get());
       }
+      for (Index.Entry entry : entries) {
+        if (entry.isExclusive()) {
+          uniqueValues.add(new UniqueValue(index.name(), entry.key()));
+        }
+      }
     }
-    KeyValue entry = new KeyValue(store.rowKey(key), Json.bytes(tree));
-    return stored != null && stored.entry.equals(entry) ? stored : row(entry);
+    return new Checked(tree, Collections.unmodifiableList(uniqueValues));
   }
 
   private static Map<String, Object> merge(
@@ -308,13 +325,17 @@ public final class Rows {
    */
   public int putAll(Transaction tx, List<? extends Map<String, ?>> rows) {
     List<byte[]> primaryKeys = rows.stream().map(this::keyOf).toList();
-    prepare(tx, primaryKeys, rows);
+    Map<Integer, Map<String, Object>> newRows = prepare(tx, primaryKeys, rows);
     int changed = 0;
     for (int i = 0; i < rows.size(); i++) {
       Map<String, ?> fields = rows.get(i);
+      Map<String, Object> asNew = newRows.get(i);
       RowStore.Row row = store.read(tx, primaryKeys.get(i));
       if (row.write(
-          (shape, old) -> merge(shape, fields, old),
+          (shape, old) ->
+              asNew != null && old == null && shape.equals(schema.row)
+                  ? asNew
+                  : merge(shape, fields, old),
           row.exists() ? RowStore.Expiry.KEPT : RowStore.Expiry.NEVER)) {
         changed++;
       }
@@ -325,20 +346,28 @@ public final class Rows {
   /**
    * Reads the keys that the writes will need, in two round trips. Frees the unique values that the
    * rows give up, so that they can exchange them.
+   *
+   * @return the trees of the rows that do not exist, by their positions
    */
-  private void prepare(
+  private Map<Integer, Map<String, Object>> prepare(
       Transaction tx, List<byte[]> primaryKeys, List<? extends Map<String, ?>> rows) {
     store.prefetchRows(tx, primaryKeys::stream); // with the schema
     List<byte[]> entries = new ArrayList<>();
     Set<KeyValue> givenUp = new HashSet<>();
+    Map<Integer, Map<String, Object>> newRows = new HashMap<>();
     KeyPages.forEach(
         tx,
         primaryKeys.stream().map(store::rowKey).toList(),
         (stored, i) -> {
           Row old = stored == null ? null : row(stored);
-          Set<UniqueValue> wanted = new LinkedHashSet<>(draft(rows.get(i), old).uniqueValues());
-          wanted.forEach(value -> entries.add(value.bytes()));
-          for (UniqueValue held : old == null ? List.<UniqueValue>of() : old.uniqueValues()) {
+          Checked checked = check(primaryKeys.get(i), rows.get(i), old);
+          checked.uniqueValues().forEach(value -> entries.add(value.bytes()));
+          if (old == null) {
+            newRows.put(i, checked.tree());
+            return;
+          }
+          Set<UniqueValue> wanted = new HashSet<>(checked.uniqueValues());
+          for (UniqueValue held : old.uniqueValues()) {
             if (!wanted.contains(held)) {
               entries.add(held.bytes());
               givenUp.add(new KeyValue(held.bytes(), primaryKeys.get(i)));
@@ -350,6 +379,7 @@ public final class Rows {
           .filter(givenUp::contains)
           .forEach(entry -> tx.delete(entry.key()));
     }
+    return newRows;
   }
 
   /** Makes a row expire some time after the commit. Returns false if there is none. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Function;
@@ -24,6 +25,9 @@ final class IsoInstantTest {
           Instant.ofEpochSecond(
               random.nextLong(-70_000_000_000L, 260_000_000_000L),
               nanos - nanos % (int) Math.pow(10, random.nextInt(10)));
+      for (Instant each : List.of(time, time.truncatedTo(ChronoUnit.MINUTES))) {
+        assertThat(IsoInstant.print(each)).isEqualTo(each.toString());
+      }
       StringBuilder text = new StringBuilder(time.toString());
       compare(text.toString());
       int at = random.nextInt(text.length());
