@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -128,10 +129,19 @@ final class DeadRanges {
     }
   }
 
-  /** Passed at each write, of what cursors have met; the rest waits for the next one. */
-  private static final int LEARNED_A_WRITE = 2_000;
+  /** Of what cursors have met, so many keys are passed at a time. All writers wait for it. */
+  private static final int LEARNED_A_STEP = 2_000;
+
+  /** A reader learns a run of this length itself, because a write may not come for long. */
+  static final int LEARNED_AT_ONCE = 512;
+
+  /** A reader waits for the write mutex about as long as its steps over the run have taken. */
+  private static final long STEP_NANOS = 1_000;
+
+  private record Store(WriteMutex mutex, RecordReader records, LongSupplier lastCommitTs) {}
 
   private final int maxRanges;
+  private volatile @Nullable Store store;
   private volatile Known known = Known.NOTHING;
 
   /** What a cursor has stepped over, to be learned. */
@@ -210,11 +220,28 @@ final class DeadRanges {
     return Objects.requireNonNullElse(range.start(), new byte[0]);
   }
 
+  /** From now on, {@link #meets} may take the mutex. */
+  void learnsAtOnce(WriteMutex mutex, RecordReader records, LongSupplier lastCommitTs) {
+    store = new Store(mutex, records, lastCommitTs);
+  }
+
   /**
-   * Says that a cursor has stepped over many dead keys there. By any thread; the last one counts.
+   * Says that a cursor has stepped over many dead keys there. By any user of the database, which
+   * learns a long run in steps between the writes. Of what is left to writes, the last run counts.
    */
-  void meets(KeyRange range) {
-    met = range;
+  void meets(KeyRange range, int keys) {
+    Store in = keys >= LEARNED_AT_ONCE ? store : null;
+    KeyRange rest = range;
+    while (rest != null && in != null && in.mutex().tryLockAfterWriters(keys * STEP_NANOS)) {
+      try {
+        rest = learnPart(in.records(), rest, in.lastCommitTs().getAsLong());
+      } finally {
+        in.mutex().unlock();
+      }
+    }
+    if (rest != null) {
+      met = rest;
+    }
   }
 
   /**
@@ -265,23 +292,27 @@ final class DeadRanges {
 
   private void learnMet(RecordReader records, long lastCommitTs) {
     KeyRange range = met;
-    byte[] start = range == null ? null : range.start();
-    if (range == null || start == null) {
-      return;
+    if (range != null) {
+      met = null;
+      KeyRange rest = learnPart(records, range, lastCommitTs);
+      if (rest != null && met == null) {
+        met = rest;
+      }
     }
-    met = null;
-    Walk walk = new Walk(start, lastCommitTs);
+  }
+
+  /** Learns the beginning of a range. Returns the rest, if any. */
+  private @Nullable KeyRange learnPart(RecordReader records, KeyRange range, long lastCommitTs) {
+    Walk walk = new Walk(start(range), lastCommitTs);
     boolean more;
     try (NewestRecords newest = walk.over(records, range.end())) {
       more = newest.next();
-      for (int steps = 0; more && steps < LEARNED_A_WRITE; steps++) {
+      for (int steps = 0; more && steps < LEARNED_A_STEP; steps++) {
         more = walk.move(newest);
       }
     }
     walk.endAt(more ? null : range.end());
-    if (more && met == null) {
-      met = KeyRange.of(walk.from, range.end());
-    }
+    return more ? KeyRange.of(walk.from, range.end()) : null;
   }
 
   private void add(Range added) {

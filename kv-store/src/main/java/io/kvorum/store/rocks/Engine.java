@@ -55,7 +55,6 @@ final class Engine implements AutoCloseable {
   private final DeadRanges dead;
   private final RangeSummaries summaries;
   private final RangeCounts counts;
-  private final int blockKeys;
   private final long batchBytes;
 
   /** Only in nowal mode. */
@@ -83,8 +82,8 @@ final class Engine implements AutoCloseable {
     this.summaries = new RangeSummaries(limits.summaries(), limits.missesPerSummary());
     this.counts =
         new RangeCounts(
-            Math.min(Math.max(db.memory().newest(), RangeCounts.LEAST_BYTES), limits.countBytes()));
-    this.blockKeys = limits.blockKeys();
+            Math.min(Math.max(db.memory().newest(), RangeCounts.LEAST_BYTES), limits.countBytes()),
+            limits.blockKeys());
     this.batchBytes = limits.batchBytes();
     this.failStop = failStop;
     this.mode = mode;
@@ -231,6 +230,11 @@ final class Engine implements AutoCloseable {
     return counts;
   }
 
+  /** Lets readers take the write mutex of the store, to learn dead ranges. */
+  void writesUnder(WriteMutex mutex) {
+    dead.learnsAtOnce(mutex, db, () -> timestamps.lastCommitTs());
+  }
+
   Collector collector() {
     return collector;
   }
@@ -374,7 +378,7 @@ final class Engine implements AutoCloseable {
 
   KeyQuery.Answer query(KeyQuery query, long ts, BooleanSupplier hasTime) {
     checkReadable(ts);
-    try (QueriedKeys keys = new QueriedKeys(this, Ranges.span(query.ranges()), ts, blockKeys)) {
+    try (QueriedKeys keys = new QueriedKeys(this, Ranges.span(query.ranges()), ts)) {
       return query.run(keys, hasTime);
     }
   }

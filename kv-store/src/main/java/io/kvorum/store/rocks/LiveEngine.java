@@ -44,6 +44,7 @@ final class LiveEngine implements AutoCloseable {
     this.tombstones = new TombstoneWriter(this, String.valueOf(directory.getFileName()), pace);
     this.coldKeys = new ColdKeys(this, new LookupCosts(), generations.prefetcher());
     engine.database().reportTo(coldKeys.costs());
+    engine.writesUnder(mutex);
   }
 
   /** Only for a user of the database. */
@@ -169,6 +170,7 @@ final class LiveEngine implements AutoCloseable {
       engine.checkWorking();
       Engine next = build.get();
       next.database().reportTo(coldKeys.costs());
+      next.writesUnder(mutex);
       engine.database().closing();
       users.exclusively(
           () -> {

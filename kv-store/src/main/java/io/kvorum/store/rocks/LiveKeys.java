@@ -3,6 +3,7 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.store.codec.VersionBytes;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,18 +23,29 @@ final class LiveKeys implements AutoCloseable {
   private DeadRanges.@Nullable Range passed;
 
   private long newerKeys;
+  private long lastChangeTs;
+
+  private BooleanSupplier goesOn = () -> true;
+  private int askedAfter = Integer.MAX_VALUE;
+  private boolean hasPaused;
 
   LiveKeys(View view, KeyRange range, long readTs, boolean reverse, boolean withValues) {
     this.view = view;
     this.readTs = readTs;
     this.reverse = reverse;
     this.header = withValues ? null : new byte[VersionBytes.TIMES_BYTES];
-    this.newest = view.newest(range, readTs, reverse, dead -> passed = dead);
+    this.newest = view.newest(range, readTs, reverse, this::pass);
+  }
+
+  /** Has a move ask whether to go on, whenever it has stepped over so many keys. */
+  void pauseUnless(BooleanSupplier goesOn, int keys) {
+    this.goesOn = goesOn;
+    this.askedAfter = keys;
   }
 
   /**
-   * Moves to the next live key, and returns its version; null at the end. Without values, the
-   * result tells only its timestamps, and only until the next move.
+   * Moves to the next live key, and returns its version; null at the end or a pause. Without
+   * values, the result tells only its timestamps, and only until the next move.
    */
   byte @Nullable [] next() {
     byte[] runBegin = null;
@@ -42,7 +54,7 @@ final class LiveKeys implements AutoCloseable {
     int stepped = 0;
     passed = null;
     boolean more = newest.next();
-    while (more) {
+    for (long skipped = 1; more; skipped++) {
       found = header == null ? newest.version() : newest.version(header);
       if (VersionBytes.commitTs(found) > readTs) {
         newerKeys++;
@@ -53,28 +65,33 @@ final class LiveKeys implements AutoCloseable {
           && VersionBytes.isLiveAt(found, readTs)
           && (view.prefixDeletes().isEmpty()
               || !Overlay.hides(view.prefixDeletes(), key(), found, readTs))) {
+        lastChangeTs = Math.max(lastChangeTs, VersionBytes.commitTs(found));
         break;
       }
       byte[] candidate = key();
       DeadRanges.Range dead = view.deadAround(candidate, readTs);
       if (dead != null) {
-        passed = dead;
+        pass(dead);
         more = newest.leave(dead);
         continue;
       }
-      if (found != null && DeadRanges.deadSince(found, readTs) >= 0) {
+      long deadSince = found == null ? -1 : DeadRanges.deadSince(found, readTs);
+      lastChangeTs = Math.max(lastChangeTs, deadSince < 0 ? readTs : deadSince);
+      if (deadSince >= 0) {
         runBegin = runBegin == null ? beginOfRun(candidate) : runBegin;
         lastDead = candidate;
         stepped++;
       }
       passed = null;
-      more = newest.next();
+      hasPaused = skipped % askedAfter == 0 && !goesOn.getAsBoolean();
+      more = !hasPaused && newest.next();
     }
     if (runBegin != null && lastDead != null && stepped >= DeadRanges.MIN_KEYS) {
       view.meetsDead(
           reverse
               ? KeyRange.of(lastDead, runBegin)
-              : KeyRange.of(runBegin, DeadRanges.after(lastDead)));
+              : KeyRange.of(runBegin, DeadRanges.after(lastDead)),
+          stepped);
     }
     return more ? found : null;
   }
@@ -87,6 +104,26 @@ final class LiveKeys implements AutoCloseable {
   /** How many of the keys so far, live or not, were written after the read timestamp. */
   long newerKeys() {
     return newerKeys;
+  }
+
+  /** Whether the last move has stopped on a key that is not live, see {@link #pauseUnless}. */
+  boolean hasPaused() {
+    return hasPaused;
+  }
+
+  /**
+   * No key that the walk has passed since the last call was written or has expired between the
+   * result and the read timestamp.
+   */
+  long takeLastChange() {
+    long last = lastChangeTs;
+    lastChangeTs = 0;
+    return last;
+  }
+
+  private void pass(DeadRanges.Range dead) {
+    passed = dead;
+    lastChangeTs = Math.max(lastChangeTs, dead.since());
   }
 
   /* The runs at the head of a queue must adjoin, or their ranges would never merge. */

@@ -335,6 +335,30 @@ final class PendingBatch {
   }
 
   /**
+   * The beginning of a range, as far as the stored records alone decide a {@link RangeCheck} at
+   * {@code ts}. It ends before the first key that this batch or a prefix delete may change.
+   */
+  KeyRange storedPart(KeyRange range, long ts) {
+    if (ts > storedCommitTs || finishesStandingDeletes) {
+      return KeyRange.of(new byte[0], new byte[0]);
+    }
+    KeyRange part = range;
+    for (List<PrefixDelete> deletes : List.of(standing, prefixDeletes)) {
+      for (PrefixDelete delete : deletes) {
+        if (!KeyRange.prefix(delete.prefix()).intersection(range).isEmpty()) {
+          part = part.intersection(KeyRange.of(null, delete.prefix()));
+        }
+      }
+    }
+    for (PendingVersions versions : touchedIn(range)) {
+      if (versions.newestIsNew()) {
+        return part.intersection(KeyRange.of(null, versions.key()));
+      }
+    }
+    return part;
+  }
+
+  /**
    * Shows the newest version of each key of the range, in order, while the visitor wants more. Keys
    * that were dead at {@code ts} and are as they were may be left out.
    */

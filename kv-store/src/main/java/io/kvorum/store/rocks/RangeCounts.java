@@ -9,32 +9,35 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. A count of a range adds up blocks. Where it finds none, it walks the keys
- * and leaves blocks behind, cut at the bounds of its range. A write adjusts the block of its key, and
- * the block keeps its last changes, so it also answers for a slightly older snapshot.
+ * and leaves blocks behind. A write adjusts the block of its key, and the block keeps its last
+ * changes, so it also answers for a slightly older snapshot.
+ *
+ * The bounds of a range cut no block. What lies between a bound and the next block is an edge, and
+ * edges have a map of their own, over the blocks. So counts of small ranges, which are edges alone,
+ * take nothing from a count of a large one. Blocks that have shrunk are joined.
  *
  * A walk holds no lock, so it races with writes. It announces itself before it takes its view. A
  * write is then either in the view, where the walk sees that it is newer than its timestamp, or is
  * reported to the walk. In both cases that one block is not kept, and the next count walks it again.
  *
  * Readers take no lock either. A block that they find was in the map after their timestamp had been
- * published, so it has heard of all commits up to that timestamp.
+ * published, so it has heard of all commits up to that timestamp. A block that the holder of the
+ * write mutex finds has heard of all commits.
  */
 
 /**
- * The numbers of live keys in ranges that were counted. A cache for readers: no commit depends on
- * it. Thread-safe.
+ * The numbers of live keys in ranges that were counted or checked. No result depends on what it
+ * holds. Thread-safe.
  *
- * <p>Invariants: (1) blocks do not overlap; (2) a block has heard of each write before the write's
- * timestamp is published; (3) the blocks take at most {@code maxBytes}.
+ * <p>Invariants: (1) blocks do not overlap, and nor do edges; (2) each has heard of a write before
+ * the write's timestamp is published; (3) together they take at most {@code maxBytes}.
  */
 final class RangeCounts {
   static final long MAX_BYTES = 16L << 20;
@@ -43,41 +46,59 @@ final class RangeCounts {
   /** The share of a store that has little memory of its own, as one group of many. */
   static final long LEAST_BYTES = 2L << 20;
 
-  private static final int KEPT_CHANGES = 32;
-
-  /** A block with all its changes and its place in the map, without its bounds. */
-  private static final int BLOCK_BYTES = 200 + KEPT_CHANGES * Long.BYTES;
+  /** Edges evict blocks only while they have less than this part of the memory. */
+  private static final int EDGE_SHARE = 4;
 
   /** A walk that hears of more written keys leaves no further blocks. */
   private static final int MAX_HEARD_BYTES = 1 << 20;
 
   private final long maxBytes;
+  private final int blockKeys;
 
   // Changed under the lock of this object.
-  private final NavigableMap<byte[], Block> blocks =
-      new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+  private final BlockMap blocks = new BlockMap();
+  private final BlockMap edges = new BlockMap();
   private final List<Walk> walks = new ArrayList<>();
-  private long bytes;
-  private byte[] clockHand = {};
 
-  RangeCounts(long maxBytes) {
+  RangeCounts(long maxBytes, int blockKeys) {
     this.maxBytes = maxBytes;
+    this.blockKeys = blockKeys;
+  }
+
+  /** The live keys after which a walk ends a block. */
+  int blockKeys() {
+    return blockKeys;
   }
 
   /** The blocks that have keys beyond a bound, in the direction of a walk. */
-  Iterator<Block> beyond(byte[] bound, boolean reverse) {
-    if (reverse) {
-      return blocks.headMap(bound, false).descendingMap().values().iterator();
-    }
-    Block around = blockOf(bound);
-    return blocks.tailMap(around == null ? bound : around.from, true).values().iterator();
+  Iterator<CountedBlock> beyond(byte[] bound, boolean reverse) {
+    return blocks.beyond(bound, reverse);
   }
 
-  @Nullable Block blockOf(byte[] key) {
-    Map.Entry<byte[], Block> below = blocks.floorEntry(key);
-    return below != null && Arrays.compareUnsigned(key, below.getValue().to) < 0
-        ? below.getValue()
-        : null;
+  @Nullable CountedBlock edge(byte[] from, byte[] to) {
+    return edges.exactly(from, to);
+  }
+
+  /** Whether a whole block lies in the range. */
+  boolean hasBlockIn(KeyRange range) {
+    CountedBlock first = blocks.firstFrom(DeadRanges.start(range));
+    byte[] end = range.end();
+    return first != null && (end == null || Arrays.compareUnsigned(first.to, end) <= 0);
+  }
+
+  /** Joins two adjoining blocks if they have few keys. Returns the result, or null. */
+  @Nullable CountedBlock join(CountedBlock lower, CountedBlock upper) {
+    if (lower.keys() + upper.keys() > blockKeys / 2) {
+      return null;
+    }
+    synchronized (this) {
+      if (!blocks.holds(lower) || !blocks.holds(upper)) {
+        return null;
+      }
+      CountedBlock joined = lower.joinedWith(upper);
+      blocks.put(joined);
+      return joined;
+    }
   }
 
   /** Announces a walk within a range. Its view must be taken afterwards. */
@@ -87,6 +108,27 @@ final class RangeCounts {
     return walk;
   }
 
+  /** Whether a walk is counting the block that begins at a bound, and will go on behind it. */
+  synchronized boolean isWalkedFrom(byte[] bound, boolean reverse) {
+    for (Walk walk : walks) {
+      if (walk.isReverse == reverse && Arrays.equals(walk.position, bound)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Gives the walk at a bound time to get ahead. Ends early when a walk stops. */
+  synchronized void awaitWalkFrom(byte[] bound, boolean reverse, long millis) {
+    try {
+      if (isWalkedFrom(bound, reverse)) {
+        wait(millis);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   /**
    * Takes in a batch that the database holds now.
    *
@@ -94,87 +136,109 @@ final class RangeCounts {
    */
   synchronized void written(
       Collection<PendingVersions> keys, List<PrefixDelete> deletes, long publishedTs) {
-    if (bytes == 0 && walks.isEmpty()) {
+    if (bytes() == 0 && walks.isEmpty()) {
       return;
     }
     for (PrefixDelete delete : deletes) {
       KeyRange range = KeyRange.prefix(delete.prefix());
-      dropOverlapping(delete.prefix(), range.end());
+      blocks.dropOverlapping(delete.prefix(), range.end());
+      edges.dropOverlapping(delete.prefix(), range.end());
       walks.removeIf(walk -> !walk.range.intersection(range).isEmpty());
     }
     for (PendingVersions versions : keys) {
-      if (versions.isWritten() && !versions.onlyChangesValue()) {
-        walks.removeIf(walk -> !walk.hears(versions.key()));
-        Block block = blockOf(versions.key());
-        if (block != null && !versions.showChangesAbove(publishedTs, block::change)) {
-          drop(block);
-        }
+      if (versions.isWritten()) {
+        walks.removeIf(walk -> !walk.hears(versions));
+        adjust(blocks, versions, publishedTs);
+        adjust(edges, versions, publishedTs);
       }
     }
+  }
+
+  private static void adjust(BlockMap map, PendingVersions versions, long publishedTs) {
+    CountedBlock block = map.around(versions.key());
+    if (block == null) {
+      return;
+    }
+    if (versions.onlyChangesValue()) {
+      block.written(newestTs(versions));
+    } else if (!versions.showChangesAbove(publishedTs, block::change)) {
+      map.drop(block);
+    }
+  }
+
+  private static long newestTs(PendingVersions versions) {
+    return VersionBytes.commitTs(Objects.requireNonNull(versions.newest()));
   }
 
   synchronized long bytes() {
-    return bytes;
+    return blocks.bytes() + edges.bytes();
   }
 
   synchronized void release() {
-    dropOverlapping(new byte[0], null);
-  }
-
-  private void dropOverlapping(byte[] from, byte @Nullable [] to) {
-    for (Iterator<Block> later = beyond(from, false); later.hasNext(); ) {
-      Block block = later.next();
-      if (to != null && Arrays.compareUnsigned(block.from, to) >= 0) {
-        break;
-      }
-      drop(block);
-    }
-  }
-
-  private void drop(Block block) {
-    blocks.remove(block.from);
-    bytes -= block.bytes();
-  }
-
-  /* The clock algorithm. It looks at few blocks, because the apply thread may wait for the lock. */
-  private void evict() {
-    for (int spared = 0; bytes > maxBytes; ) {
-      Map.Entry<byte[], Block> next = blocks.lowerEntry(clockHand);
-      Block block = (next != null ? next : blocks.lastEntry()).getValue();
-      clockHand = block.from;
-      if (block.wasUsed && spared++ < BLOCK_KEYS) {
-        block.wasUsed = false;
-      } else {
-        drop(block);
-      }
-    }
+    blocks.dropOverlapping(new byte[0], null);
+    edges.dropOverlapping(new byte[0], null);
   }
 
   /** A walk that may leave blocks. */
   final class Walk implements AutoCloseable {
     private final KeyRange range;
+
+    // Guarded by the lock of the counts.
     private final NavigableSet<byte[]> written = new TreeSet<>(Arrays::compareUnsigned);
     private long heardBytes;
+    private long lastValueTs; // of the writes that have spoilt no count
+    private byte @Nullable [] position;
+    private boolean isReverse;
 
     private Walk(KeyRange range) {
       this.range = range;
     }
 
-    /** Remembers a count at a timestamp above which the view has no version of these keys. */
-    void counted(byte[] from, byte[] to, long count, long ts, long firstExpiry) {
-      Block block = new Block(from, to, new State(count, ts, firstExpiry, new long[0]));
+    /** Remembers a count. The view has no version of these keys above {@code state.since()}. */
+    void counted(byte[] from, byte[] to, CountedBlock.State state, boolean isEdge) {
       synchronized (RangeCounts.this) {
         if (walks.contains(this) && written.subSet(from, to).isEmpty()) {
-          dropOverlapping(from, to);
-          blocks.put(from, block);
-          bytes += block.bytes();
-          evict();
+          long lastWriteTs = Math.max(state.since(), lastValueTs);
+          (isEdge ? edges : blocks).put(new CountedBlock(from, to, state, lastWriteTs));
+          while (bytes() > maxBytes) {
+            (edges.bytes() > maxBytes / EDGE_SHARE ? edges : blocks).evict();
+          }
         }
       }
     }
 
-    private boolean hears(byte[] key) {
-      if (range.contains(key) && written.add(key)) {
+    /** Takes on the block behind a bound, unless another walk has counted it or is doing so. */
+    boolean goesOnFrom(byte[] bound, boolean reverse) {
+      synchronized (RangeCounts.this) {
+        Iterator<CountedBlock> ahead = beyond(bound, reverse);
+        CountedBlock next = ahead.hasNext() ? ahead.next() : null;
+        if (isWalkedFrom(bound, reverse)
+            || (next != null && Arrays.equals(reverse ? next.to : next.from, bound))) {
+          return false;
+        }
+        position = bound;
+        isReverse = reverse;
+        return true;
+      }
+    }
+
+    /** Says that it takes on no further block for now. */
+    void stops() {
+      synchronized (RangeCounts.this) {
+        if (position != null) {
+          position = null;
+          RangeCounts.this.notifyAll();
+        }
+      }
+    }
+
+    private boolean hears(PendingVersions versions) {
+      byte[] key = versions.key();
+      if (!range.contains(key)) {
+        return true;
+      } else if (versions.onlyChangesValue()) {
+        lastValueTs = Math.max(lastValueTs, newestTs(versions));
+      } else if (written.add(key)) {
         heardBytes += key.length + 64;
       }
       return heardBytes <= MAX_HEARD_BYTES;
@@ -183,74 +247,9 @@ final class RangeCounts {
     @Override
     public void close() {
       synchronized (RangeCounts.this) {
+        stops();
         walks.remove(this);
       }
-    }
-  }
-
-  /** The keys {@code from <= key < to}. */
-  static final class Block {
-    final byte[] from;
-    final byte[] to;
-    private volatile State state;
-    private boolean wasUsed; // a hint, so a race does no harm
-
-    private Block(byte[] from, byte[] to, State state) {
-      this.from = from;
-      this.to = to;
-      this.state = state;
-    }
-
-    State read() {
-      wasUsed = true;
-      return state;
-    }
-
-    private void change(byte @Nullable [] replaced, byte[] version) {
-      state = state.after(replaced, version);
-    }
-
-    private long bytes() {
-      return (long) BLOCK_BYTES + from.length + to.length;
-    }
-  }
-
-  /**
-   * The counts of a block at the timestamps {@code since <= ts < firstExpiry}.
-   *
-   * @param newest the count after all changes
-   * @param changes the timestamps at which a key came; negated, at which one went
-   */
-  record State(long newest, long since, long firstExpiry, long[] changes) {
-
-    /** Negative if it is not known. */
-    long countAt(long ts) {
-      if (ts < since || ts >= firstExpiry) {
-        return -1;
-      }
-      long count = newest;
-      for (long change : changes) {
-        count -= Math.abs(change) > ts ? Long.signum(change) : 0;
-      }
-      return count;
-    }
-
-    private State after(byte @Nullable [] replaced, byte[] version) {
-      long ts = VersionBytes.commitTs(version);
-      boolean isLive = VersionBytes.isLiveAt(version, ts);
-      long expireAt = VersionBytes.expireAt(version);
-      long until = isLive && expireAt != 0 ? Math.min(firstExpiry, expireAt) : firstExpiry;
-      if (isLive == (replaced != null && VersionBytes.isLiveAt(replaced, ts))) {
-        return new State(newest, since, until, changes);
-      }
-      boolean isFull = changes.length == KEPT_CHANGES;
-      long[] kept = Arrays.copyOfRange(changes, isFull ? 1 : 0, changes.length + 1);
-      kept[kept.length - 1] = isLive ? ts : -ts;
-      return new State(
-          newest + (isLive ? 1 : -1),
-          isFull ? Math.max(since, Math.abs(changes[0])) : since,
-          until,
-          kept);
     }
   }
 }

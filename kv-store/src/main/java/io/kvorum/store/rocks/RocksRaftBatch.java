@@ -173,7 +173,7 @@ final class RocksRaftBatch implements RaftBatch {
     return call(
         () -> {
           checkReadable(ts);
-          return RangeCheck.firstKeyChanged(pending, range, ts, until, maxKeys);
+          return RangeCheck.firstKeyChanged(engine, pending, range, ts, until, maxKeys);
         });
   }
 

@@ -95,8 +95,8 @@ final class View implements RecordReader, AutoCloseable {
   }
 
   /** Says that a cursor has stepped over many dead keys, so that later ones need not. */
-  void meetsDead(KeyRange range) {
-    dead.meets(range);
+  void meetsDead(KeyRange range, int keys) {
+    dead.meets(range, keys);
   }
 
   /** The prefix deletes that lack tombstones here, see {@link Overlay}. */

@@ -63,6 +63,27 @@ final class WriteMutex {
     }
   }
 
+  /**
+   * For work that a reader may leave undone: lets waiting writers go first, and waits for them no
+   * longer than it is told. Returns false also if this thread has the mutex already.
+   */
+  @SuppressWarnings("ThreadPriorityCheck") // without the yield it only spins
+  boolean tryLockAfterWriters(long nanos) {
+    if (isHeld()) {
+      return false;
+    }
+    while (lock.hasQueuedThreads() && !lock.isLocked()) {
+      Thread.yield(); // the first of them has been woken, and this lock is not fair
+    }
+    try {
+      return lock.tryLock(
+          Math.min(nanos, TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS)), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
   void unlock() {
     lock.unlock();
   }

@@ -10,7 +10,8 @@
  *   PendingVersions: its versions of one key; UndoWriter: where replaced versions go;
  *   OlderVersions: how they are found again;
  * - RangeSummaries: proves from memory that a scanned range is unchanged;
- * - RangeCounts: the numbers of keys in counted ranges; QueriedKeys: its reader;
+ * - RangeCounts: the numbers of keys in counted ranges, as CountedBlocks in two BlockMaps;
+ *   BlockCount: its reader, for QueriedKeys and for a long RangeCheck;
  * - DeadRanges: where nothing is live, so that walks do not step over deleted keys;
  * - PrefixDeletes and Collector: the two writers that need more than one batch; TombstoneWriter:
  *   the thread of the first; Overlay: how reads see its work done;

@@ -83,7 +83,7 @@ class StoreModelProperties {
         new StoreSubject.Disk() {
           @Override
           public CheckpointableStore open() {
-            return StepwiseStores.open(dir.resolve("store"), options, 1);
+            return StepwiseStores.openWithSmallBlocks(dir.resolve("store"), options);
           }
 
           @Override

@@ -17,6 +17,9 @@ import io.kvorum.api.RaftBatch;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.internal.CachedReader;
 import io.kvorum.api.internal.RecordPage;
+import io.kvorum.api.internal.range.KeyCount;
+import io.kvorum.api.internal.range.KeyQuery;
+import io.kvorum.api.internal.range.KeySource;
 import io.kvorum.store.Streams;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
@@ -25,6 +28,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -351,6 +355,14 @@ final class StoreSubject implements Subject {
   public List<String> scan(KeyRange range, int limit, long ts, boolean reverse) {
     List<KeyValue> found =
         reverse ? store.reverseScanAt(range, limit, ts) : store.scanAt(range, limit, ts);
+    // The model judges the scan, and the scan judges the count.
+    KeyCount count = new KeyCount(List.of(range), reverse, limit);
+    if (!range.isEmpty()) {
+      KeyQuery.Answer counted = Objects.requireNonNull(store.queryAt(count, ts, () -> true));
+      long firstExpiry = count.run(new KeySource.OfCursors(store, ts), () -> true).firstExpiry();
+      assertThat(counted.total()).as("the count of %s at %d", range, ts).isEqualTo(found.size());
+      assertThat(counted.firstExpiry()).isLessThanOrEqualTo(firstExpiry);
+    }
     return found.stream().map(Action::text).toList();
   }
 

@@ -14,6 +14,11 @@ public final class StepwiseStores {
     return open(dir, options, keysPerStep, CacheLimits.USUAL);
   }
 
+  /** Its counts and range checks remember blocks of two keys. */
+  public static RocksMvccStore openWithSmallBlocks(Path dir, StoreOptions options) {
+    return open(dir, options, 1, CacheLimits.USUAL.counting(RangeCounts.MAX_BYTES, 2));
+  }
+
   static RocksMvccStore open(Path dir, StoreOptions options, int keysPerStep, CacheLimits limits) {
     Durability durability = Durability.of(SyncModes.resolve(options));
     TombstoneWriter.Pace pace = new TombstoneWriter.Pace(keysPerStep, false);
