@@ -13,7 +13,6 @@ import io.kvorum.store.rocks.db.DatabaseOptions;
 import io.kvorum.store.rocks.db.FailStop;
 import io.kvorum.store.rocks.db.NativeHandle;
 import io.kvorum.store.rocks.db.RecordIterator;
-import io.kvorum.store.rocks.db.SkippedDeletes;
 import io.kvorum.store.rocks.db.TableFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -170,8 +169,7 @@ public final class StoredRecords implements AutoCloseable {
   }
 
   private void forEach(byte[] from, byte[] to, Visitor visitor) {
-    try (RecordIterator records =
-        new RecordIterator(db, failStop, new SkippedDeletes(), null, from, to, true, 0)) {
+    try (RecordIterator records = new RecordIterator(db, failStop, from, to)) {
       for (boolean more = records.first(); more; more = records.next()) {
         visitor.visit(records.key(), records.value());
       }

@@ -19,7 +19,8 @@
  * - Flusher, FlushAlarms: bring memory to disk in nowal mode;
  * - BackgroundWork: the threads on which all databases of the process flush and merge;
  * - Database, RecordIterator, View: the owners of native objects, counted by NativeHandles;
- *   StoreMemory: the memory budget;
+ *   StoreMemory: the memory budget; CacheTraffic, NativeHeap: keep the process within it; Scans:
+ *   keeps long scans out of the block cache;
  * - StoredRecords, ShadowDatabase: a look from outside that changes nothing.
  *
  * Invariants (D numbers are those of docs/design/durability.md):

@@ -57,6 +57,8 @@ public final class Database implements RecordReader, AutoCloseable {
   private final NativeHandle handle;
   private final SharedMemtables.@Nullable Share share;
   private final SkippedDeletes skipped = new SkippedDeletes();
+  private final CacheTraffic traffic;
+  private final Scans scans;
   private final AtomicLong writeSteps = new AtomicLong();
   private final AtomicLong writtenBytes = new AtomicLong();
 
@@ -77,6 +79,8 @@ public final class Database implements RecordReader, AutoCloseable {
     this.options = options;
     this.natives = natives;
     this.db = db;
+    this.traffic = new CacheTraffic(options.memory(), options::cacheUsage);
+    this.scans = new Scans(options.memory(), traffic);
     this.reads = natives.own(new ReadOptions());
     this.flushedReads = natives.own(new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER));
     this.cachedReads = natives.own(new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER));
@@ -142,7 +146,7 @@ public final class Database implements RecordReader, AutoCloseable {
   @Override
   public byte @Nullable [] get(byte[] key) {
     try (LookupCosts.Measurement unused = costs.measure(db)) {
-      return db.get(reads, key);
+      return passed(db.get(reads, key));
     } catch (RocksDBException e) {
       throw failStop.fail("reading", e);
     }
@@ -200,12 +204,13 @@ public final class Database implements RecordReader, AutoCloseable {
 
   /** At {@code snapshot}, or now when it is null. */
   public RecordIterator records(@Nullable Snapshot snapshot, byte[] from, byte[] to) {
-    return new RecordIterator(db, failStop, skipped, snapshot, from, to, true, 0);
+    return new RecordIterator(db, failStop, skipped, snapshot, from, to, scans.begin(from, to), 0);
   }
 
   /** As {@link #skippingAtMost}, at a snapshot. */
   public RecordIterator records(Snapshot snapshot, byte[] from, byte[] to, int maxSkipped) {
-    return new RecordIterator(db, failStop, skipped, snapshot, from, to, true, maxSkipped);
+    return new RecordIterator(
+        db, failStop, skipped, snapshot, from, to, scans.begin(from, to), maxSkipped);
   }
 
   /** A reader that waits for no disk, see {@link CachedRecords}. */
@@ -223,7 +228,8 @@ public final class Database implements RecordReader, AutoCloseable {
 
       @Override
       public RecordIterator records(byte[] from, byte[] to) {
-        return new RecordIterator(db, failStop, skipped, null, from, to, true, maxSkipped);
+        return new RecordIterator(
+            db, failStop, skipped, null, from, to, scans.begin(from, to), maxSkipped);
       }
 
       @Override
@@ -235,17 +241,22 @@ public final class Database implements RecordReader, AutoCloseable {
 
   /** As {@link #records}, for long records that are read once: the cache is left to others. */
   public RecordIterator passing(Snapshot snapshot, byte[] from, byte[] to) {
-    return new RecordIterator(db, failStop, skipped, snapshot, from, to, false, 0);
+    return new RecordIterator(db, failStop, skipped, snapshot, from, to, null, 0);
   }
 
   /** At {@code snapshot}. */
   public byte @Nullable [] get(Snapshot snapshot, byte[] key) {
     try (ReadOptions options = new ReadOptions().setSnapshot(snapshot);
         LookupCosts.Measurement unused = costs.measure(db)) {
-      return db.get(options, key);
+      return passed(db.get(options, key));
     } catch (RocksDBException e) {
       throw failStop.fail("reading", e);
     }
+  }
+
+  private byte @Nullable [] passed(byte @Nullable [] record) {
+    traffic.passed(CacheTraffic.BLOCK_BYTES + (record == null ? 0L : record.length));
+    return record;
   }
 
   public void writeDirect(WriteBatch batch) {
@@ -269,6 +280,7 @@ public final class Database implements RecordReader, AutoCloseable {
   private void write(WriteOptions options, WriteBatch batch) {
     long bytes = batch.getDataSize();
     writtenBytes.addAndGet(bytes);
+    traffic.passed(bytes);
     writeSteps.incrementAndGet();
     try {
       makeRoom(bytes);

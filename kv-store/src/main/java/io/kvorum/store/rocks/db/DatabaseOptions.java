@@ -53,13 +53,14 @@ public final class DatabaseOptions implements AutoCloseable {
 
   private final NativeStack natives;
   private final StoreMemory memory;
+  private final LRUCache cache;
   private final DBOptions database;
   private final ColumnFamilyOptions family;
 
   private DatabaseOptions(NativeStack natives, StoreMemory memory, @Nullable BlockCache shared) {
     this.natives = natives;
     this.memory = memory;
-    LRUCache cache = shared == null ? natives.own(BlockCache.of(memory)) : shared.cache();
+    this.cache = shared == null ? natives.own(BlockCache.of(memory)) : shared.cache();
     this.database =
         natives
             .own(recovery())
@@ -137,6 +138,11 @@ public final class DatabaseOptions implements AutoCloseable {
 
   StoreMemory memory() {
     return memory;
+  }
+
+  /** The bytes in the block cache now, with those of memtables and of other databases. */
+  long cacheUsage() {
+    return cache.getUsage();
   }
 
   /** The database options, which this object owns. */

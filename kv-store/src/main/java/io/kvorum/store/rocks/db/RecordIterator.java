@@ -32,28 +32,40 @@ public final class RecordIterator implements AutoCloseable {
   private final Slice from;
   private final Slice to;
   private final ReadOptions options;
-  private final RocksIterator iterator;
+  private final boolean isPinned;
+  private final Scans.@Nullable Page page;
   private final NativeHandle handle;
+  private RocksIterator iterator;
+  private boolean fillsCache;
+  private boolean wentBackwards;
   private int steps = ThreadLocalRandom.current().nextInt(SAMPLE);
   private boolean closed;
 
+  /** For a database that is read once: it keeps no block. */
+  public RecordIterator(RocksDB db, FailStop failStop, byte[] from, byte[] to) {
+    this(db, failStop, new SkippedDeletes(), null, from, to, null, 0);
+  }
+
   /**
    * @param skipped is told where a move has stepped over many deleted records
-   * @param fillsCache whether the blocks that it reads are kept for others
+   * @param page says whether the blocks that it reads are kept for others; null: never
    * @param maxSkipped how many obsolete records one move may skip; 0 for no limit
    */
-  public RecordIterator(
+  RecordIterator(
       RocksDB db,
       FailStop failStop,
       SkippedDeletes skipped,
       @Nullable Snapshot snapshot,
       byte[] from,
       byte[] to,
-      boolean fillsCache,
+      Scans.@Nullable Page page,
       int maxSkipped) {
     this.db = db;
     this.failStop = failStop;
     this.skipped = skipped;
+    this.page = page;
+    this.fillsCache = page != null && page.fillsCache();
+    this.isPinned = snapshot != null;
     this.lowest = from;
     this.end = to;
     this.from = new Slice(from);
@@ -71,29 +83,31 @@ public final class RecordIterator implements AutoCloseable {
   }
 
   public boolean first() {
-    return counted(RocksIterator::seekToFirst, lowest, end, 1);
+    return sought(RocksIterator::seekToFirst, lowest, end);
   }
 
   public boolean last() {
-    return counted(RocksIterator::seekToLast, end, lowest, 1);
+    return sought(RocksIterator::seekToLast, end, lowest);
   }
 
   public boolean next() {
+    wentBackwards = false;
     return step(RocksIterator::next, end);
   }
 
   public boolean previous() {
+    wentBackwards = true;
     return step(RocksIterator::prev, lowest);
   }
 
   /** Moves to the first record at or after {@code key}. */
   public boolean seek(byte[] key) {
-    return counted(at -> at.seek(key), key, end, 1);
+    return sought(at -> at.seek(key), key, end);
   }
 
   /** Moves to the last record at or before {@code key}. */
   public boolean seekBackwards(byte[] key) {
-    return counted(at -> at.seekForPrev(key), key, lowest, 1);
+    return sought(at -> at.seekForPrev(key), key, lowest);
   }
 
   public byte[] key() {
@@ -123,12 +137,38 @@ public final class RecordIterator implements AutoCloseable {
     return closed;
   }
 
+  private boolean sought(Consumer<RocksIterator> move, byte[] start, byte[] bound) {
+    if (page != null) {
+      page.sought();
+    }
+    return counted(move, start, bound, 1);
+  }
+
   private boolean step(Consumer<RocksIterator> move, byte[] bound) {
     if (++steps % SAMPLE == 0) {
-      return counted(move, key(), bound, SAMPLE);
+      byte[] key = key();
+      if (page != null) {
+        page.stepped(key, SAMPLE * ((long) key.length + valueLength()));
+        if (fillsCache && isPinned && !page.fillsCache()) {
+          stopFilling(key);
+        }
+      }
+      return counted(move, key, bound, SAMPLE);
     }
     move.accept(working());
     return valid();
+  }
+
+  /* An iterator has copied its options. Only at a snapshot does a new one find the same records. */
+  private void stopFilling(byte[] key) {
+    RocksIterator passing = db.newIterator(options.setFillCache(false));
+    iterator.close();
+    iterator = passing;
+    fillsCache = false;
+    iterator.seek(key);
+    if (!valid()) {
+      throw failStop.damaged("a record has gone from a snapshot");
+    }
   }
 
   /* The counts belong to the thread, and an iterator may change threads between two moves. */
@@ -172,6 +212,9 @@ public final class RecordIterator implements AutoCloseable {
   public void close() {
     if (!closed) {
       closed = true;
+      if (page != null && page.mayBeContinued()) {
+        page.ended(iterator.isValid() ? iterator.key() : null, wentBackwards);
+      }
       iterator.close();
       options.close();
       from.close();
