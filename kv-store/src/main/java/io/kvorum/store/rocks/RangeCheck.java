@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /** Looks for the first key of a range that has changed, see {@link io.kvorum.api.RaftBatch}. */
 final class RangeCheck {
 
+  /** A range of no more blocks is not worth remembering. Most are read once, as a step of work. */
+  private static final long SHORT_BLOCKS = 4;
+
   private final PendingBatch batch;
   private final KeyRange range;
   private final long ts;
@@ -39,8 +42,7 @@ final class RangeCheck {
     }
     RangeCheck check = new RangeCheck(batch, range, ts, until, maxKeys);
     RangeCounts counts = engine.counts();
-    // A short range is not worth remembering.
-    if (counts.hasBlockIn(range) || !check.walks(range, 2L * counts.blockKeys())) {
+    if (counts.hasBlockIn(range) || !check.walks(range, SHORT_BLOCKS * counts.blockKeys())) {
       KeyRange rest = check.passUnchanged(engine);
       boolean unused = rest == null || check.walks(rest, Long.MAX_VALUE);
     }

@@ -119,6 +119,7 @@ final class RangeCounts {
   }
 
   /** Gives the walk at a bound time to get ahead. Ends early when a walk stops. */
+  @SuppressWarnings("WaitNotInLoop") // the caller looks again
   synchronized void awaitWalkFrom(byte[] bound, boolean reverse, long millis) {
     try {
       if (isWalkedFrom(bound, reverse)) {

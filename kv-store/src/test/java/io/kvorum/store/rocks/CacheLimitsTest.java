@@ -68,13 +68,15 @@ final class CacheLimitsTest {
     try (CheckpointableStore model = InMemoryMvccStore.create(OPTIONS)) {
       expected = play(model, seed, dir.resolve("model"));
     }
-    for (CacheLimits limits : List.of(OFF, TINY, CacheLimits.USUAL)) {
+    CacheLimits manyBlocks = CacheLimits.USUAL.counting(RangeCounts.MAX_BYTES, 8);
+    List<CacheLimits> all = List.of(OFF, TINY, manyBlocks, CacheLimits.USUAL);
+    for (CacheLimits limits : all) {
       triesMemory = !limits.equals(OFF);
       Mode prefetching = limits.equals(TINY) ? Mode.FORCED : Mode.USUAL;
-      Path own = dir.resolve("store-" + limits.recordBytes());
+      Path own = dir.resolve("store-" + all.indexOf(limits));
       try (RocksMvccStore store = StepwiseStores.open(own, OPTIONS, 20, limits)) {
         store.live().coldKeys().costs().setMode(triesMemory ? prefetching : Mode.OFF);
-        List<Object> answers = play(store, seed, dir.resolve("copy-" + limits.recordBytes()));
+        List<Object> answers = play(store, seed, dir.resolve("copy-" + all.indexOf(limits)));
         for (int i = 0; i < expected.size(); i++) {
           assertThat(answers.get(i)).as("answer %d with %s", i, limits).isEqualTo(expected.get(i));
         }
@@ -200,6 +202,17 @@ final class CacheLimitsTest {
       KeyQuery.Answer answer = requireNonNull(store.queryAt(query, ts, () -> true));
       answers.add(List.of(answer.entries(), Arrays.toString(answer.counts())));
     }
+    long total = 0;
+    for (KeyRange rest = range(random); !rest.isEmpty(); ) { // in the shortest steps
+      KeyCount part = new KeyCount(List.of(rest), reverse, Long.MAX_VALUE);
+      KeyQuery.Answer step = requireNonNull(store.queryAt(part, ts, () -> false));
+      total += step.total();
+      if (step.stop() == null) {
+        break;
+      }
+      rest = Ranges.beyond(rest, step.stop(), reverse);
+    }
+    answers.add(total);
     KeyCount skip = new KeyCount(List.of(all), reverse, 1 + random.nextInt(KEYS));
     byte[] stop = requireNonNull(store.queryAt(skip, ts, () -> true)).stop();
     answers.add(

@@ -117,8 +117,8 @@ final class LongScansTest {
     assertEvictsNothing(
         () -> {
           for (int first = 0; first < KEYS; first += 500) {
-            KeyRange step = KeyRange.of(key(first), key(first + 500));
-            assertThat(store.scanAt(step, 501, ts)).hasSize(500);
+            KeyRange step = KeyRange.of(key(first), Ranges.behind(key(first + 499), false));
+            assertThat(store.scanAt(step, 500, ts)).hasSize(500);
             try (RaftBatch batch = store.openRaftBatch()) {
               assertThat(batch.firstKeyChanged(step, ts, ts, 500)).isNull();
             }

@@ -90,6 +90,29 @@ final class RangeCountsTest {
   }
 
   @Test
+  void aPrefixDeleteDropsAnEdge() {
+    KeyRange small = KeyRange.of(key(950), key(960));
+    assertThat(count(small, 1)).isEqualTo(5);
+    store.deletePrefixAtRaft(new LogPosition(1, 2), new byte[] {9}, null, 2);
+    assertThat(count(small, 2)).isZero();
+  }
+
+  @Test
+  void aBlockDoesNotAnswerForThePastOfADeadRange() {
+    delete(200, 600);
+    assertThat(count(ALL, 2)).isEqualTo(300);
+    assertThat(count(ALL, 1)).isEqualTo(500);
+  }
+
+  @Test
+  void aBlockDoesNotAnswerForThePastOfADeletedKey() {
+    write(Mutation.delete(key(200)));
+    assertThat(count(ALL, 2)).isEqualTo(499);
+    assertThat(changed(1, 2, 500)).isEqualTo(key(200));
+    assertThat(count(ALL, 1)).isEqualTo(500);
+  }
+
+  @Test
   void aBlockThatHasForgottenAChangeIsCountedAgain() {
     assertThat(count(ALL, 1)).isEqualTo(500);
     for (int i = 0; i < 100; i++) {

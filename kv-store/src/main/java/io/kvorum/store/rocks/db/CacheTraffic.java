@@ -27,6 +27,7 @@ final class CacheTraffic {
   private final long lookBytes;
   private final long untrimmedBytes;
   private final AtomicLong passed = new AtomicLong();
+  private final AtomicLong unmeasured = new AtomicLong(); // the size of a process is dear to ask
   private volatile boolean isFull;
 
   /**
@@ -45,7 +46,8 @@ final class CacheTraffic {
     if (passed.addAndGet(bytes) >= lookBytes) {
       passed.set(0);
       isFull = usage.getAsLong() >= fullBytes;
-      if (isFull) {
+      if (isFull && unmeasured.addAndGet(lookBytes) >= untrimmedBytes / 2) {
+        unmeasured.set(0);
         heap.trimIfGrownBy(untrimmedBytes);
       }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks.db;
 
+import java.util.Arrays;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -148,7 +149,7 @@ public final class RecordIterator implements AutoCloseable {
     if (++steps % SAMPLE == 0) {
       byte[] key = key();
       if (page != null) {
-        page.stepped(key, SAMPLE * ((long) key.length + valueLength()));
+        page.stepped(key, SAMPLE, (long) key.length + valueLength());
         if (fillsCache && isPinned && !page.fillsCache()) {
           stopFilling(key);
         }
@@ -208,12 +209,22 @@ public final class RecordIterator implements AutoCloseable {
     }
   }
 
+  /* The next step of some work begins at the next key. This is a hint, so an error is left to it. */
+  private byte[] keyBehind(byte[] last) {
+    try (ReadOptions unbounded = new ReadOptions().setFillCache(false);
+        RocksIterator next = db.newIterator(unbounded.setMaxSkippableInternalKeys(SAMPLE))) {
+      next.seek(iterator.isValid() ? Arrays.copyOf(last, last.length + 1) : last);
+      return next.isValid() ? next.key() : last;
+    }
+  }
+
   @Override
   public void close() {
     if (!closed) {
       closed = true;
       if (page != null && page.mayBeContinued()) {
-        page.ended(iterator.isValid() ? iterator.key() : null, wentBackwards);
+        byte[] last = iterator.isValid() ? iterator.key() : wentBackwards ? lowest : end;
+        page.ended(wentBackwards || !page.isLarge() ? last : keyBehind(last), wentBackwards);
       }
       iterator.close();
       options.close();

@@ -31,6 +31,9 @@ final class Scans {
   /** A shorter page begins no scan, because the next page needs most of its blocks again. */
   private static final int MIN_PAGE_BYTES = 2 * CacheTraffic.BLOCK_BYTES;
 
+  private static final int LARGE_RECORDS = 256;
+  private static final int LARGE_BYTES = 512 << 10;
+
   private static final int MAX_ENDS = 32;
 
   /** A page that went from its start to its last record, in either direction. */
@@ -90,6 +93,7 @@ final class Scans {
     private final byte[] to;
     private final long earlierBytes;
     private long bytes;
+    private long records;
 
     /** Of a page that is long itself: only its very end can be continued. */
     private byte @Nullable [] lateKey;
@@ -108,10 +112,11 @@ final class Scans {
       traffic.passed(CacheTraffic.BLOCK_BYTES);
     }
 
-    /** The iterator has stepped over about so many bytes, up to a key. */
-    void stepped(byte[] key, long passed) {
-      traffic.passed(passed);
-      bytes += passed;
+    /** The iterator has stepped over some records of about this length, up to a key. */
+    void stepped(byte[] key, int steps, long recordBytes) {
+      traffic.passed(steps * recordBytes);
+      bytes += steps * recordBytes;
+      records += steps;
       lateKey = bytes < longBytes ? null : key;
     }
 
@@ -120,13 +125,18 @@ final class Scans {
       return traffic.isFull() && (earlierBytes > 0 || bytes >= MIN_PAGE_BYTES);
     }
 
+    /** Whether one more seek adds little to its cost. */
+    boolean isLarge() {
+      return records >= LARGE_RECORDS || bytes >= LARGE_BYTES;
+    }
+
     /**
-     * @param last null if the iterator has reached its bound
+     * @param last the furthest key at which the next page may begin
      */
-    void ended(byte @Nullable [] last, boolean reverse) {
+    void ended(byte[] last, boolean reverse) {
       addEnd(
           lateKey != null ? lateKey : reverse ? to : from,
-          last != null ? last : reverse ? from : to,
+          last,
           reverse,
           Math.min(earlierBytes + bytes, longBytes));
     }

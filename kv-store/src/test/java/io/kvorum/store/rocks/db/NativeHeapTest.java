@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** When the process is trimmed. {@code ResidentMemoryTest} shows the effect. */
+/** When the process is trimmed. */
 final class NativeHeapTest {
   private final List<Runnable> trims = new ArrayList<>();
   private long resident;
