@@ -15,6 +15,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.raft.KvGroups;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.records.Table;
 import io.kvorum.testkit.ThrowawayGroup;
 import java.time.Duration;
@@ -49,8 +50,7 @@ class CountStepsTest {
                       })
                   .under(node.requestTimeout(Instances.PATIENCE)));
   private final ReplicatedKv kv = group.kv();
-  private final Table<Integer, Post> posts =
-      Table.builder("t", Post.class, "id", Integer.class).index("author", "author").open(kv);
+  private final Table<Integer, Post> posts = open(kv);
   private final KvListing<Integer> byAuthor = posts.entriesBy("author").map(KvEntry::getKey);
 
   @BeforeEach
@@ -65,10 +65,17 @@ class CountStepsTest {
 
   @Test
   void aRowThatMovesAheadOfTheCountIsCountedOnce() {
-    beforeStep = step -> inAnotherThread(() -> posts.put(new Post(0, step == 2 ? 99 : 98)));
+    try (KvorumClient client =
+        KvorumClient.builder().seeds(group.cluster().address(group.node().id())).start()) {
+      for (Table<Integer, Post> table : List.of(posts, open(client.kv()))) {
+        posts.put(new Post(0, 0));
+        steps.set(0);
+        beforeStep = step -> inAnotherThread(() -> posts.put(new Post(0, 99)));
 
-    assertThat(byAuthor.count()).isEqualTo(10);
-    assertThat(steps).hasValueGreaterThan(2);
+        assertThat(table.entriesBy("author").count()).isEqualTo(10);
+        assertThat(steps).hasValueGreaterThan(2);
+      }
+    }
   }
 
   @Test
@@ -107,6 +114,10 @@ class CountStepsTest {
     kv.delete(rowKey(4)); // as if the group of the index had not yet committed the removal
 
     assertThat(byAuthor.with(ReadOptions.at(kv.readTimestamp())).count()).isEqualTo(9);
+  }
+
+  private static Table<Integer, Post> open(ReplicatedKv kv) {
+    return Table.builder("t", Post.class, "id", Integer.class).index("author", "author").open(kv);
   }
 
   private byte[] rowKey(int id) {
