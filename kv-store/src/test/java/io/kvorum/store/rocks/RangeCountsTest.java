@@ -78,6 +78,29 @@ final class RangeCountsTest {
   }
 
   @Test
+  void aLimitEndsACountWithinARememberedBlock() {
+    count(ALL, 1);
+
+    KeyQuery.Answer answer = store.queryAt(new KeyCount(List.of(ALL), false, 25), 1, () -> true);
+    assertThat(answer.total()).isEqualTo(25);
+    assertThat(count(KeyRange.of(answer.stop(), key(KEYS)), 1)).isEqualTo(475);
+  }
+
+  @Test
+  void blocksThatWereDroppedMeanwhileAreNotJoined() {
+    count(ALL, 1);
+    delete(0, 40);
+    RangeCounts counts = store.live().get().counts();
+    CountedBlock lower = counts.beyond(key(0), false).next();
+    CountedBlock upper = counts.beyond(lower.to, false).next();
+    counts.release();
+    write(put(1));
+
+    assertThat(counts.join(lower, upper)).isNull();
+    assertThat(count(ALL, 3)).isEqualTo(481);
+  }
+
+  @Test
   void onlyTheBlockOfAnExpiryOrAPrefixDeleteIsCountedAgain() {
     assertThat(count(ALL, 1)).isEqualTo(500);
     write(Mutation.put(key(4), key(4), 3));
