@@ -64,6 +64,7 @@ record Limits(
           "IndexBuild.STEP_ROWS",
           "RowScan.PAGE_ROWS",
           "ListingRemoval.STEP_ENTRIES",
+          "Backfill.STEP_ROWS",
           "ListingItems.STREAMED_GROUPS",
           "KeyMerge.MAX_AHEAD",
           "OpenTransaction.SCANNED_KEYS",

@@ -38,6 +38,7 @@ final class Mix {
           new Kind(Promises.class, mix -> mix.load.promises, 0, 1),
           new Kind(ReadBacks.class, mix -> mix.load.readBacks, 0, 1, 2),
           new Kind(Articles.class, mix -> new Articles(mix.load), 0, 2, 5),
+          new Kind(Sweeps.class, mix -> new Sweeps(mix.load), 0, 0, 4),
           new Kind(Tables.class, mix -> new Tables(mix.load), 0, 0, 6),
           new Kind(Queues.class, mix -> new Queues(mix.load), 0, 0, 6));
 
