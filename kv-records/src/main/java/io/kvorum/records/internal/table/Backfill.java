@@ -11,6 +11,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.internal.Step;
@@ -195,6 +196,7 @@ public final class Backfill<R extends Record> {
     } catch (TryLaterException
         | ConflictException
         | ReadTimestampCompactedException
+        | StoreFailedException
         | InvalidArgumentException ofTheStep) {
       throw ofTheStep;
     } catch (Exception e) { // Kotlin throws checked exceptions undeclared
