@@ -2,11 +2,15 @@
 package io.kvorum.testkit.simulation;
 
 import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvException;
 import io.kvorum.api.KvListing;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -94,7 +98,8 @@ final class Sweeps implements Workload {
   private void backfill(Session session, Table<Integer, Item> table) {
     int mark = completed;
     long unused =
-        session.guarded(
+        guarded(
+            session,
             "backfill",
             () ->
                 table.backfill(
@@ -128,7 +133,7 @@ final class Sweeps implements Workload {
                     }));
     var moves = session.process().spawn("load", () -> disturb(session, table, owner));
     long removed =
-        session.guarded("removeAll", () -> table.entriesBy("rank").under(owner).removeAll());
+        guarded(session, "removeAll", () -> table.entriesBy("rank").under(owner).removeAll());
     List<Item> left =
         list(session, table.entries().from(owner * IDS).to((owner + 1) * IDS)).stream()
             .filter(item -> item.id() % 2 == 0)
@@ -168,9 +173,10 @@ final class Sweeps implements Workload {
     return id < IDS && id % 2 == 0;
   }
 
-  private static void write(Session session, Runnable write) {
+  private void write(Session session, Runnable write) {
     boolean unused =
-        session.guarded(
+        guarded(
+            session,
             "write a row",
             () -> {
               write.run();
@@ -178,8 +184,23 @@ final class Sweeps implements Workload {
             });
   }
 
-  private static List<Item> list(Session session, KvListing<KvEntry<Integer, Item>> listing) {
-    return session.guarded("list a table", () -> listing.map(KvEntry::getValue).stream().toList());
+  private List<Item> list(Session session, KvListing<KvEntry<Integer, Item>> listing) {
+    return guarded(session, "list a table", () -> listing.map(KvEntry::getValue).stream().toList());
+  }
+
+  /* A call that outlasts a recovery may find the schema, or its backfill, gone. */
+  private <T> T guarded(Session session, String name, Supplier<T> call) {
+    return session.guarded(
+        name,
+        () -> {
+          try {
+            return call.get();
+          } catch (KvException e) {
+            boolean isLost =
+                e instanceof SchemaException || e.getCause() instanceof SchemaException;
+            throw isLost && !load.isDataKept() ? new UnavailableException(e.toString(), e) : e;
+          }
+        });
   }
 
   private Table<Integer, Item> open(Session session) {
@@ -189,8 +210,10 @@ final class Sweeps implements Workload {
         session.kept(
             "sweeps",
             () ->
-                session.guarded(
-                    "open a table", () -> builder.open(session.kv(), Session.LONG_TIMEOUT)));
+                guarded(
+                    session,
+                    "open a table",
+                    () -> builder.open(session.kv(), Session.LONG_TIMEOUT)));
     if (!isFilled) {
       write(session, () -> session.kv().transact(tx -> fill(table.in(tx))));
       isFilled = true;
