@@ -84,8 +84,8 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       paramLabel = "NAME",
       description =
           "Which ones, of: ${COMPLETION-CANDIDATES}. Ratios are those of the first one. Default:"
-              + " those before kvorum-tls. --earlier adds kvorum-earlier. With only tpcc, tatp and lists"
-              + " workloads, the default is kvorum and postgres, for the last two also local-sync, and"
+              + " those before kvorum-tls. --earlier adds kvorum-earlier. With only tpcc, tatp, lists and cold"
+              + " workloads, the default is kvorum and postgres, for the last three also local-sync, and"
               + " --earlier adds earlier-sync.")
   private List<PeerSystem> wanted =
       Stream.of(PeerSystem.values()).filter(PeerSystem::isDefault).toList();
@@ -105,7 +105,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       defaultValue = "0",
       description =
           "Memory budget of each replica of Kvorum, and of raw RocksDB. Default: what they derive"
-              + " from the machine.")
+              + " from the machine. With a cold workload, PostgreSQL's buffers get three tenths of it.")
   private int mebibytes;
 
   @Option(
@@ -126,6 +126,19 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       paramLabel = "MS",
       description = "Added to each fsync of a replica. Needs Linux and a C compiler. Default: 0.")
   private @Nullable Double fsyncMillis;
+
+  @Option(
+      names = "--read",
+      paramLabel = "MS",
+      description =
+          "Added to each read of a data file of RocksDB or PostgreSQL. Needs Linux and a C compiler."
+              + " Default: 0.")
+  private @Nullable Double readMillis;
+
+  @Option(
+      names = "--no-page-cache",
+      description = "Each such read goes to the disk. Needs Linux and a C compiler.")
+  private boolean withoutPageCache;
 
   @Option(
       names = "--standard",
@@ -229,7 +242,9 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     Delays defaults = standard ? Delays.STANDARD : Delays.NONE;
     return new Delays(
         delay("--round-trip", roundTripMillis, defaults.roundTripMillis()),
-        delay("--fsync", fsyncMillis, defaults.fsyncMillis()));
+        delay("--fsync", fsyncMillis, defaults.fsyncMillis()),
+        delay("--read", readMillis, 0),
+        withoutPageCache);
   }
 
   private double delay(String option, @Nullable Double given, double otherwise) {
@@ -349,7 +364,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
                   hosts.addresses(),
                   ports.subList(0, replicas),
                   ports.subList(replicas, 2 * replicas),
-                  (long) mebibytes << 20,
+                  memoryBytes(system),
                   options.keys(),
                   electionFactor),
               options.threads(),
@@ -359,6 +374,15 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       processes.add(PeerProcess.start(start, hosts.commandPrefix(i), jvm, log));
     }
     return new RunningSystem(system, processes, hosts, spread, loads);
+  }
+
+  /* Kvorum's budget also holds its memtables and its log. So both miss their caches about as often. */
+  private long memoryBytes(PeerSystem system) {
+    long budget = (long) mebibytes << 20;
+    if (system != PeerSystem.POSTGRES) {
+      return budget;
+    }
+    return cases().all().stream().anyMatch(load -> load.workload().isCold()) ? budget * 3 / 10 : 0;
   }
 
   /* Renamed into place, so that a run which is killed leaves whole results. */

@@ -141,9 +141,13 @@ record CompareReport(
     lines.add(
         String.format(
             Locale.ROOT,
-            "delays: %.2f ms added to a round trip, %.2f ms to an fsync%s",
+            "delays: %.2f ms added to a round trip, %.2f ms to an fsync%s%s%s",
             delays.roundTripMillis(),
             delays.fsyncMillis(),
+            delays.readMillis() > 0
+                ? String.format(Locale.ROOT, ", %.2f ms to a read", delays.readMillis())
+                : "",
+            delays.withoutPageCache() ? "; data files without the page cache" : "",
             spread ? "; callers at all replicas" : ""));
     systems.forEach(system -> lines.add("  " + system.system() + ": " + system.delays()));
     return lines;

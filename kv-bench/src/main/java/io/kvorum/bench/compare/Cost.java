@@ -23,7 +23,10 @@ enum Cost {
   TOTAL_PROCESSOR("all processes: us of processor", true),
   /** Only the workload derived from TPC-C reports this and the following. */
   RUNS("runs per 100 commits", true),
-  READ_ONLY_RUNS("runs per 100 read-only commits", true);
+  READ_ONLY_RUNS("runs per 100 read-only commits", true),
+  /** Of all replicas. Only a run that slows reads down reports this and the following. */
+  SLOW_READS("slow reads per 100 calls", true),
+  READ_DELAY("us added to a slow read", true);
 
   private final String text;
   private final boolean ofLeader;
@@ -60,6 +63,7 @@ enum Cost {
       case LEADER_ALLOCATED, FOLLOWER_ALLOCATED -> usage.allocatedBytes();
       case LEADER_SENT, FOLLOWER_SENT -> usage.sentBytes();
       case DISK, SMALLEST_SHARE, BUSIEST_PROCESSOR, TOTAL_PROCESSOR, RUNS, READ_ONLY_RUNS -> null;
+      case SLOW_READS, READ_DELAY -> null;
     };
   }
 }

@@ -93,6 +93,9 @@ final class RunningSystem implements AutoCloseable {
       if (tables.contains(Workload.LISTS)) {
         TpccDriver.Loaded unused = loader(Workload.LISTS).loadTables(Workload.LISTS);
       }
+      if (tables.stream().anyMatch(Workload::isCold)) {
+        TpccDriver.Loaded unused = loader(Workload.COLD_GET).loadTables(Workload.COLD_GET);
+      }
       Held packets = hosts.packets().since(packetsBefore);
       Held fsyncs = hosts.fsyncs().since(fsyncsBefore); // before the probes add their own
       for (int i = 0; i < processes.size(); i++) {
@@ -185,12 +188,14 @@ final class RunningSystem implements AutoCloseable {
     Counts countsBefore = counts();
     Held packetsBefore = hosts.packets();
     Held fsyncsBefore = hosts.fsyncs();
+    Held readsBefore = hosts.reads();
     List<SharedRound.Replica> callers = new ArrayList<>();
     callers(load, leader, followers).forEach(process -> callers.add(process::part));
     SharedRound shared = SharedRound.run(callers, load, seconds);
     RoundResult result = shared.sum();
     Held packets = hosts.packets().since(packetsBefore);
     Held fsyncs = hosts.fsyncs().since(fsyncsBefore);
+    Held reads = hosts.reads().since(readsBefore);
     List<Usage> after = usage(processes);
     Disturbance disturbance =
         new Disturbance(
@@ -222,6 +227,10 @@ final class RunningSystem implements AutoCloseable {
           Cost.READ_ONLY_RUNS,
           100 * counts.runsPerCommit(countsBefore, Kind.ORDER_STATUS, Kind.STOCK_LEVEL));
     }
+    if (hosts.delays().slowsReads()) {
+      costs.put(Cost.SLOW_READS, 100.0 * reads.count() / result.operations());
+      costs.put(Cost.READ_DELAY, 1e3 * reads.meanMillis());
+    }
     if (load.workload() == Workload.LISTS) {
       costs.clear(); // they would include the writes and the checks
     }
@@ -237,6 +246,9 @@ final class RunningSystem implements AutoCloseable {
     }
     if (workload.isAtFollower() || workload == Workload.TPCC_FOLLOWERS) {
       return followers;
+    }
+    if (workload.isCold() && !isSpread(load)) {
+      return followers.subList(0, 1);
     }
     return isSpread(load)
         ? Stream.concat(Stream.of(leader), followers.stream()).toList()

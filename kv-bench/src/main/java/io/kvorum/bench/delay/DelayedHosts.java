@@ -32,10 +32,14 @@ public final class DelayedHosts implements AutoCloseable {
   private final List<List<String>> prefixes = new ArrayList<>();
   private final List<Path> packetCounters = new ArrayList<>();
   private final List<Path> fsyncCounters = new ArrayList<>();
+  private final List<Path> readCounters = new ArrayList<>();
   private @Nullable Process network;
 
   private DelayedHosts(Delays delays, int count) {
-    this.delays = count > 1 ? delays : new Delays(0, delays.fsyncMillis());
+    this.delays =
+        count > 1
+            ? delays
+            : new Delays(0, delays.fsyncMillis(), delays.readMillis(), delays.withoutPageCache());
     for (int i = 0; i < count; i++) {
       addresses.add(this.delays.roundTripMillis() > 0 ? "10.77.0." + (i + 1) : "127.0.0.1");
       prefixes.add(new ArrayList<>());
@@ -54,7 +58,7 @@ public final class DelayedHosts implements AutoCloseable {
       if (hosts.delays.roundTripMillis() > 0) {
         hosts.delayNetwork(program);
       }
-      if (hosts.delays.fsyncMillis() > 0) {
+      if (hosts.delays.fsyncMillis() > 0 || delays.slowsReads()) {
         hosts.delayDisks(program);
       }
       return hosts;
@@ -93,6 +97,8 @@ public final class DelayedHosts implements AutoCloseable {
     for (List<String> prefix : prefixes) {
       String counters = newCounters(program, fsyncCounters);
       prefix.addAll(List.of(program.path(), "disk", nanos(delays.fsyncMillis()), counters));
+      prefix.addAll(List.of(nanos(delays.readMillis()), newCounters(program, readCounters)));
+      prefix.add(delays.withoutPageCache() ? "uncached" : "cached");
     }
   }
 
@@ -129,6 +135,11 @@ public final class DelayedHosts implements AutoCloseable {
   /** The fsyncs of all hosts until now. */
   public Held fsyncs() {
     return sum(fsyncCounters);
+  }
+
+  /** The slowed reads of all hosts until now. */
+  public Held reads() {
+    return sum(readCounters);
   }
 
   private static Held sum(List<Path> files) {

@@ -36,7 +36,11 @@ public enum Access {
   /** The reads of {@link Target#openRegister}. */
   TATP_READ(false),
   /** See {@link Target#openBlog}. Only its reads are measured. */
-  LISTS(false);
+  LISTS(false),
+  /** See {@link Target#openArchive}. */
+  COLD(true),
+  /** The reads of {@link Target#openArchive}. */
+  COLD_READ(false);
 
   private final boolean writes;
 

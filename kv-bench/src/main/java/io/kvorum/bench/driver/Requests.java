@@ -57,7 +57,13 @@ final class Requests {
           TATP_CLIENT,
           TATP_GET,
           TATP_GET_BY,
-          LISTS ->
+          LISTS,
+          COLD_GET,
+          COLD_GET_CLIENT,
+          COLD_UPDATE,
+          COLD_READ_10,
+          COLD_UPDATE_500,
+          COLD_PAGE ->
           throw new IllegalStateException(
               "the workload " + workload + " cannot be run as single requests");
     };

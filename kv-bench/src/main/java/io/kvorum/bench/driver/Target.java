@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.driver;
 
+import io.kvorum.bench.cold.Archive;
 import io.kvorum.bench.lists.Blog;
 import io.kvorum.bench.tatp.Register;
 import io.kvorum.bench.tpcc.Database;
@@ -146,6 +147,12 @@ public interface Target extends AutoCloseable {
   default Blog openBlog() {
     throw new UnsupportedOperationException(
         "the benchmarked system does not support " + Access.LISTS);
+  }
+
+  /** Opens the table of the cold workloads. Called at most once. */
+  default Archive openArchive() {
+    throw new UnsupportedOperationException(
+        "the benchmarked system does not support " + Access.COLD);
   }
 
   @Override

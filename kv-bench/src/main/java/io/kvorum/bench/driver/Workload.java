@@ -73,7 +73,19 @@ public enum Workload {
   /** As {@link #TATP}, but each call gets a subscriber by the unique index. */
   TATP_GET_BY("tatp-get-by"),
   /** Totals, offsets, a feed and tags: a case for each, with one terminal at the leader. */
-  LISTS("lists");
+  LISTS("lists"),
+  /** A row of a table that exceeds the cache. The callers are terminals at one follower. */
+  COLD_GET("cold-get"),
+  /** As {@link #COLD_GET}, with terminals at a client. */
+  COLD_GET_CLIENT("cold-get-client"),
+  /** An indexed field of such a row is changed. */
+  COLD_UPDATE("cold-update"),
+  /** A transaction reads ten such rows, and changes another. */
+  COLD_READ_10("cold-read-10"),
+  /** A transaction changes 500 such rows. */
+  COLD_UPDATE_500("cold-update-500"),
+  /** A page of 50 such rows, by an index. */
+  COLD_PAGE("cold-page");
 
   /** Commits of a {@link #BATCH} write this many entries. */
   public static final int BATCH_ENTRIES = 100;
@@ -126,14 +138,19 @@ public enum Workload {
     return needs().contains(Access.TATP_READ);
   }
 
+  /** Whether the callers are the terminals of a {@link ColdDriver}. */
+  public boolean isCold() {
+    return needs().contains(Access.COLD_READ);
+  }
+
   /** Whether the callers are terminals: threads that make blocking calls on tables. */
   public boolean hasTerminals() {
-    return isTpcc() || isTatp() || this == LISTS;
+    return isTpcc() || isTatp() || isCold() || this == LISTS;
   }
 
   /** Whether this workload is for a client, on a host of its own. */
   public boolean isAtClient() {
-    return this == TPCC_CLIENT || this == TATP_CLIENT;
+    return this == TPCC_CLIENT || this == TATP_CLIENT || this == COLD_GET_CLIENT;
   }
 
   /** Whether {@link Target#fill} must be called before a round. */
@@ -156,6 +173,8 @@ public enum Workload {
       case TATP, TATP_CLIENT -> EnumSet.of(Access.TATP, Access.TATP_READ);
       case TATP_GET, TATP_GET_BY -> EnumSet.of(Access.TATP_READ);
       case LISTS -> EnumSet.of(Access.LISTS);
+      case COLD_GET, COLD_GET_CLIENT, COLD_PAGE -> EnumSet.of(Access.COLD_READ);
+      case COLD_UPDATE, COLD_READ_10, COLD_UPDATE_500 -> EnumSet.of(Access.COLD, Access.COLD_READ);
       case COUNTER -> EnumSet.of(Access.ADD);
       case MERGE -> EnumSet.of(Access.MERGE);
       case LOCK, MANY_LOCKS -> EnumSet.of(Access.LOCK);

@@ -9,6 +9,8 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
+import io.kvorum.bench.cold.Archive;
+import io.kvorum.bench.cold.KvorumArchive;
 import io.kvorum.bench.driver.Access;
 import io.kvorum.bench.driver.Entry;
 import io.kvorum.bench.driver.Target;
@@ -139,6 +141,11 @@ public abstract class KvTarget implements Target {
   @Override
   public Blog openBlog() {
     return new KvorumBlog(kv());
+  }
+
+  @Override
+  public Archive openArchive() {
+    return new KvorumArchive(kv());
   }
 
   private synchronized RecordLoads records() {

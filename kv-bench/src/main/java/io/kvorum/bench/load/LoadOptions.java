@@ -48,7 +48,7 @@ public final class LoadOptions extends CheckedOptions {
       defaultValue = "1,16,64,256,1024",
       description =
           "Closed loop, with so many requests under way. Default: 1,16,64,256,1024;"
-              + " for tpcc, 8 terminals; for tatp, 18. The lists always have one.")
+              + " for tpcc, 8 terminals; for tatp, 18; for the cold workloads, 1 to 64. The lists always have one.")
   private List<Integer> inFlight = List.of();
 
   @Option(
@@ -64,7 +64,8 @@ public final class LoadOptions extends CheckedOptions {
       names = "--keys",
       paramLabel = "N",
       defaultValue = "100000",
-      description = "Keys that are loaded first, or articles of the lists. Default: 100000.")
+      description =
+          "Keys that are loaded first, or rows of the lists and the cold workloads. Default: 100000.")
   private int keys;
 
   @Option(
@@ -121,6 +122,9 @@ public final class LoadOptions extends CheckedOptions {
         workloads.stream().noneMatch(Workload::isTatp),
         "the tatp workloads run only in kv bench compare");
     check(!workloads.contains(Workload.LISTS), "the lists workload runs only in kv bench compare");
+    check(
+        workloads.stream().noneMatch(Workload::isCold),
+        "the cold workloads run only in kv bench compare");
     checkForComparison();
   }
 
@@ -141,7 +145,7 @@ public final class LoadOptions extends CheckedOptions {
       if (load.workload().hasTerminals()) {
         check(
             !load.hasRate() && load.inFlight() <= MAX_TERMINALS,
-            (load.workload().isTpcc() ? "tpcc" : "tatp")
+            load.workload().toString().replaceFirst("-.*", "")
                 + " takes --in-flight with 1 to "
                 + MAX_TERMINALS
                 + " terminals, and no --rates");
@@ -176,8 +180,17 @@ public final class LoadOptions extends CheckedOptions {
   private List<Integer> callers(Workload workload) {
     return workload.hasTerminals()
             && !spec().commandLine().getParseResult().hasMatchedOption("--in-flight")
-        ? List.of(workload.isTpcc() ? TPCC_TERMINALS : TATP_TERMINALS)
+        ? List.of(terminals(workload))
         : inFlight;
+  }
+
+  private static int terminals(Workload workload) {
+    return switch (workload) {
+      case COLD_GET, COLD_GET_CLIENT, COLD_UPDATE -> 64;
+      case COLD_READ_10 -> 32;
+      case COLD_UPDATE_500, COLD_PAGE -> 1;
+      default -> workload.isTpcc() ? TPCC_TERMINALS : TATP_TERMINALS;
+    };
   }
 
   /** How many keys are loaded. */

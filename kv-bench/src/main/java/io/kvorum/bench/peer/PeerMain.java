@@ -4,6 +4,7 @@ package io.kvorum.bench.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.bench.driver.ColdDriver;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.KeySpace;
@@ -72,6 +73,9 @@ public final class PeerMain {
     TatpDriver tatp = new TatpDriver(target, start.scale(), start.seed(), start.place().self());
     ListDriver lists =
         new ListDriver(target::openBlog, new Articles(start.place().keys(), start.seed()));
+    ColdDriver cold =
+        new ColdDriver(
+            target::openArchive, start.place().keys(), start.seed(), start.place().self());
     BufferedReader questions = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = questions.readLine(); line != null; line = questions.readLine()) {
       PeerQuestion question = Json.read(line, PeerQuestion.class);
@@ -102,6 +106,13 @@ public final class PeerMain {
               question.write()
                   ? PeerLine.loaded(tatp.load())
                   : PeerLine.result(tatp.part(load, question.seconds())));
+          continue;
+        }
+        if (load != null && load.workload().isCold()) {
+          answer(
+              question.write()
+                  ? PeerLine.loaded(cold.load())
+                  : PeerLine.result(cold.part(load, question.seconds())));
           continue;
         }
         if (load != null && !question.write()) {

@@ -47,6 +47,8 @@ final class CompareCommandTest {
         "--workloads=tpcc --in-flight=129 | 1 to 128 terminals",
         "--workloads=tatp-get --rates=10 | and no --rates",
         "--workloads=lists --rates=10 | and no --rates",
+        "--workloads=cold-page --rates=10 | cold takes --in-flight",
+        "--read=101 | --read is 101.0; it must be between 0 and 100",
         "--warehouses=0 | --warehouses is 0",
         "--rows=101 | --rows is 101",
         "--round-trip=-1 | --round-trip is -1.0; it must be between 0 and 100",
@@ -198,6 +200,7 @@ final class CompareCommandTest {
         "--workloads=tpcc --earlier=jars | [kvorum, postgres, earlier-sync] | tpcc, 8 terminals",
         "--workloads=tpcc --systems=kvorum-full --in-flight=32 | [kvorum-full] | tpcc, 32 terminals",
         "--workloads=tatp --earlier=jars | [kvorum, postgres, local-sync, earlier-sync] | tatp, 18 terminals",
+        "--workloads=cold-read-10 | [kvorum, postgres, local-sync] | cold-read-10, 32 terminals",
         "--systems=kvorum --earlier=jars | [kvorum, kvorum-earlier] | put, 1 in flight"
       })
   void terminalsHaveTheirOwnDefaults(String options, String systems, String firstCase) {

@@ -8,8 +8,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class DelayedHostsTest {
 
@@ -36,6 +39,45 @@ final class DelayedHostsTest {
         assertThat(exitCode(hosts, folder, script)).isEqualTo(7);
         assertThat(hosts.fsyncs().count()).isEqualTo(2);
         assertThat(hosts.fsyncs().meanMillis()).isGreaterThanOrEqualTo(20);
+      }
+    }
+  }
+
+  /* A read of each block of 8 KiB with the given number. */
+  private static String reading(String file, String blocks) {
+    String program =
+        "int main(int n, char **a) { static char b[8192]; while (n > 1) pread(0, b, 8192, 8192L * atoi(a[--n])); }";
+    return "echo '"
+        + program
+        + "' | cc -include unistd.h -include stdlib.h -xc -o read - && mkdir -p base/5 && truncate -s 8M "
+        + file
+        + " && ./read "
+        + blocks
+        + " < "
+        + file;
+  }
+
+  @ParameterizedTest
+  @Tag("slow")
+  @CsvSource({
+    "000007.sst, 900 5 300, false, 3",
+    "base/5/16384, 900 5 300, true, 3",
+    "000007.sst, 3 2 1, false, 1",
+    "000007.log, 900 5 300, false, 0"
+  })
+  void scatteredReadsOfDataFilesAreHeld(
+      String file, String blocksFromLast, boolean withoutPageCache, int held, @TempDir Path folder)
+      throws Exception {
+    Delays reads = new Delays(0, 0, 20, withoutPageCache);
+    try (DelayProgram program = new DelayProgram()) {
+      assumeThat(program.unavailable(reads)).isEmpty();
+      try (DelayedHosts hosts = DelayedHosts.create(program, reads, 1)) {
+        assertThat(exitCode(hosts, folder, reading(file, blocksFromLast) + " && sync read"))
+            .isZero();
+
+        assertThat(hosts.reads().count()).isEqualTo(held);
+        assertThat(hosts.reads().nanos()).isGreaterThanOrEqualTo(held * 20_000_000L);
+        assertThat(hosts.fsyncs()).isEqualTo(Held.NOTHING);
       }
     }
   }

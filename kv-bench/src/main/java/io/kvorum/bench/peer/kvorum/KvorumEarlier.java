@@ -47,7 +47,9 @@ public final class KvorumEarlier implements TargetFactory {
                 Access.WORK,
                 Access.TPCC,
                 Access.TATP,
-                Access.TATP_READ));
+                Access.TATP_READ,
+                Access.COLD,
+                Access.COLD_READ));
       }
       return offers;
     }

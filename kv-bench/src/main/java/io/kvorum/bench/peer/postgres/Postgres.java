@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.peer.postgres;
 
+import io.kvorum.bench.cold.Archive;
 import io.kvorum.bench.driver.Access;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Target;
@@ -59,6 +60,7 @@ public final class Postgres implements TargetFactory {
     private @Nullable PostgresDatabase database;
     private @Nullable PostgresRegister register;
     private @Nullable PostgresBlog blog;
+    private @Nullable PostgresArchive archive;
 
     Host(Endpoint primary, @Nullable Server server, boolean isPrimary) {
       this.primary = primary;
@@ -68,7 +70,14 @@ public final class Postgres implements TargetFactory {
 
     @Override
     public Set<Access> offers() {
-      return Set.of(Access.WORK, Access.TPCC, Access.TATP, Access.TATP_READ, Access.LISTS);
+      return Set.of(
+          Access.WORK,
+          Access.TPCC,
+          Access.TATP,
+          Access.TATP_READ,
+          Access.LISTS,
+          Access.COLD,
+          Access.COLD_READ);
     }
 
     @Override
@@ -76,10 +85,10 @@ public final class Postgres implements TargetFactory {
       Map<String, String> settings = new LinkedHashMap<>();
       settings.put("version", server == null ? "" : server.version());
       settings.put("durability", "WAL fsynced by the primary and one of two standbys");
-      settings.put("other settings", String.join(", ", Server.SETTINGS));
+      settings.put("other settings", server == null ? "" : String.join(", ", server.settings()));
       settings.put("terminals", "SERIALIZABLE, " + String.join(", ", Session.SETTINGS));
       settings.put("jobs", "VACUUM ANALYZE before each round; " + TAKE);
-      settings.put("lists", String.join(", ", PostgresBlog.SETTINGS));
+      settings.put("lists and cold workloads", String.join(", ", PostgresBlog.SETTINGS));
       return settings;
     }
 
@@ -115,6 +124,12 @@ public final class Postgres implements TargetFactory {
     public Blog openBlog() {
       blog = new PostgresBlog(primary);
       return blog;
+    }
+
+    @Override
+    public Archive openArchive() {
+      archive = new PostgresArchive(primary);
+      return archive;
     }
 
     @Override
@@ -194,6 +209,9 @@ public final class Postgres implements TargetFactory {
       }
       if (blog != null) {
         blog.close();
+      }
+      if (archive != null) {
+        archive.close();
       }
       if (server != null) {
         server.close();

@@ -23,10 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class Server implements AutoCloseable {
 
   /** As in a Raft group of three, a commit waits for two of the three copies. */
-  static final List<String> SETTINGS =
+  private static final List<String> SETTINGS =
       List.of(
           "synchronous_standby_names=ANY 1 (*)",
-          "shared_buffers=1GB",
           "max_wal_size=4GB",
           "wal_keep_size=128MB", // or one base backup recycles the WAL that the other needs
           "max_connections=200",
@@ -45,9 +44,11 @@ final class Server implements AutoCloseable {
   private final Path programs;
   private final Endpoint endpoint;
   private final List<Process> running = new ArrayList<>();
+  private final List<String> settings = new ArrayList<>(SETTINGS);
   private String version = "";
 
-  private Server(Endpoint endpoint) throws IOException {
+  private Server(Endpoint endpoint, long memoryBytes) throws IOException {
+    settings.add("shared_buffers=" + (memoryBytes == 0 ? "1GB" : (memoryBytes >> 10) + "kB"));
     this.endpoint = endpoint;
     this.folder = endpoint.folder();
     try (Stream<Path> versions =
@@ -66,7 +67,7 @@ final class Server implements AutoCloseable {
 
   /** A standby waits for the primary, and returns once it can confirm commits. */
   static Server start(Path folder, Place place) throws IOException, InterruptedException {
-    Server server = new Server(Endpoint.of(folder, place, place.self()));
+    Server server = new Server(Endpoint.of(folder, place, place.self()), place.memoryBytes());
     try {
       if (place.self() == 0) {
         server.startPrimary(place.hosts());
@@ -121,6 +122,10 @@ final class Server implements AutoCloseable {
             + "'");
   }
 
+  List<String> settings() {
+    return settings;
+  }
+
   String version() {
     return version;
   }
@@ -146,7 +151,7 @@ final class Server implements AutoCloseable {
         new ArrayList<>(
             List.of("-D", name, "-h", endpoint.host(), "-p", "" + endpoint.port(), "-k", ""));
     options.add("--cluster_name=" + name);
-    SETTINGS.forEach(setting -> options.add("--" + setting));
+    settings.forEach(setting -> options.add("--" + setting));
     launch("postgres", options.toArray(String[]::new));
     version = "PostgreSQL " + await("the " + name, endpoint, "SHOW server_version");
   }

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.bench.peer.postgres;
+
+import io.kvorum.bench.cold.Archive;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The documents over JDBC. Each call is one statement and one round trip. */
+final class PostgresArchive implements Archive, AutoCloseable {
+
+  /** The planner is free, so it may prefetch with a bitmap scan. */
+  private static final List<String> SETTINGS = PostgresBlog.SETTINGS;
+
+  private static final SqlTable<Document> TABLE = new SqlTable<>("documents", Document.class);
+  private static final String REVISE = "UPDATE documents SET revision = ? WHERE id = ANY (?)";
+  private static final String DERIVE =
+      """
+      UPDATE documents
+      SET revision = (SELECT div(sum(revision), count(*)) FROM documents WHERE id = ANY (?))
+      WHERE id = ?""";
+  private static final String PAGE_OF_OWNER =
+      "SELECT * FROM documents WHERE owner = ? ORDER BY revision, id LIMIT " + PAGE;
+
+  private final Sessions sessions;
+
+  PostgresArchive(Endpoint primary) {
+    sessions = new Sessions(primary, SETTINGS);
+    sessions.execute(TABLE.createStatement());
+    sessions.execute("CREATE INDEX ON documents (owner, revision, id)");
+  }
+
+  @Override
+  public void insert(List<Document> documents) {
+    sessions.insert(List.of(TABLE), documents);
+  }
+
+  @Override
+  public void afterLoad() {
+    sessions.execute("VACUUM ANALYZE documents");
+    sessions.execute("CHECKPOINT");
+  }
+
+  @Override
+  public @Nullable Document get(long id) {
+    return list("SELECT * FROM documents WHERE id = ?", id).stream().findAny().orElse(null);
+  }
+
+  @Override
+  public int revise(List<Long> ids, long revision) {
+    return change(REVISE, revision, array(ids));
+  }
+
+  @Override
+  public int derive(long id, List<Long> sources) {
+    return change(DERIVE, array(sources), id);
+  }
+
+  @Override
+  public List<Document> page(int owner) {
+    return list(PAGE_OF_OWNER, owner);
+  }
+
+  private static long[] array(List<Long> ids) {
+    return ids.stream().mapToLong(Long::longValue).toArray();
+  }
+
+  private List<Document> list(String query, Object parameter) {
+    return sessions.with(own -> own.autoCommit(sql -> sql.list(TABLE::read, query, parameter)));
+  }
+
+  private int change(String statement, Object... parameters) {
+    return sessions.with(own -> own.autoCommit(sql -> sql.update(statement, parameters)));
+  }
+
+  @Override
+  public void close() {
+    sessions.close();
+  }
+}
