@@ -18,7 +18,7 @@ import org.rocksdb.RocksDB;
  * serves is too short to be preempted often, and one slow miss in ten makes a slow disk.
  *
  * A measurement takes three native calls and the clock. So only a sample of the lookups is measured
- * until one is slow, and each sample counts for those that were left out. Threads update the history
+ * until some are slow, and each sample counts for those that were left out. Threads update the history
  * without a lock: a lost bit changes nothing.
  */
 /** What the lookups of single records in one store have lately cost. Thread-safe. */
@@ -31,8 +31,8 @@ public final class LookupCosts {
     USUAL
   }
 
-  /** A shorter read costs about as much as handing it to another thread. */
-  static final long SLOW_NANOS = TimeUnit.MICROSECONDS.toNanos(60);
+  /** A local SSD is faster. There the cores are the limit, and a hand-over costs them more. */
+  static final long SLOW_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
   /** Copying, checking and decompressing a long block is no wait for the disk. */
   private static final long NANOS_PER_BYTE = 2;
@@ -153,7 +153,7 @@ public final class LookupCosts {
     longReadBytes = Math.max(bytes, longReadBytes / 16 * 15);
     if (isSlow) {
       lastSlowAt = now;
-      measuresAll = true;
+      measuresAll = Long.bitCount(history) > 1; // a lone one has probably waited for a core
       if (Thread.currentThread().equals(applier) && Long.bitCount(history) >= SLOW_MISSES) {
         applyWaits.add(now, now - begunAt); // unweighted: one long wait is no trend
       }
