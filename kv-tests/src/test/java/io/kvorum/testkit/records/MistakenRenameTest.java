@@ -7,6 +7,7 @@ import static io.kvorum.testkit.records.Instances.through;
 import static io.kvorum.testkit.records.Instances.together;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -155,6 +156,22 @@ class MistakenRenameTest {
           .hasMessageContaining("row 1 has another value");
 
       assertThat(mistaken().open(all.kv(0)).get(1).credit()).isEqualTo(7);
+    }
+  }
+
+  @Test
+  void aMistakenVersionThatIsStillOpeningAddsNoIndexOnItsField() {
+    try (Instances all = new Instances(Setup.NODES)) {
+      ReplicatedKv kv = all.kv(0);
+      makeMistake(kv);
+      ReplicatedKv duringFirstBuild = duringCheck(all.kv(1), () -> corrected().open(kv));
+      var indexed = mistaken().index("first", "id").index("second", "credit");
+
+      Throwable refusal = catchThrowable(() -> indexed.open(duringFirstBuild));
+
+      corrected().open(kv).put(new Credit(3, 30));
+      assertThat(refusal).isInstanceOf(SchemaException.class).hasMessageContaining("field credit");
+      assertThat(indexed.open(kv).entriesBy("second").under(500).count()).isOne();
     }
   }
 

@@ -40,7 +40,7 @@ public final class IndexBuilder {
 
   /** Returns when the index is ready. Drops it if the rows do not allow it. */
   public void build(DeclaredIndex declared, RowCodec<?> codec) {
-    Schema schema = kv.transact(tx -> table.changeSchema(tx, declared::register));
+    Schema schema = kv.transact(tx -> register(tx, declared));
     Index index = requireNonNull(schema.indexes.get(declared.name()));
     if (index.isReady()) {
       return;
@@ -72,6 +72,14 @@ public final class IndexBuilder {
           index.name(),
           key.name());
     }
+  }
+
+  /* Since the open, the schema may have lost a field. An index on it would fail every write. */
+  private Schema register(Transaction tx, DeclaredIndex declared) {
+    if (!table.schema(tx.get(table.schemaKey)).indexes.containsKey(declared.name())) {
+      Schema unused = table.schemaToWrite(tx);
+    }
+    return table.changeSchema(tx, declared::register);
   }
 
   /** Drops an index if it exists and meets the condition. */

@@ -162,7 +162,7 @@ public final class RowStore {
   }
 
   /** As {@link #schema}, but refuses a schema that was put back to before the table was opened. */
-  private Schema schemaToWrite(Transaction tx) {
+  Schema schemaToWrite(Transaction tx) {
     Schema schema = schema(tx.get(schemaKey));
     if (schema.equals(lastWritable)) {
       return schema;
