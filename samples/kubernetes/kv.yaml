@@ -156,6 +156,7 @@ spec:
             - {name: http, containerPort: 8080}
           resources:
             requests: {cpu: "1", memory: 2Gi}
+            # 717 MiB of heap, 1.25 budgets and 256 MiB for the JVM; the rest is page cache.
             limits: {memory: 2Gi}
           # The start waits up to 5 minutes for the pod's name, and as long for the cluster.
           startupProbe:
