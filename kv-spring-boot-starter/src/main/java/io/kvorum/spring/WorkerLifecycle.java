@@ -30,6 +30,7 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.ContextStartedEvent;
 import org.springframework.context.event.EventListener;
+import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
@@ -193,11 +194,11 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     startInBackground();
   }
 
-  /* Spring calls this form. No event follows a plain stop() and start() by the service's code. */
+  /* The callback tells who calls. No event follows a stop and start by the service's code. */
   @Override
   public void stop(Runnable callback) {
     synchronized (this) {
-      wasStoppedBySpring = true;
+      wasStoppedBySpring = callback.getClass().getNestHost() == DefaultLifecycleProcessor.class;
     }
     stop();
     callback.run();

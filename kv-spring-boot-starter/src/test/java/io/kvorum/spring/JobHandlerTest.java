@@ -250,6 +250,21 @@ class JobHandlerTest {
     assertThat(connection.metWorkers).containsExactly(false, false, false);
   }
 
+  @Test
+  void workersStartAgainAfterTheServiceHasStoppedThemWithACallback() {
+    try (var service = new AnnotationConfigApplicationContext()) {
+      addBeans(service);
+      service.register(Relay.class, Starter.class);
+      service.refresh();
+      SmartLifecycle workers = service.getBean(WorkerLifecycle.class);
+      workers.stop(() -> assertThat(hasWorkers(mails)).isFalse());
+
+      workers.start();
+
+      assertThat(hasWorkers(mails)).isTrue();
+    }
+  }
+
   static class Scheduling {
     @Bean
     WorkQueue<Report> scheduled(@Value("${queue}") String name) {
