@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -51,7 +51,10 @@ public final class OutageGate {
   private final GroupClock clock;
   private final Function<ProposalGate, CompletableFuture<Reply>> log;
   private final Scheduler scheduler;
-  private final AtomicBoolean isRenewing = new AtomicBoolean();
+
+  /** Rises when a renewal begins and when it ends, so it is odd while one is under way. */
+  private final AtomicLong renewals = new AtomicLong();
+
   private volatile Known known = new Known(0, Long.MAX_VALUE);
   private volatile Witness witness = new Witness(-1, 0);
 
@@ -150,15 +153,16 @@ public final class OutageGate {
       if (ownTerm == openTerm && !isSilent(now, 1)) {
         return false;
       }
-      if (isRenewing.get() || store.appliedPosition().term() < ownTerm) {
+      long seen = renewals.get();
+      if (seen % 2 != 0 || store.appliedPosition().term() < ownTerm) {
         return true; // entries of earlier terms may open further sessions and leases
       }
-      if (ownTerm != openTerm && takesOver(ownTerm, now)) {
+      if (ownTerm != openTerm && takesOver(ownTerm, now, seen)) {
         return true;
       }
       openTerm = ownTerm;
       Optional<Command> renewal = SessionRenewal.of(store, ownTerm, now);
-      renewal.ifPresent(command -> renew(command, ownTerm));
+      renewal.ifPresent(command -> renew(command, ownTerm, seen));
       return renewal.isPresent();
     } catch (KvException | IllegalStateException stopped) {
       return false; // the state machine refuses the proposal, and says why
@@ -166,7 +170,7 @@ public final class OutageGate {
   }
 
   /* True if a leap must come first. The time that a test skips passes for the holders too. */
-  private boolean takesOver(long ownTerm, long now) {
+  private boolean takesOver(long ownTerm, long now, long seen) {
     long certain = witnessedMillis();
     if (now - certain <= GroupClock.TOLERANCE_MILLIS || clock.skipped().nanos() > 0) {
       return false;
@@ -175,14 +179,17 @@ public final class OutageGate {
     // The log would jump to an earlier leader's ceiling first, so that time has to pass.
     if (leap.isPresent() && LogTime.ofMillis(certain) > StateReads.ceiling(store).ts()) {
       carriedUntilMillis = leap.get().untilMillis();
-      renew(leap.get().command(), ownTerm);
+      renew(leap.get().command(), ownTerm, seen);
     }
     return leap.isPresent();
   }
 
-  /* If the renewal fails, the next proposal finds the same gap. */
-  private void renew(Command renewal, long ownTerm) {
-    if (isRenewing.compareAndSet(false, true)) {
+  /*
+   * If the renewal fails, the next proposal finds the same gap. One that another thread has overtaken
+   * is dropped, because it would cut short the locks that were renewed since.
+   */
+  private void renew(Command renewal, long ownTerm, long seen) {
+    if (renewals.compareAndSet(seen, seen + 1)) {
       ProposalGate command =
           new MaintenanceCommand(Commands.of(renewal.requests()), renewal.clockHint());
       CompletableFuture<Reply> unused =
@@ -193,7 +200,7 @@ public final class OutageGate {
                     if (error == null) { // however long it took, that time was witnessed
                       openTerm = ownTerm;
                     }
-                    isRenewing.set(false);
+                    renewals.incrementAndGet();
                   });
     }
   }

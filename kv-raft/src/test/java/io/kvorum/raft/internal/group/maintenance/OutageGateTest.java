@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.maintenance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.RaftBatch;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.internal.lock.LockKeys;
+import io.kvorum.api.internal.time.SkippedTime;
+import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.interpret.Interpreter;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.clock.GroupClock;
+import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.store.memory.InMemoryMvccStore;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The first proposals of a leader whose clock is an hour ahead of the log. */
+final class OutageGateTest {
+
+  private static final long START = 1_000_000;
+  private static final long NOW = START + 3_600_000;
+  private static final byte[] SEAT = new LockKeys.SeatKey("lock", 0).encode();
+
+  private final CheckpointableStore store = InMemoryMvccStore.create(StoreOptions.defaults());
+  private final Scheduler scheduler = new ManualClock().scheduler();
+  private final OutageGate gate =
+      new OutageGate(
+          stalling(),
+          () -> 1,
+          new GroupClock("n1", () -> NOW, () -> 0, new SkippedTime()),
+          this::append,
+          scheduler);
+
+  /** Runs once, when the gate has begun to make a leap and has read the seats for it. */
+  private Runnable meanwhile = () -> {};
+
+  private int cursors;
+  private long index;
+
+  @AfterEach
+  void close() {
+    scheduler.close();
+    store.close();
+  }
+
+  @Test
+  void aLeapThatAnotherThreadHasOvertakenCutsNoRenewedLockShort() {
+    var unused = append(new MaintenanceCommand(Commands.of(raise()), LogTime.ofMillis(START)));
+    unused = append(new MaintenanceCommand(Commands.of(hold(2)), LogTime.ofMillis(START)));
+    meanwhile =
+        () -> {
+          assertThat(propose(hold(60))).isCompletedExceptionally();
+          assertThat(secondsLeft()).isEqualTo(2);
+          assertThat(propose(hold(60))).isCompleted();
+        };
+
+    assertThat(propose(new Request.Clock(0))).isCompletedExceptionally();
+
+    assertThat(secondsLeft()).isEqualTo(60);
+    assertThat(propose(new Request.Clock(0))).isCompleted();
+  }
+
+  private static Request raise() {
+    return new Request.RaiseLevel(Request.LEASE_LEVEL);
+  }
+
+  private static Request hold(long seconds) {
+    return new Request.Write(List.of(Mutation.put(SEAT, new byte[1], Duration.ofSeconds(seconds))));
+  }
+
+  private long secondsLeft() {
+    long expireAt = store.entriesAt(List.of(SEAT), store.lastCommitTs()).get(0).expireAt();
+    return (LogTime.millisOf(expireAt) - NOW) / 1_000;
+  }
+
+  private CompletableFuture<Reply> propose(Request request) {
+    return gate.propose(new MaintenanceCommand(Commands.of(request), 0));
+  }
+
+  private CompletableFuture<Reply> append(ProposalGate proposal) {
+    long hint = proposal.clockHint() == 0 ? LogTime.ofMillis(NOW) : proposal.clockHint();
+    Command command = Commands.decode(proposal.getContent()).withClockHint(hint);
+    LogPosition position = new LogPosition(1, ++index);
+    try (RaftBatch batch = store.openRaftBatch()) {
+      List<Outcome> outcomes = new Interpreter(batch).interpret(position, command);
+      batch.commit(position);
+      return CompletableFuture.completedFuture(new Reply(position, false, outcomes));
+    }
+  }
+
+  /* The first cursor tells whether a leap is needed, and the second one finds its seats. */
+  private CheckpointableStore stalling() {
+    return (CheckpointableStore)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {CheckpointableStore.class},
+            (proxy, method, arguments) -> {
+              Object result = method.invoke(store, arguments);
+              if (method.getName().equals("openCursor") && ++cursors == 2) {
+                meanwhile.run();
+              }
+              return result;
+            });
+  }
+}
