@@ -71,6 +71,16 @@ final class ColdKeysTest {
     return KEYS.stream().filter(store.live().coldKeys()::isCached).count();
   }
 
+  /** A node waits only so long for a repair, which has a store of its own. */
+  @Test
+  void aStoreOutlivesItsSharedCache() {
+    cache.close();
+    for (int round = 0; round < 20; round++) {
+      assertThat(store.getAllAt(KEYS, 1)).hasSameSizeAs(KEYS);
+      KEYS.forEach(key -> assertThat(store.latestCommitTs(key)).hasValue(1));
+    }
+  }
+
   @Test
   void onlyAColdStorePrefetches() {
     setMode(Mode.USUAL);

@@ -59,6 +59,13 @@ public final class BlockCache implements AutoCloseable {
     return cache;
   }
 
+  /** The bytes in it now; 0 once it is closed, because a slow store may outlive its node. */
+  long usage() {
+    synchronized (cache) {
+      return cache.isOwningHandle() ? cache.getUsage() : 0;
+    }
+  }
+
   SharedMemtables memtables() {
     return memtables;
   }
@@ -75,6 +82,8 @@ public final class BlockCache implements AutoCloseable {
   @Override
   public void close() {
     prefetcher.close();
-    cache.close();
+    synchronized (cache) {
+      cache.close();
+    }
   }
 }

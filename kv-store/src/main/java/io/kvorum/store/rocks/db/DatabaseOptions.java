@@ -5,6 +5,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.store.codec.StoreKeys;
 import java.util.Properties;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
@@ -53,14 +54,15 @@ public final class DatabaseOptions implements AutoCloseable {
 
   private final NativeStack natives;
   private final StoreMemory memory;
-  private final LRUCache cache;
+  private final LongSupplier cacheUsage;
   private final DBOptions database;
   private final ColumnFamilyOptions family;
 
   private DatabaseOptions(NativeStack natives, StoreMemory memory, @Nullable BlockCache shared) {
     this.natives = natives;
     this.memory = memory;
-    this.cache = shared == null ? natives.own(BlockCache.of(memory)) : shared.cache();
+    LRUCache cache = shared == null ? natives.own(BlockCache.of(memory)) : shared.cache();
+    this.cacheUsage = shared == null ? cache::getUsage : shared::usage;
     this.database =
         natives
             .own(recovery())
@@ -142,7 +144,7 @@ public final class DatabaseOptions implements AutoCloseable {
 
   /** The bytes in the block cache now, with those of memtables and of other databases. */
   long cacheUsage() {
-    return cache.getUsage();
+    return cacheUsage.getAsLong();
   }
 
   /** The database options, which this object owns. */

@@ -70,6 +70,8 @@ final class NativeHeap {
         executor.execute(this::runTrim);
         staysBusy = true;
       }
+    } catch (OutOfMemoryError noThread) {
+      // The caller is a read or a write, which needs no trim. The next look tries again.
     } finally {
       if (!staysBusy) {
         isBusy.set(false);

@@ -2,9 +2,11 @@
 package io.kvorum.store.rocks.db;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** When the process is trimmed. */
@@ -51,6 +53,21 @@ final class NativeHeapTest {
   void aSystemThatTellsNoSizeIsNotTrimmed() {
     look(-1, -1);
     assertThat(trims).isEmpty();
+  }
+
+  @Test
+  void aTrimThatGetsNoThreadFailsNoReadAndIsTriedAgain() {
+    NativeHeap atLimit =
+        new NativeHeap(
+            () -> resident += 200,
+            () -> true,
+            trim -> {
+              trims.add(trim);
+              throw new OutOfMemoryError("unable to create native thread");
+            });
+    assertThatNoException()
+        .isThrownBy(() -> IntStream.range(0, 3).forEach(look -> atLimit.trimIfGrownBy(100)));
+    assertThat(trims).hasSize(2);
   }
 
   private void look(long... sizes) {
