@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -42,7 +43,7 @@ class MigrationsGuideTest {
   record User(long id, String name, int cents, String given, String family, BigDecimal credit) {
     /** All writes of this version use it. */
     static User of(long id, String name, int cents) {
-      String[] parts = (name + " ").split(" ", 2);
+      String[] parts = (Objects.toString(name, "") + " ").split(" ", 2);
       return new User(id, name, cents, parts[0], parts[1].strip(), BigDecimal.valueOf(cents, 2));
     }
   }
@@ -120,15 +121,21 @@ class MigrationsGuideTest {
     }
   }
 
+  static Table<Key, Rekeyed> openCopy(ReplicatedKv kv) {
+    return Table.builder("remarks", Rekeyed.class, "key", Key.class)
+        .uniqueIndex("by-id", "key.id")
+        .open(kv);
+  }
+
   record Comments(ReplicatedKv kv, Table<Long, Comment> old, Table<Key, Rekeyed> copy) {
     /** Saves a comment, or removes it if it is null. */
     void write(long id, @Nullable Comment comment) {
       kv.transact(
           tx -> {
-            Comment before = old.in(tx).get(id);
+            old.in(tx).remove(id);
+            Rekeyed before = copy.in(tx).getBy("by-id", id); // the old table may lack it
             if (before != null) {
-              old.in(tx).remove(id);
-              copy.in(tx).remove(Rekeyed.of(before).key());
+              copy.in(tx).remove(before.key());
             }
             if (comment != null) {
               old.in(tx).put(comment);
@@ -170,7 +177,7 @@ class MigrationsGuideTest {
           };
       deploy(v1, v1);
 
-      Table<Key, Rekeyed> copy = Table.builder("remarks", Rekeyed.class, "key", Key.class).open(kv);
+      Table<Key, Rekeyed> copy = openCopy(kv);
       Comments both = new Comments(kv, old, copy);
       IntConsumer v2 = n -> both.write(idOf(n), commentOf(n));
       deploy(v1, v2);
@@ -179,6 +186,12 @@ class MigrationsGuideTest {
       beside(v2, both::migrate);
       List<Rekeyed> all = rows(old).stream().map(Rekeyed::of).toList();
       assertThat(rows(copy)).containsExactlyInAnyOrderElementsOf(all);
+
+      long onlyInCopy = ROWS; // as the version of step 4 writes
+      copy.put(Rekeyed.of(new Comment(onlyInCopy, 1, "new")));
+      both.write(onlyInCopy, new Comment(onlyInCopy, 2, "moved"));
+      assertThat(copy.get(new Key(1, onlyInCopy))).isNull();
+      both.write(onlyInCopy, null);
 
       kv.deletePrefix("comments/".getBytes(StandardCharsets.UTF_8));
       assertThat(rows(copy)).containsExactlyInAnyOrderElementsOf(all);
