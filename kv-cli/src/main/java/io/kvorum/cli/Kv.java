@@ -45,7 +45,6 @@ import io.kvorum.cli.transfer.entries.ImportCommand;
 import io.kvorum.cli.undo.UndoCommand;
 import io.kvorum.testkit.process.ReplicaProcessException;
 import java.io.PrintWriter;
-import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -65,47 +64,46 @@ import picocli.CommandLine.TypeConversionException;
     resourceBundle = "io.kvorum.cli.build",
     version = "kv ${bundle:kvorum.version}",
     description = "An embedded, Raft-replicated, multi-version key-value library.",
+    subcommands = {
+      DemoCommand.class,
+      ChaosCommand.class,
+      CheckCommand.class,
+      InitCommand.class,
+      MembersCommand.class,
+      AddCommand.class,
+      RemoveCommand.class,
+      ReplaceCommand.class,
+      DrainCommand.class,
+      PlacementCommand.class,
+      RaiseLevelCommand.class,
+      GroupsCommand.class,
+      RecoverCommand.class,
+      GetCommand.class,
+      ScanCommand.class,
+      PutCommand.class,
+      DeleteCommand.class,
+      TablesCommand.class,
+      QueuesCommand.class,
+      ExportCommand.class,
+      ImportCommand.class,
+      BackupCommand.class,
+      BackupsCommand.class,
+      RestoreCommand.class,
+      UndoCommand.class,
+      MoveLargeCommand.class,
+      LocksCommand.class,
+      StatusCommand.class,
+      SizesCommand.class,
+      ConsoleCommand.class,
+      ShellCommand.class,
+      ReplicaCommand.class
+    },
     footer = {"", "In a source tree, kv bench runs the benchmarks; see kv bench --help."})
 public final class Kv implements Runnable {
 
   private static final int DONE = 0;
   private static final int FAILED = 1;
   private static final int BAD_INPUT = 2;
-
-  private static final List<Class<?>> COMMANDS =
-      List.of(
-          DemoCommand.class,
-          ChaosCommand.class,
-          CheckCommand.class,
-          InitCommand.class,
-          MembersCommand.class,
-          AddCommand.class,
-          RemoveCommand.class,
-          ReplaceCommand.class,
-          DrainCommand.class,
-          PlacementCommand.class,
-          RaiseLevelCommand.class,
-          GroupsCommand.class,
-          RecoverCommand.class,
-          GetCommand.class,
-          ScanCommand.class,
-          PutCommand.class,
-          DeleteCommand.class,
-          TablesCommand.class,
-          QueuesCommand.class,
-          ExportCommand.class,
-          ImportCommand.class,
-          BackupCommand.class,
-          BackupsCommand.class,
-          RestoreCommand.class,
-          UndoCommand.class,
-          MoveLargeCommand.class,
-          LocksCommand.class,
-          StatusCommand.class,
-          SizesCommand.class,
-          ConsoleCommand.class,
-          ShellCommand.class,
-          ReplicaCommand.class);
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -116,7 +114,7 @@ public final class Kv implements Runnable {
     ForwardingHandler.install();
     StandardOutput out = new StandardOutput();
     CommandLine commandLine =
-        commandLine(needed(arguments))
+        commandLine()
             .setOut(Terminal.writer(out, "stdout.encoding"))
             .setErr(Terminal.writer(System.err, "stderr.encoding"));
     int code = commandLine.execute(arguments);
@@ -124,26 +122,9 @@ public final class Kv implements Runnable {
     System.exit(missing == null ? code : Math.max(code, failed(missing, commandLine.getErr())));
   }
 
-  /* Reading the options of all commands slows each start. Only the shell runs other commands. */
-  private static List<Class<?>> needed(String[] arguments) {
-    for (Class<?> command : COMMANDS) {
-      if (arguments.length > 0
-          && command != ShellCommand.class
-          && command.getAnnotation(Command.class).name().equals(arguments[0])) {
-        return List.of(command);
-      }
-    }
-    return COMMANDS;
-  }
-
   static CommandLine commandLine() {
-    return commandLine(COMMANDS);
-  }
-
-  private static CommandLine commandLine(List<Class<?>> commands) {
-    CommandLine root = new CommandLine(new Kv());
-    commands.forEach(root::addSubcommand);
-    return root.registerConverter(SyncMode.class, Kv::syncMode)
+    return new CommandLine(new Kv())
+        .registerConverter(SyncMode.class, Kv::syncMode)
         .setExpandAtFiles(false) // keys and values may begin with @
         .setPosixClusteredShortOptionsAllowed(false) // or -Verbose would be -V and more
         .setExecutionStrategy(Kv::execute)
