@@ -242,7 +242,8 @@ public final class Table<K, R extends Record> {
 
   /**
    * Inserts rows in their order, in one transaction. A client checks hundreds of them in one round
-   * trip.
+   * trip. The limits of a transaction apply, and index entries count towards them. So load many
+   * rows in batches, such as 1,000 at a time.
    *
    * @throws DuplicateKeyException as {@link #insert(Record)} does, also for two of these rows. If
    *     the body of a transaction catches it, the rows before the duplicate stay inserted
