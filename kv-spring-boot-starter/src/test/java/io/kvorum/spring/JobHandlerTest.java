@@ -4,7 +4,6 @@ package io.kvorum.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -30,12 +29,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.ProxyFactory;
@@ -224,14 +225,16 @@ class JobHandlerTest {
     }
   }
 
+  /* Spring 6 has no restart(). */
+  static Stream<String> restarts() {
+    boolean hasRestart = ClassUtils.hasMethod(ConfigurableApplicationContext.class, "restart");
+    return Stream.of("stop start", "restart", "pause restart", "stopForRestart restartAfterStop")
+        .filter(calls -> hasRestart || !calls.endsWith("restart"));
+  }
+
   @ParameterizedTest
-  @ValueSource(
-      strings = {"stop start", "restart", "pause restart", "stopForRestart restartAfterStop"})
+  @MethodSource("restarts")
   void workersStartAfterALaterBeanOfTheirPhase(String calls) {
-    assumeTrue(
-        !calls.endsWith("restart")
-            || ClassUtils.hasMethod(ConfigurableApplicationContext.class, "restart"),
-        "Spring 6 has no restart()");
     Connection connection = new Connection(() -> hasWorkers(mails));
     try (var service = new AnnotationConfigApplicationContext()) {
       addBeans(service);
